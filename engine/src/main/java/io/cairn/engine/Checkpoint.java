@@ -6,7 +6,7 @@ import io.cairn.engine.keyspace.KeySlot;
 import io.cairn.engine.keyspace.Keyspace;
 import io.cairn.engine.keyspace.SystemRows;
 import io.cairn.engine.rows.Family;
-import io.cairn.engine.rows.ReadMode;
+import io.cairn.engine.rows.ReadOptions;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowView;
 import io.cairn.engine.rows.StorageException;
@@ -169,7 +169,7 @@ public final class Checkpoint implements Closeable {
     private void drain(int db, int namespace, EntrySink sink) throws IOException {
         byte[] from = SystemRows.namespaceStart(namespace);
         byte[] to = SystemRows.namespaceStart(namespace + 1);
-        try (RowCursor cursor = view.cursor(Family.META, from, to, ReadMode.DISK)) {
+        try (RowCursor cursor = view.cursor(Family.META, from, to, ReadOptions.DISK)) {
             for (cursor.seekToFirst(); cursor.valid(); cursor.next()) {
                 if (abandoned) {
                     throw new InterruptedIOException("given up");

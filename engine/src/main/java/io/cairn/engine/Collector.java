@@ -7,7 +7,7 @@ import io.cairn.engine.keyspace.MetaRow;
 import io.cairn.engine.keyspace.Step;
 import io.cairn.engine.keyspace.SystemRows;
 import io.cairn.engine.rows.Family;
-import io.cairn.engine.rows.ReadMode;
+import io.cairn.engine.rows.ReadOptions;
 import io.cairn.engine.rows.RowBatch;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowRange;
@@ -91,7 +91,7 @@ final class Collector {
         List<byte[]> marks = new ArrayList<>();
         byte[] from = {kind};
         byte[] to = {(byte) (kind + 1)};
-        try (RowCursor cursor = keyspace.store().cursor(Family.SYSTEM, from, to, ReadMode.DISK)) {
+        try (RowCursor cursor = keyspace.store().cursor(Family.SYSTEM, from, to, ReadOptions.DISK)) {
             for (cursor.seekToFirst(); cursor.valid() && marks.size() < most; cursor.next()) {
                 marks.add(cursor.key());
             }
@@ -161,7 +161,7 @@ final class Collector {
         byte[] to = SystemRows.versionStart(version + 1);
         List<byte[]> rows = new ArrayList<>();
         long bytes = 0;
-        try (RowCursor cursor = store.cursor(family, from, to, ReadMode.DISK)) {
+        try (RowCursor cursor = store.cursor(family, from, to, ReadOptions.DISK)) {
             // To see a row costs reading it, so those that are few and long are not walked through either.
             for (cursor.seekToFirst();
                     cursor.valid() && rows.size() < ROWS_SINGLY && bytes < BYTES_SINGLY;
@@ -213,7 +213,7 @@ final class Collector {
         List<Key> rows = new ArrayList<>();
         byte[] from = SystemRows.namespaceStart(namespace);
         byte[] to = SystemRows.namespaceStart(namespace + 1);
-        try (RowCursor cursor = keyspace.store().cursor(Family.META, from, to, ReadMode.DISK)) {
+        try (RowCursor cursor = keyspace.store().cursor(Family.META, from, to, ReadOptions.DISK)) {
             for (cursor.seekToFirst(); cursor.valid(); cursor.next()) {
                 if (rows.size() == most) {
                     return null;
@@ -239,9 +239,9 @@ final class Collector {
         int namespace = ByteBuffer.wrap(mark).getInt(1);
         byte[] from = SystemRows.namespaceStart(namespace);
         byte[] to = SystemRows.namespaceStart(namespace + 1);
-        byte[] reached = Objects.requireNonNull(keyspace.store().get(Family.SYSTEM, mark, ReadMode.DISK));
+        byte[] reached = Objects.requireNonNull(keyspace.store().get(Family.SYSTEM, mark, ReadOptions.DISK));
         try (RowCursor cursor =
-                keyspace.store().cursor(Family.META, reached.length == 0 ? from : reached, to, ReadMode.DISK)) {
+                keyspace.store().cursor(Family.META, reached.length == 0 ? from : reached, to, ReadOptions.DISK)) {
             cursor.seekToFirst();
             if (cursor.valid()) {
                 keyspace.maintain(batch -> collectKeys(cursor, mark, batch));

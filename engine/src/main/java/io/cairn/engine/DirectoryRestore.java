@@ -5,7 +5,7 @@ import io.cairn.engine.keyspace.EngineContext;
 import io.cairn.engine.keyspace.Keyspace;
 import io.cairn.engine.keyspace.SystemRows;
 import io.cairn.engine.rows.Family;
-import io.cairn.engine.rows.ReadMode;
+import io.cairn.engine.rows.ReadOptions;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowStore;
 import io.cairn.engine.rows.RowView;
@@ -252,7 +252,7 @@ public final class DirectoryRestore implements Closeable {
         AppliedState state = handle.keyspace().state();
         byte[] to = SystemRows.expiry(toMillis == Long.MAX_VALUE ? toMillis : toMillis + 1, 0, SystemRows.EMPTY);
         try (RowView frozen = handle.keyspace().store().checkpoint(data.checkpoint("due"));
-                RowCursor cursor = frozen.cursor(Family.EXPIRES, SystemRows.EMPTY, to, ReadMode.DISK)) {
+                RowCursor cursor = frozen.cursor(Family.EXPIRES, SystemRows.EMPTY, to, ReadOptions.DISK)) {
             for (cursor.seekToFirst(); cursor.valid(); cursor.next()) {
                 ByteBuffer entry = ByteBuffer.wrap(cursor.key());
                 long atMillis = entry.getLong();
@@ -264,7 +264,7 @@ public final class DirectoryRestore implements Closeable {
                 if (db >= 0 && namespace == ofKey && atMillis > afterMillis) {
                     due.key(db, key, atMillis);
                 } else if (db >= 0 && namespace != ofKey) { // which is due first: others may be later
-                    byte[] row = frozen.get(Family.META, SystemRows.meta(ofKey, key), ReadMode.DISK);
+                    byte[] row = frozen.get(Family.META, SystemRows.meta(ofKey, key), ReadOptions.DISK);
                     if (row != null) {
                         StoredValues.drain(db, key, row, frozen, new DueFields(due, afterMillis, toMillis));
                     }

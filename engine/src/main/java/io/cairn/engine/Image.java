@@ -4,7 +4,7 @@ import io.cairn.engine.keyspace.KeyHash;
 import io.cairn.engine.keyspace.SystemRows;
 import io.cairn.engine.rows.CorruptStoreException;
 import io.cairn.engine.rows.Family;
-import io.cairn.engine.rows.ReadMode;
+import io.cairn.engine.rows.ReadOptions;
 import io.cairn.engine.rows.RowBatch;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowSink;
@@ -126,7 +126,7 @@ final class Image implements Closeable {
             long count = 0;
             long unsynced = 0;
             for (Family family : FAMILIES) {
-                try (RowCursor cursor = rows.cursor(family, SystemRows.EMPTY, null, ReadMode.DISK)) {
+                try (RowCursor cursor = rows.cursor(family, SystemRows.EMPTY, null, ReadOptions.DISK)) {
                     for (cursor.seekToFirst(); cursor.valid(); cursor.next()) {
                         if (closed) {
                             return false;

@@ -16,7 +16,7 @@ import io.cairn.engine.keyspace.CommandBatch;
 import io.cairn.engine.keyspace.Limits;
 import io.cairn.engine.keyspace.SystemRows;
 import io.cairn.engine.rows.Family;
-import io.cairn.engine.rows.ReadMode;
+import io.cairn.engine.rows.ReadOptions;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.types.Strings;
 import io.cairn.wal.LogIdentity;
@@ -487,7 +487,7 @@ class EngineTest {
     private static int expiryEntries(Engine engine) {
         int entries = 0;
         try (RowCursor cursor =
-                engine.keyspace().store().cursor(Family.EXPIRES, SystemRows.EMPTY, null, ReadMode.DISK)) {
+                engine.keyspace().store().cursor(Family.EXPIRES, SystemRows.EMPTY, null, ReadOptions.DISK)) {
             for (cursor.seekToFirst(); cursor.valid(); cursor.next()) {
                 entries++;
             }

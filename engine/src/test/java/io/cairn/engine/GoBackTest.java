@@ -74,7 +74,7 @@ class GoBackTest {
                 int namespace = engine.keyspace().state().namespace(db);
                 byte[] row = engine.keyspace()
                         .store()
-                        .meta(KeyHash.of(namespace, name), namespace, name, io.cairn.engine.rows.ReadMode.DISK);
+                        .meta(KeyHash.of(namespace, name), namespace, name, io.cairn.engine.rows.ReadOptions.DISK);
                 if (row != null) {
                     all.put(db + key, new String(row, 2, row.length - 2, US_ASCII));
                 }

@@ -12,7 +12,7 @@ import io.cairn.engine.keyspace.Keyspace;
 import io.cairn.engine.keyspace.MetaRow;
 import io.cairn.engine.keyspace.NewRows;
 import io.cairn.engine.rows.Family;
-import io.cairn.engine.rows.ReadMode;
+import io.cairn.engine.rows.ReadOptions;
 import io.cairn.engine.rows.RowBatch;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.disk.RocksRowStore;
@@ -329,7 +329,7 @@ class NewRowsTest {
         for (Family family : List.of(Family.ROWS, Family.SCORES)) {
             Set<Long> found = new HashSet<>();
             try (RowCursor cursor =
-                    running.store.cursor(family, new byte[8], new byte[] {Byte.MAX_VALUE}, ReadMode.DISK)) {
+                    running.store.cursor(family, new byte[8], new byte[] {Byte.MAX_VALUE}, ReadOptions.DISK)) {
                 for (cursor.seekToFirst(); cursor.valid(); cursor.next()) {
                     found.add(ByteBuffer.wrap(cursor.key()).getLong());
                 }

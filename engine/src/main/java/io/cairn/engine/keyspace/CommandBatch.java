@@ -2,7 +2,7 @@ package io.cairn.engine.keyspace;
 
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.MergedCursor;
-import io.cairn.engine.rows.ReadMode;
+import io.cairn.engine.rows.ReadOptions;
 import io.cairn.engine.rows.RowChanges;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowStore;
@@ -480,8 +480,7 @@ public final class CommandBatch {
             return entry.row;
         }
         held.awaitPublication(hash);
-        RowStore store = current().store();
-        return quiet ? store.peekMeta(hash, namespace, key, mode()) : store.meta(hash, namespace, key, mode());
+        return current().store().meta(hash, namespace, key, mode(quiet));
     }
 
     /** Takes the stripe of a collection in rows for reading it; earlier commands of the batch are committed if need be. */
@@ -513,11 +512,11 @@ public final class CommandBatch {
         return row == RowChanges.DELETED ? null : row;
     }
 
-    /** A large row of ROWS that further commands of the batch are likely to ask for; {@code passing}: and no other batch. */
-    public byte @Nullable [] keptRow(byte[] key, boolean passing) {
+    /** A large row of ROWS that further commands of the batch are likely to ask for; {@code once}: and no other batch. */
+    public byte @Nullable [] keptRow(byte[] key, boolean once) {
         wants.countRow();
         byte[] known = rows.element(key);
-        byte[] row = known == null ? rows.keep(key, current().store().element(key, mode(), passing)) : known;
+        byte[] row = known == null ? rows.keep(key, current().store().get(Family.ROWS, key, mode(once))) : known;
         return row == RowChanges.DELETED ? null : row;
     }
 
@@ -553,8 +552,7 @@ public final class CommandBatch {
 
     /** A cursor over rows of any family as the batch sees them (EXPIRES: only what is committed). */
     public RowCursor cursor(Family family, byte[] from, byte @Nullable [] to) {
-        RowStore store = current().store();
-        RowCursor stored = quiet ? store.passing(family, from, to, mode()) : store.cursor(family, from, to, mode());
+        RowCursor stored = current().store().cursor(family, from, to, mode(quiet));
         RowCursor seen = switch (family) {
             case META ->
                 metas.anyChanged() ? new MergedCursor(List.of(new MapCursor(metas.changes(from, to))), stored) : stored;
@@ -585,8 +583,12 @@ public final class CommandBatch {
         return trash.ofElements(newVersion());
     }
 
-    ReadMode mode() {
-        return mayWaitForDisk() ? ReadMode.DISK : ReadMode.MEMORY;
+    ReadOptions mode() {
+        return mayWaitForDisk() ? ReadOptions.DISK : ReadOptions.MEMORY;
+    }
+
+    private ReadOptions mode(boolean once) {
+        return once ? mode().once() : mode();
     }
 
     /** Whether the thread may be held up: it is no event loop's. */

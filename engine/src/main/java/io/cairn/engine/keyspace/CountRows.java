@@ -1,7 +1,7 @@
 package io.cairn.engine.keyspace;
 
 import io.cairn.engine.rows.Family;
-import io.cairn.engine.rows.ReadMode;
+import io.cairn.engine.rows.ReadOptions;
 import io.cairn.engine.rows.RowBatch;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowView;
@@ -79,7 +79,7 @@ final class CountRows {
 
     static void read(RowView view, byte prefix, Visitor visitor) {
         byte[] to = {(byte) (prefix + 1)};
-        try (RowCursor cursor = view.cursor(Family.SYSTEM, new byte[] {prefix}, to, ReadMode.DISK)) {
+        try (RowCursor cursor = view.cursor(Family.SYSTEM, new byte[] {prefix}, to, ReadOptions.DISK)) {
             for (cursor.seekToFirst(); cursor.valid(); cursor.next()) {
                 ByteBuffer counts = ByteBuffer.wrap(cursor.value());
                 int number = ByteBuffer.wrap(cursor.key()).getShort(1) & 0xFFFF;

@@ -3,7 +3,7 @@ package io.cairn.engine.keyspace;
 import io.cairn.engine.rows.CorruptStoreException;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.OutcomeUnknownException;
-import io.cairn.engine.rows.ReadMode;
+import io.cairn.engine.rows.ReadOptions;
 import io.cairn.engine.rows.Refusal;
 import io.cairn.engine.rows.RowBatch;
 import io.cairn.engine.rows.RowCursor;
@@ -121,8 +121,8 @@ public final class Keyspace implements AutoCloseable {
 
     /** The applied state that a store holds, or null if the store is new. */
     public static @Nullable AppliedState readState(io.cairn.engine.rows.RowView view, int databases) {
-        byte[] applied = view.get(Family.SYSTEM, AppliedState.APPLIED_KEY, ReadMode.DISK);
-        byte[] layout = view.get(Family.SYSTEM, AppliedState.LAYOUT_KEY, ReadMode.DISK);
+        byte[] applied = view.get(Family.SYSTEM, AppliedState.APPLIED_KEY, ReadOptions.DISK);
+        byte[] layout = view.get(Family.SYSTEM, AppliedState.LAYOUT_KEY, ReadOptions.DISK);
         if (applied == null && layout == null) {
             return null;
         }
@@ -247,7 +247,7 @@ public final class Keyspace implements AutoCloseable {
     public boolean isGarbage(long version) {
         // In this order: a commit first takes back the mark, then says that it has come.
         return !versions.isEarly(version)
-                && store.get(Family.SYSTEM, SystemRows.trashedVersion(version), ReadMode.DISK) != null;
+                && store.get(Family.SYSTEM, SystemRows.trashedVersion(version), ReadOptions.DISK) != null;
     }
 
     /** Marks rows that came early, right before a crash that took their mark and the number of their version: it must not be given again. */
@@ -256,7 +256,7 @@ public final class Keyspace implements AutoCloseable {
         byte[] to = SystemRows.versionStart(Long.MAX_VALUE);
         RowBatch marks = store.newBatch();
         for (Family family : List.of(Family.ROWS, Family.SCORES)) {
-            try (RowCursor rows = store.cursor(family, from, to, ReadMode.DISK)) {
+            try (RowCursor rows = store.cursor(family, from, to, ReadOptions.DISK)) {
                 rows.seekToFirst();
                 while (rows.valid()) {
                     long version = ByteBuffer.wrap(rows.key()).getLong();

@@ -1,7 +1,7 @@
 package io.cairn.engine.keyspace;
 
 import io.cairn.engine.rows.Family;
-import io.cairn.engine.rows.ReadMode;
+import io.cairn.engine.rows.ReadOptions;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowStore;
 import java.nio.charset.StandardCharsets;
@@ -115,7 +115,7 @@ public final class WholeDatabases {
     private RowCursor.@Nullable Pick storedKey(int db, long stored, RandomGenerator random) {
         AppliedState state = state();
         RowStore store = batch.current().store();
-        ReadMode mode = batch.mode();
+        ReadOptions mode = batch.mode();
         if (!state.hasSlots()) {
             return store.randomKey(batch.namespace(db), stored, mode, random);
         }

@@ -2,7 +2,7 @@ package io.cairn.engine.replay;
 
 import io.cairn.engine.keyspace.KeyHash;
 import io.cairn.engine.keyspace.Keyspace;
-import io.cairn.engine.rows.ReadMode;
+import io.cairn.engine.rows.ReadOptions;
 import io.cairn.wal.ThreadEnd;
 import io.cairn.wal.Wal;
 import java.io.Closeable;
@@ -73,7 +73,7 @@ public final class RowsAhead implements Closeable {
 
     private void read(byte[] key, int db) {
         int namespace = keyspace.state().namespace(db, key);
-        keyspace.store().meta(KeyHash.of(namespace, key), namespace, key, ReadMode.DISK);
+        keyspace.store().meta(KeyHash.of(namespace, key), namespace, key, ReadOptions.DISK);
     }
 
     @Override

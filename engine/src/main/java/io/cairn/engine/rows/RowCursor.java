@@ -9,7 +9,7 @@ import java.util.Arrays;
  * they are while it is open are shown once and in order, rows written meanwhile are shown as they were or as they become.
  * A caller that needs more keeps writers away from those rows, as a batch does with a collection whose stripe it holds.
  *
- * <p>Where it starts is left open: call one of the seeks first. In {@link ReadMode#MEMORY} every movement may throw {@link
+ * <p>Where it starts is left open: call one of the seeks first. In {@link ReadOptions#MEMORY} every movement may throw {@link
  * WouldBlockException}. Must be closed.
  *
  * <p><i>Confined to the calling thread.</i>

@@ -100,7 +100,7 @@ public interface RowStore extends RowView, RowSink {
         return null;
     }
 
-    /** As {@link #get} with {@link ReadMode#DISK}, but sees only what would survive a crash now. */
+    /** As {@link #get} with {@link ReadOptions#DISK}, but sees only what would survive a crash now. */
     byte @Nullable [] persisted(Family family, byte[] key);
 
     /** Makes everything written so far survive a crash. */
@@ -130,11 +130,6 @@ public interface RowStore extends RowView, RowSink {
     /** Whether rows survive a restart at all: false for the in-memory store. */
     boolean durable();
 
-    /** As {@link #meta}, but this is no use of the key. */
-    default byte @Nullable [] peekMeta(int hash, int namespace, byte[] key, ReadMode mode) {
-        return meta(hash, namespace, key, mode);
-    }
-
     /**
      * Rows of a collection, each drawn from all with the same probability, if it is known what rows those are. None if it is not, and
      * then so much more is read that it will be after some calls, unless that would take too much memory; or if there are none.
@@ -143,10 +138,10 @@ public interface RowStore extends RowView, RowSink {
      * @param to where they end
      * @param count about how many there are
      * @param wanted about how many to draw
-     * @throws WouldBlockException in {@link ReadMode#MEMORY} when reading more would need the disk
+     * @throws WouldBlockException in {@link ReadOptions#MEMORY} when reading more would need the disk
      */
     default List<RowCursor.Pick> random(
-            Family family, byte[] from, byte[] to, long count, int wanted, ReadMode mode, RandomGenerator random) {
+            Family family, byte[] from, byte[] to, long count, int wanted, ReadOptions mode, RandomGenerator random) {
         return List.of();
     }
 
@@ -155,21 +150,7 @@ public interface RowStore extends RowView, RowSink {
      *
      * @param count about how many keys the namespace has
      */
-    RowCursor.@Nullable Pick randomKey(int namespace, long count, ReadMode mode, RandomGenerator random);
-
-    /**
-     * As {@link #get} of a row of {@link Family#ROWS}.
-     *
-     * @param passing whether it is soon gone or not asked for again: nothing is done for the next read
-     */
-    default byte @Nullable [] element(byte[] key, ReadMode mode, boolean passing) {
-        return get(Family.ROWS, key, mode);
-    }
-
-    /** As {@link #cursor}, over rows that are read once: nothing is done for the next read. */
-    default RowCursor passing(Family family, byte[] from, byte @Nullable [] to, ReadMode mode) {
-        return cursor(family, from, to, mode);
-    }
+    RowCursor.@Nullable Pick randomKey(int namespace, long count, ReadOptions mode, RandomGenerator random);
 
     /** What is known of the use of keys: null but in memory. */
     default @Nullable KeyUsage usage() {

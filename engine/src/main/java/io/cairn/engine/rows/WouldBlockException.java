@@ -10,7 +10,7 @@ package io.cairn.engine.rows;
 public final class WouldBlockException extends RuntimeException {
     private static final long serialVersionUID = 1;
 
-    /** The commonest: a read in {@link ReadMode#MEMORY} needs the disk, or the work would take long. */
+    /** The commonest: a read in {@link ReadOptions#MEMORY} needs the disk, or the work would take long. */
     @SuppressWarnings("StaticAssignmentOfThrowable") // it has no stack trace to be wrong
     public static final WouldBlockException INSTANCE = new WouldBlockException(Need.Place.DISK);
 

@@ -3,7 +3,7 @@ package io.cairn.engine.types;
 import io.cairn.engine.keyspace.CommandBatch;
 import io.cairn.engine.keyspace.NewRows;
 import io.cairn.engine.rows.Family;
-import io.cairn.engine.rows.ReadMode;
+import io.cairn.engine.rows.ReadOptions;
 import io.cairn.engine.rows.RowBatch;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowView;
@@ -43,17 +43,17 @@ final class BatchElements implements RowView, RowBatch {
     }
 
     @Override
-    public byte @Nullable [] get(Family family, byte[] key, ReadMode mode) {
+    public byte @Nullable [] get(Family family, byte[] key, ReadOptions mode) {
         return keeping && family == Family.ROWS ? batch.keptRow(key, false) : batch.row(family, key);
     }
 
     @Override
-    public byte @Nullable [] meta(int hash, int namespace, byte[] key, ReadMode mode) {
+    public byte @Nullable [] meta(int hash, int namespace, byte[] key, ReadOptions mode) {
         throw noKeys();
     }
 
     @Override
-    public RowCursor cursor(Family family, byte[] from, byte @Nullable [] to, ReadMode mode) {
+    public RowCursor cursor(Family family, byte[] from, byte @Nullable [] to, ReadOptions mode) {
         return batch.cursor(family, from, to);
     }
 

@@ -6,7 +6,7 @@ import io.cairn.engine.keyspace.CommandBatch;
 import io.cairn.engine.keyspace.Limits;
 import io.cairn.engine.keyspace.MetaRow;
 import io.cairn.engine.rows.Family;
-import io.cairn.engine.rows.ReadMode;
+import io.cairn.engine.rows.ReadOptions;
 import io.cairn.engine.rows.RowBatch;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowView;
@@ -240,7 +240,7 @@ public final class Hashes {
 
     private static RowCursor rows(byte[] row, RowView view) {
         long version = MetaRow.version(row);
-        return view.cursor(Family.ROWS, ElementRows.bound(version, 0), ElementRows.end(version), ReadMode.DISK);
+        return view.cursor(Family.ROWS, ElementRows.bound(version, 0), ElementRows.end(version), ReadOptions.DISK);
     }
 
     private static void drainPacked(byte[] row, boolean timed, EntrySink sink) throws IOException {
@@ -269,7 +269,7 @@ public final class Hashes {
                         Family.SCORES,
                         FieldTimes.fieldsStart(version),
                         FieldTimes.timesStart(version),
-                        ReadMode.DISK)) {
+                        ReadOptions.DISK)) {
             times.seekToFirst();
             for (rows.seekToFirst(); rows.valid(); rows.next()) {
                 long time = FieldTimes.NEVER;

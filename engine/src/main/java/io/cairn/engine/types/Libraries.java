@@ -4,7 +4,7 @@ import io.cairn.engine.entry.EntrySink;
 import io.cairn.engine.entry.FunctionLibrary;
 import io.cairn.engine.keyspace.CommandBatch;
 import io.cairn.engine.rows.Family;
-import io.cairn.engine.rows.ReadMode;
+import io.cairn.engine.rows.ReadOptions;
 import io.cairn.engine.rows.RowBatch;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowView;
@@ -86,7 +86,7 @@ public final class Libraries {
     /** Sends all stored libraries to the sink. */
     public static void drain(RowView view, EntrySink sink) throws IOException {
         List<FunctionLibrary> all;
-        try (RowCursor cursor = view.cursor(Family.SYSTEM, FROM, TO, ReadMode.DISK)) {
+        try (RowCursor cursor = view.cursor(Family.SYSTEM, FROM, TO, ReadOptions.DISK)) {
             all = all(cursor);
         }
         for (FunctionLibrary library : all) {

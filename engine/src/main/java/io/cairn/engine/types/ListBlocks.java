@@ -1,7 +1,7 @@
 package io.cairn.engine.types;
 
 import io.cairn.engine.rows.Family;
-import io.cairn.engine.rows.ReadMode;
+import io.cairn.engine.rows.ReadOptions;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowView;
 import io.cairn.engine.rows.WouldBlockException;
@@ -63,7 +63,7 @@ final class ListBlocks implements AutoCloseable {
             reading(key, false);
         }
         try {
-            return view.get(Family.ROWS, key, ReadMode.DISK);
+            return view.get(Family.ROWS, key, ReadOptions.DISK);
         } catch (WouldBlockException e) {
             reading(key, true);
             throw e;
@@ -95,8 +95,8 @@ final class ListBlocks implements AutoCloseable {
                         Family.ROWS,
                         ListRows.key(version, ListBlock.number(from)),
                         ListRows.key(version, number + 1),
-                        ReadMode.DISK)
-                : view.cursor(Family.ROWS, key, ListRows.key(version, ListBlock.number(to) + 1), ReadMode.DISK);
+                        ReadOptions.DISK)
+                : view.cursor(Family.ROWS, key, ListRows.key(version, ListBlock.number(to) + 1), ReadOptions.DISK);
         cursor = rows;
         if (backward) {
             rows.seekToLast();

@@ -6,7 +6,7 @@ import io.cairn.engine.keyspace.CommandBatch;
 import io.cairn.engine.keyspace.Encoding;
 import io.cairn.engine.keyspace.MetaRow;
 import io.cairn.engine.rows.Family;
-import io.cairn.engine.rows.ReadMode;
+import io.cairn.engine.rows.ReadOptions;
 import io.cairn.engine.rows.RowView;
 import io.cairn.engine.rows.StorageException;
 import io.cairn.engine.rows.WouldBlockException;
@@ -460,7 +460,7 @@ final class ListRows {
                     sink.element(
                             block.isOutside()
                                     ? outside(
-                                            view.get(Family.ROWS, outsideKey(version, position), ReadMode.DISK),
+                                            view.get(Family.ROWS, outsideKey(version, position), ReadOptions.DISK),
                                             version,
                                             position)
                                     : block.copy());

@@ -5,7 +5,7 @@ import io.cairn.engine.keyspace.KeyHash;
 import io.cairn.engine.keyspace.Keyspace;
 import io.cairn.engine.keyspace.MetaRow;
 import io.cairn.engine.rows.Family;
-import io.cairn.engine.rows.ReadMode;
+import io.cairn.engine.rows.ReadOptions;
 import io.cairn.engine.rows.RowStore;
 import java.util.ArrayList;
 import java.util.List;
@@ -33,7 +33,7 @@ public final class RowReads {
         int namespace = keyspace.state().namespace(db, key);
         int hash = KeyHash.of(namespace, key);
         if (store.peekPrefix(hash, namespace, key, 1) == null) {
-            reads.add(() -> store.meta(hash, namespace, key, ReadMode.DISK));
+            reads.add(() -> store.meta(hash, namespace, key, ReadOptions.DISK));
         }
     }
 
@@ -41,13 +41,13 @@ public final class RowReads {
     public void elements(int db, byte[] key, List<byte[]> elements) {
         RowStore store = keyspace.store();
         int namespace = keyspace.state().namespace(db, key);
-        byte[] meta = store.meta(KeyHash.of(namespace, key), namespace, key, ReadMode.DISK);
+        byte[] meta = store.meta(KeyHash.of(namespace, key), namespace, key, ReadOptions.DISK);
         if (meta == null || !MetaRow.inRows(meta)) {
             return;
         }
         long version = MetaRow.version(meta);
         for (byte[] element : elements) {
-            reads.add(() -> store.get(Family.ROWS, ElementRows.key(version, element), ReadMode.DISK));
+            reads.add(() -> store.get(Family.ROWS, ElementRows.key(version, element), ReadOptions.DISK));
         }
     }
 

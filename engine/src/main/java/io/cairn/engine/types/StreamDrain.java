@@ -6,7 +6,7 @@ import io.cairn.engine.entry.StreamPart;
 import io.cairn.engine.entry.ValueType;
 import io.cairn.engine.keyspace.MetaRow;
 import io.cairn.engine.rows.Family;
-import io.cairn.engine.rows.ReadMode;
+import io.cairn.engine.rows.ReadOptions;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowView;
 import io.cairn.engine.rows.StorageException;
@@ -188,7 +188,7 @@ final class StreamDrain {
     }
 
     private RowCursor cursor(byte[] from, byte[] to) {
-        return view.cursor(Family.ROWS, from, to, ReadMode.DISK);
+        return view.cursor(Family.ROWS, from, to, ReadOptions.DISK);
     }
 
     private void expect(String what, long counted, long found) {

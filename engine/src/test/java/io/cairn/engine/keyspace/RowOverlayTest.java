@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
 import io.cairn.engine.rows.Family;
-import io.cairn.engine.rows.ReadMode;
+import io.cairn.engine.rows.ReadOptions;
 import io.cairn.engine.rows.RowBatch;
 import io.cairn.engine.rows.RowChanges;
 import io.cairn.engine.rows.RowCursor;
@@ -95,7 +95,7 @@ class RowOverlayTest {
                     int to = from + random.nextInt(100 - from);
                     List<String> expected = new ArrayList<>();
                     model.subMap(from, to).forEach((key, value) -> expected.add(key + "=" + value));
-                    RowCursor cursor = store.cursor(Family.ROWS, key(from), key(to), ReadMode.DISK);
+                    RowCursor cursor = store.cursor(Family.ROWS, key(from), key(to), ReadOptions.DISK);
                     assertEquals(expected, rows(overlay.over(cursor, key(from), key(to))));
                 }
                 if (random.nextInt(100) == 0) {

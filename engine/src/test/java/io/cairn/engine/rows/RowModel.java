@@ -92,11 +92,11 @@ public final class RowModel {
                 int namespace = random.nextInt(3);
                 byte[] key = shortKey(random);
                 byte[] expected = rows.get(metaKey(namespace, key));
-                assertArrayEquals(expected, view.meta(KeyHash.of(namespace, key), namespace, key, ReadMode.DISK));
-                assertArrayEquals(expected, view.get(family, metaKey(namespace, key), ReadMode.DISK));
+                assertArrayEquals(expected, view.meta(KeyHash.of(namespace, key), namespace, key, ReadOptions.DISK));
+                assertArrayEquals(expected, view.get(family, metaKey(namespace, key), ReadOptions.DISK));
             } else {
                 byte[] key = key(random, family);
-                assertArrayEquals(rows.get(key), view.get(family, key, ReadMode.DISK));
+                assertArrayEquals(rows.get(key), view.get(family, key, ReadOptions.DISK));
             }
         }
     }
@@ -111,7 +111,7 @@ public final class RowModel {
         }
         TreeMap<byte[], byte[]> rows = families[family.ordinal()];
         NavigableMap<byte[], byte[]> range = to == null ? rows.tailMap(from, true) : rows.subMap(from, true, to, false);
-        try (RowCursor cursor = view.cursor(family, from, to, ReadMode.DISK)) {
+        try (RowCursor cursor = view.cursor(family, from, to, ReadOptions.DISK)) {
             byte[] at = key(random, family);
             Map.Entry<byte[], byte[]> expected;
             switch (random.nextInt(4)) {
@@ -147,7 +147,7 @@ public final class RowModel {
     }
 
     private void checkAll(RowView view, Family family) {
-        try (RowCursor cursor = view.cursor(family, new byte[0], null, ReadMode.DISK)) {
+        try (RowCursor cursor = view.cursor(family, new byte[0], null, ReadOptions.DISK)) {
             cursor.seekToFirst();
             for (Map.Entry<byte[], byte[]> row : families[family.ordinal()].entrySet()) {
                 same(row, cursor);

@@ -10,7 +10,7 @@ import io.cairn.engine.keyspace.Keyspace;
 import io.cairn.engine.keyspace.Limits;
 import io.cairn.engine.keyspace.MetaRow;
 import io.cairn.engine.rows.Family;
-import io.cairn.engine.rows.ReadMode;
+import io.cairn.engine.rows.ReadOptions;
 import io.cairn.engine.rows.RowHash;
 import io.cairn.engine.rows.RowStore;
 import io.cairn.engine.rows.disk.RocksRowStore;
@@ -173,7 +173,7 @@ class ElementFetchTest {
                 });
         EngineContext handle = new EngineContext();
         handle.keyspace(new Keyspace(watched, null, AppliedState.empty(LogIdentity.of("f".repeat(40)), 16, 0, -1)));
-        assertEquals(null, watched.get(Family.ROWS, new byte[12], ReadMode.DISK));
+        assertEquals(null, watched.get(Family.ROWS, new byte[12], ReadOptions.DISK));
         return handle;
     }
 }

@@ -1,7 +1,7 @@
 package io.cairn.engine.types;
 
 import io.cairn.engine.rows.Family;
-import io.cairn.engine.rows.ReadMode;
+import io.cairn.engine.rows.ReadOptions;
 import io.cairn.engine.rows.RowBatch;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowRange;
@@ -40,27 +40,27 @@ public final class ReluctantStore implements RowStore {
         return openCursors.get();
     }
 
-    private void balk(ReadMode mode) {
-        if (mode == ReadMode.MEMORY && random.nextInt(oneIn) == 0) {
+    private void balk(ReadOptions mode) {
+        if (!mode.mayWait() && random.nextInt(oneIn) == 0) {
             throw WouldBlockException.INSTANCE;
         }
     }
 
     @Override
-    public byte @Nullable [] get(Family family, byte[] key, ReadMode mode) {
+    public byte @Nullable [] get(Family family, byte[] key, ReadOptions mode) {
         balk(mode);
-        return store.get(family, key, ReadMode.DISK);
+        return store.get(family, key, ReadOptions.DISK);
     }
 
     @Override
-    public byte @Nullable [] meta(int hash, int namespace, byte[] key, ReadMode mode) {
+    public byte @Nullable [] meta(int hash, int namespace, byte[] key, ReadOptions mode) {
         balk(mode);
-        return store.meta(hash, namespace, key, ReadMode.DISK);
+        return store.meta(hash, namespace, key, ReadOptions.DISK);
     }
 
     @Override
-    public RowCursor cursor(Family family, byte[] from, byte @Nullable [] to, ReadMode mode) {
-        RowCursor cursor = store.cursor(family, from, to, ReadMode.DISK);
+    public RowCursor cursor(Family family, byte[] from, byte @Nullable [] to, ReadOptions mode) {
+        RowCursor cursor = store.cursor(family, from, to, ReadOptions.DISK);
         openCursors.incrementAndGet();
         return new RowCursor() {
             @Override
@@ -123,9 +123,9 @@ public final class ReluctantStore implements RowStore {
     }
 
     @Override
-    public RowCursor.@Nullable Pick randomKey(int namespace, long count, ReadMode mode, RandomGenerator generator) {
+    public RowCursor.@Nullable Pick randomKey(int namespace, long count, ReadOptions mode, RandomGenerator generator) {
         balk(mode);
-        return store.randomKey(namespace, count, ReadMode.DISK, generator);
+        return store.randomKey(namespace, count, ReadOptions.DISK, generator);
     }
 
     @Override

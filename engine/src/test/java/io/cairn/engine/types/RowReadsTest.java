@@ -11,7 +11,7 @@ import io.cairn.engine.keyspace.KeyHash;
 import io.cairn.engine.keyspace.Limits;
 import io.cairn.engine.keyspace.MetaRow;
 import io.cairn.engine.rows.Family;
-import io.cairn.engine.rows.ReadMode;
+import io.cairn.engine.rows.ReadOptions;
 import io.cairn.engine.rows.RowStore;
 import io.cairn.engine.rows.WouldBlockException;
 import io.cairn.engine.rows.disk.RocksRowStore;
@@ -36,7 +36,7 @@ class RowReadsTest {
         return store;
     }
 
-    private byte[] meta(RowStore store, byte[] key, ReadMode mode) {
+    private byte[] meta(RowStore store, byte[] key, ReadOptions mode) {
         int namespace = handle.keyspace().state().namespace(0, key);
         return store.meta(KeyHash.of(namespace, key), namespace, key, mode);
     }
@@ -62,7 +62,7 @@ class RowReadsTest {
     void bringsRowsOfKeysAndElementsIntoMemory() {
         fill();
         try (RowStore store = open()) {
-            assertThrows(WouldBlockException.class, () -> meta(store, bytes("key 7"), ReadMode.MEMORY));
+            assertThrows(WouldBlockException.class, () -> meta(store, bytes("key 7"), ReadOptions.MEMORY));
             RowReads reads = new RowReads(handle);
             reads.key(0, bytes("key 7"));
             reads.key(0, bytes("missing"));
@@ -71,10 +71,10 @@ class RowReadsTest {
             reads.elements(0, bytes("missing"), List.of(bytes("member 1")));
             assertEquals(4, reads.all().size());
             reads.all().forEach(Runnable::run);
-            assertNotNull(meta(store, bytes("key 7"), ReadMode.MEMORY));
+            assertNotNull(meta(store, bytes("key 7"), ReadOptions.MEMORY));
             long hits = store.stats().get("element_cache_hits");
-            long version = MetaRow.version(meta(store, SET, ReadMode.MEMORY));
-            assertNotNull(store.get(Family.ROWS, ElementRows.key(version, bytes("member 4999")), ReadMode.MEMORY));
+            long version = MetaRow.version(meta(store, SET, ReadOptions.MEMORY));
+            assertNotNull(store.get(Family.ROWS, ElementRows.key(version, bytes("member 4999")), ReadOptions.MEMORY));
             assertTrue(store.stats().get("element_cache_hits") > hits);
 
             RowReads again = new RowReads(handle);

@@ -7,7 +7,7 @@ import io.cairn.engine.keyspace.AppliedState;
 import io.cairn.engine.keyspace.MetaRow;
 import io.cairn.engine.keyspace.SystemRows;
 import io.cairn.engine.rows.Family;
-import io.cairn.engine.rows.ReadMode;
+import io.cairn.engine.rows.ReadOptions;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowView;
 import io.cairn.engine.types.StoredValues;
@@ -81,7 +81,7 @@ final class Contents {
                 long due = MetaRow.expireAtMillis(row);
                 if (due != MetaRow.NO_EXPIRY) {
                     withExpiry++;
-                    if (view.get(Family.EXPIRES, SystemRows.expiry(due, namespace, key), ReadMode.DISK) == null) {
+                    if (view.get(Family.EXPIRES, SystemRows.expiry(due, namespace, key), ReadOptions.DISK) == null) {
                         faults.add("not in the expiry index: db " + db + " " + text(key));
                     }
                 }
@@ -105,12 +105,12 @@ final class Contents {
                 Family.META,
                 SystemRows.namespaceStart(namespace),
                 SystemRows.namespaceStart(namespace + 1),
-                ReadMode.DISK);
+                ReadOptions.DISK);
     }
 
     private void checkExpiryIndex(long expected) {
         long found = 0;
-        try (RowCursor cursor = view.cursor(Family.EXPIRES, SystemRows.EMPTY, null, ReadMode.DISK)) {
+        try (RowCursor cursor = view.cursor(Family.EXPIRES, SystemRows.EMPTY, null, ReadOptions.DISK)) {
             for (cursor.seekToFirst(); cursor.valid(); cursor.next()) {
                 byte[] entry = cursor.key();
                 byte[] key = Arrays.copyOfRange(entry, 12, entry.length);
@@ -124,7 +124,7 @@ final class Contents {
 
     /** Rows of a version that no key has must at least be marked as garbage. */
     private void checkRows() {
-        try (RowCursor marks = view.cursor(Family.SYSTEM, SystemRows.EMPTY, null, ReadMode.DISK)) {
+        try (RowCursor marks = view.cursor(Family.SYSTEM, SystemRows.EMPTY, null, ReadOptions.DISK)) {
             for (marks.seekToFirst(); marks.valid(); marks.next()) {
                 ByteBuffer mark = ByteBuffer.wrap(marks.key());
                 byte kind = mark.get();
@@ -137,7 +137,7 @@ final class Contents {
         }
         for (Family family : new Family[] {Family.ROWS, Family.SCORES}) {
             Set<Long> orphans = new HashSet<>();
-            try (RowCursor rows = view.cursor(family, SystemRows.EMPTY, null, ReadMode.DISK)) {
+            try (RowCursor rows = view.cursor(family, SystemRows.EMPTY, null, ReadOptions.DISK)) {
                 for (rows.seekToFirst(); rows.valid(); rows.next()) {
                     long version = ByteBuffer.wrap(rows.key()).getLong();
                     if (!versions.contains(version)) {

@@ -6,7 +6,7 @@ import io.cairn.engine.keyspace.Limits;
 import io.cairn.engine.keyspace.MetaRow;
 import io.cairn.engine.keyspace.SystemRows;
 import io.cairn.engine.rows.Family;
-import io.cairn.engine.rows.ReadMode;
+import io.cairn.engine.rows.ReadOptions;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.memory.MemoryRowStore;
 import io.cairn.engine.types.StoredValues;
@@ -87,7 +87,7 @@ final class ReplayableTest {
     /** Each key with its type and what its value comes to. */
     private static Map<String, String> digests(MemoryRowStore store) throws IOException {
         Map<String, String> digests = new TreeMap<>();
-        try (RowCursor keys = store.cursor(Family.META, SystemRows.EMPTY, null, ReadMode.DISK)) {
+        try (RowCursor keys = store.cursor(Family.META, SystemRows.EMPTY, null, ReadOptions.DISK)) {
             for (keys.seekToFirst(); keys.valid(); keys.next()) {
                 int namespace = ByteBuffer.wrap(keys.key()).getInt();
                 byte[] key = Arrays.copyOfRange(keys.key(), Integer.BYTES, keys.key().length);

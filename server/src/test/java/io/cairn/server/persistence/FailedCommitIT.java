@@ -7,7 +7,7 @@ import io.cairn.engine.keyspace.AppliedState;
 import io.cairn.engine.keyspace.EngineContext;
 import io.cairn.engine.keyspace.Keyspace;
 import io.cairn.engine.rows.Family;
-import io.cairn.engine.rows.ReadMode;
+import io.cairn.engine.rows.ReadOptions;
 import io.cairn.engine.rows.RowBatch;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowRange;
@@ -90,7 +90,7 @@ final class FailedCommitIT {
         }
 
         @Override
-        public RowCursor.@Nullable Pick randomKey(int namespace, long count, ReadMode mode, RandomGenerator random) {
+        public RowCursor.@Nullable Pick randomKey(int namespace, long count, ReadOptions mode, RandomGenerator random) {
             return rows.randomKey(namespace, count, mode, random);
         }
 
@@ -146,17 +146,17 @@ final class FailedCommitIT {
         }
 
         @Override
-        public byte @Nullable [] get(Family family, byte[] key, ReadMode mode) {
+        public byte @Nullable [] get(Family family, byte[] key, ReadOptions mode) {
             return rows.get(family, key, mode);
         }
 
         @Override
-        public byte @Nullable [] meta(int hash, int namespace, byte[] key, ReadMode mode) {
+        public byte @Nullable [] meta(int hash, int namespace, byte[] key, ReadOptions mode) {
             return rows.meta(hash, namespace, key, mode);
         }
 
         @Override
-        public RowCursor cursor(Family family, byte[] from, byte @Nullable [] to, ReadMode mode) {
+        public RowCursor cursor(Family family, byte[] from, byte @Nullable [] to, ReadOptions mode) {
             return rows.cursor(family, from, to, mode);
         }
 

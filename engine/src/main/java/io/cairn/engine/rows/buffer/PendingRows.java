@@ -2,7 +2,7 @@ package io.cairn.engine.rows.buffer;
 
 import io.cairn.engine.rows.BatchRows;
 import io.cairn.engine.rows.Family;
-import io.cairn.engine.rows.ReadMode;
+import io.cairn.engine.rows.ReadOptions;
 import io.cairn.engine.rows.Refusal;
 import io.cairn.engine.rows.RowChanges;
 import io.cairn.engine.rows.RowCursor;
@@ -121,7 +121,7 @@ public final class PendingRows {
      * Cursors over the rows of a range that wait, to be laid over RocksDB's, those of the newer window first. A cursor that is opened
      * there afterwards misses none; what is applied meanwhile is found in both places, which makes no difference.
      */
-    public List<RowCursor> parts(Family family, byte[] from, byte @Nullable [] to, ReadMode mode) {
+    public List<RowCursor> parts(Family family, byte[] from, byte @Nullable [] to, ReadOptions mode) {
         place();
         Windows now = windows;
         List<RowCursor> parts = new ArrayList<>();
@@ -138,27 +138,27 @@ public final class PendingRows {
             Family family,
             byte[] from,
             byte @Nullable [] to,
-            ReadMode mode,
+            ReadOptions mode,
             List<RowCursor> into) {
         PendingTable table = window.table(family);
         if (!table.mayHave(from, to)) {
             return;
         }
-        if (mode == ReadMode.MEMORY && table.unsorted() > SORTED_AT_ONCE) {
+        if (!mode.mayWait() && table.unsorted() > SORTED_AT_ONCE) {
             throw WouldBlockException.INSTANCE; // that much work is not for an event loop
         }
         table.parts(from, to, into);
     }
 
     /** Makes RocksDB have all rows of a range that were added before the call, so that a cursor sees them. */
-    public void settle(Family family, byte[] from, byte @Nullable [] to, ReadMode mode) {
+    public void settle(Family family, byte[] from, byte @Nullable [] to, ReadOptions mode) {
         place();
         Windows now = windows;
         PendingWindow applied = now.applied;
         if (!now.active.mayHave(family, from, to) && (applied == null || !applied.mayHave(family, from, to))) {
             return;
         }
-        if (mode == ReadMode.DISK) {
+        if (mode.mayWait()) {
             drain();
             return;
         }

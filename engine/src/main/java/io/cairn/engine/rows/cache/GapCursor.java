@@ -1,6 +1,6 @@
 package io.cairn.engine.rows.cache;
 
-import io.cairn.engine.rows.ReadMode;
+import io.cairn.engine.rows.ReadOptions;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.WouldBlockException;
 import java.util.Arrays;
@@ -32,11 +32,11 @@ public final class GapCursor implements RowCursor {
     private RowCursor cursor;
     private byte @Nullable [] key; // of the row that the cursor is on, if it is known
 
-    public GapCursor(Gaps gaps, byte[] from, byte[] to, ReadMode mode, Opener opener) {
+    public GapCursor(Gaps gaps, byte[] from, byte[] to, ReadOptions mode, Opener opener) {
         this.gaps = gaps;
         this.from = from;
         this.to = to;
-        this.mayLook = mode == ReadMode.DISK;
+        this.mayLook = mode.mayWait();
         this.opener = opener;
         this.cursor = opener.open(false);
     }

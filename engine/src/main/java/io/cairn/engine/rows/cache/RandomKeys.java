@@ -3,7 +3,7 @@ package io.cairn.engine.rows.cache;
 import io.cairn.engine.rows.BatchRows;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.MetaKey;
-import io.cairn.engine.rows.ReadMode;
+import io.cairn.engine.rows.ReadOptions;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.WouldBlockException;
 import java.util.ArrayList;
@@ -13,7 +13,7 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Draws keys at random, with {@link Landmarks} of the namespaces that were drawn from last.
+ * Draws keys at random, with a {@link KeySample} of each namespace that was drawn from last.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -21,7 +21,7 @@ public final class RandomKeys implements CommitListener {
     /** Few clients draw keys at random, and from few databases. */
     private static final int NAMESPACES_MAX = 8;
 
-    private volatile List<Landmarks> landmarks = List.of();
+    private volatile List<KeySample> samples = List.of();
 
     /**
      * A row of META drawn from a namespace that has about {@code count}; null if there is none.
@@ -29,9 +29,9 @@ public final class RandomKeys implements CommitListener {
      * @param opener opens a cursor from a key to the end of the namespace that sees what was written before the call
      */
     public RowCursor.@Nullable Pick draw(
-            int namespace, long count, ReadMode mode, RandomGenerator random, Function<byte[], RowCursor> opener) {
-        Landmarks known = landmarks(namespace, count);
-        if (!known.areAll() && mode == ReadMode.MEMORY) {
+            int namespace, long count, ReadOptions mode, RandomGenerator random, Function<byte[], RowCursor> opener) {
+        KeySample known = samples(namespace, count);
+        if (!known.areAll() && !mode.mayWait()) {
             throw WouldBlockException.INSTANCE;
         }
         boolean all = known.learn(opener);
@@ -42,27 +42,27 @@ public final class RandomKeys implements CommitListener {
         }
     }
 
-    private Landmarks landmarks(int namespace, long count) {
-        for (Landmarks each : landmarks) {
+    private KeySample samples(int namespace, long count) {
+        for (KeySample each : samples) {
             if (each.areOf(namespace, count)) {
                 return each;
             }
         }
-        Landmarks fresh = new Landmarks(namespace, count);
+        KeySample fresh = new KeySample(namespace, count);
         synchronized (this) {
-            List<Landmarks> next = new ArrayList<>(List.of(fresh));
-            landmarks.stream()
+            List<KeySample> next = new ArrayList<>(List.of(fresh));
+            samples.stream()
                     .filter(each -> !each.areOf(namespace))
                     .limit(NAMESPACES_MAX - 1)
                     .forEach(next::add);
-            landmarks = List.copyOf(next);
+            samples = List.copyOf(next);
         }
         return fresh;
     }
 
     @Override
     public void committed(BatchRows batch) {
-        for (Landmarks each : landmarks) {
+        for (KeySample each : samples) {
             batch.of(Family.META).visit(each);
         }
     }

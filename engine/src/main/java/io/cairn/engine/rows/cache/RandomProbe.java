@@ -6,7 +6,7 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Picks a key at random from ordered rows without counting them, while {@link Landmarks} are not known.
+ * Picks a key at random from ordered rows without counting them, while the {@link KeySample} is not whole.
  *
  * <p>Descends from byte to byte: of the keys that begin as chosen so far, the first and the last are looked up; bytes they
  * share are taken over, and the first in which they differ is drawn between the two. So where keys differ in digits each

@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Reads take no lock; commits, and readers that add what they found, do. Each key has a stamp, as {@link CommitListener} explains.
  *
  * <p>Of a version that began while the cache was there it may have every row, but for a few that it knows of ({@link
- * WholeVersions}). What else it lacks of such a version is not there: RocksDB need not be asked, which takes longest to find out
+ * CompleteCollections}). What else it lacks of such a version is not there: RocksDB need not be asked, which takes longest to find out
  * what it does not have.
  *
  * <p>Rows of a namespace or a version that has ended are not searched for: they are never read again, no other gets its number, and
@@ -133,7 +133,7 @@ public final class RowCache implements CommitListener {
     /** Behind all rows of those. */
     private long endedTo;
 
-    private final WholeVersions whole = new WholeVersions();
+    private final CompleteCollections whole = new CompleteCollections();
     private volatile Contents contents;
 
     /** Whether many of the rows that were the oldest last had been read since they came. */

@@ -5,7 +5,7 @@ import io.cairn.engine.rows.CorruptStoreException;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.MergedCursor;
 import io.cairn.engine.rows.MetaKey;
-import io.cairn.engine.rows.ReadMode;
+import io.cairn.engine.rows.ReadOptions;
 import io.cairn.engine.rows.RowBatch;
 import io.cairn.engine.rows.RowChanges;
 import io.cairn.engine.rows.RowCursor;
@@ -197,7 +197,7 @@ public final class RocksRowStore implements RowStore {
     // ---- reads
 
     @Override
-    public byte @Nullable [] get(Family family, byte[] key, ReadMode mode) {
+    public byte @Nullable [] get(Family family, byte[] key, ReadOptions mode) {
         if (family == Family.META) {
             pending.drain(); // the hash under which the row waits is not known here
             return database.get(family, key, mode);
@@ -206,17 +206,7 @@ public final class RocksRowStore implements RowStore {
     }
 
     @Override
-    public byte @Nullable [] element(byte[] key, ReadMode mode, boolean passing) {
-        if (!passing || elements == null) {
-            return get(Family.ROWS, key, mode);
-        }
-        int hash = RowHash.of(key);
-        byte[] cached = elements.find(hash, 0, key);
-        return cached == RowCache.MISS ? behindCache(Family.ROWS, hash, 0, key, mode) : ofCache(cached);
-    }
-
-    @Override
-    public byte @Nullable [] meta(int hash, int namespace, byte[] key, ReadMode mode) {
+    public byte @Nullable [] meta(int hash, int namespace, byte[] key, ReadOptions mode) {
         return find(metas, Family.META, hash, namespace, key, mode);
     }
 
@@ -237,7 +227,7 @@ public final class RocksRowStore implements RowStore {
 
     /** Looks where the newest rows are first: cache, rows that wait, RocksDB. */
     private byte @Nullable [] find(
-            @Nullable RowCache cache, Family family, int hash, int namespace, byte[] key, ReadMode mode) {
+            @Nullable RowCache cache, Family family, int hash, int namespace, byte[] key, ReadOptions mode) {
         if (cache == null) {
             return behindCache(family, hash, namespace, key, mode);
         }
@@ -250,11 +240,13 @@ public final class RocksRowStore implements RowStore {
         }
         int stamp = cache.stamp(hash);
         byte[] row = behindCache(family, hash, namespace, key, mode);
-        cache.fill(hash, namespace, key, row, stamp);
+        if (family == Family.META || mode.fillsCaches()) {
+            cache.fill(hash, namespace, key, row, stamp);
+        }
         return row;
     }
 
-    private byte @Nullable [] behindCache(Family family, int hash, int namespace, byte[] key, ReadMode mode) {
+    private byte @Nullable [] behindCache(Family family, int hash, int namespace, byte[] key, ReadOptions mode) {
         byte[] row = pending.find(family, hash, namespace, key);
         return row == null ? database.get(family, family.fullKey(namespace, key), mode) : orNull(row);
     }
@@ -269,16 +261,7 @@ public final class RocksRowStore implements RowStore {
     }
 
     @Override
-    public RowCursor cursor(Family family, byte[] from, byte @Nullable [] to, ReadMode mode) {
-        return cursor(family, from, to, mode, true);
-    }
-
-    @Override
-    public RowCursor passing(Family family, byte[] from, byte @Nullable [] to, ReadMode mode) {
-        return cursor(family, from, to, mode, false);
-    }
-
-    private RowCursor cursor(Family family, byte[] from, byte @Nullable [] to, ReadMode mode, boolean keeps) {
+    public RowCursor cursor(Family family, byte[] from, byte @Nullable [] to, ReadOptions mode) {
         Gaps empty = gaps.get(family);
         if (empty != null) {
             return overGaps(empty, family, from, to, mode);
@@ -286,7 +269,8 @@ public final class RocksRowStore implements RowStore {
         RangeCache known = ranges;
         if (known != null && to != null) {
             requireOpen();
-            RowCursor cursor = known.cursor(family, from, to, keeps, new BehindRanges(family, from, to, mode));
+            RowCursor cursor =
+                    known.cursor(family, from, to, mode.fillsCaches(), new BehindRanges(family, from, to, mode));
             if (cursor != null) {
                 return cursor;
             }
@@ -294,7 +278,7 @@ public final class RocksRowStore implements RowStore {
         return behindRanges(family, from, to, mode);
     }
 
-    private RowCursor overGaps(Gaps empty, Family family, byte[] from, byte @Nullable [] to, ReadMode mode) {
+    private RowCursor overGaps(Gaps empty, Family family, byte[] from, byte @Nullable [] to, ReadOptions mode) {
         if (to == null) {
             pending.settle(family, from, to, mode);
             return database.cursor(family, empty.behind(from), to, mode);
@@ -306,14 +290,14 @@ public final class RocksRowStore implements RowStore {
     }
 
     @Override
-    public RowCursor.@Nullable Pick randomKey(int namespace, long count, ReadMode mode, RandomGenerator random) {
+    public RowCursor.@Nullable Pick randomKey(int namespace, long count, ReadOptions mode, RandomGenerator random) {
         byte[] end = MetaKey.of(namespace + 1, new byte[0]);
         return randomKeys.draw(namespace, count, mode, random, from -> cursor(Family.META, from, end, mode));
     }
 
     @Override
     public List<RowCursor.Pick> random(
-            Family family, byte[] from, byte[] to, long count, int wanted, ReadMode mode, RandomGenerator random) {
+            Family family, byte[] from, byte[] to, long count, int wanted, ReadOptions mode, RandomGenerator random) {
         requireOpen();
         if (elements == null || ranges == null) {
             return List.of();
@@ -328,9 +312,9 @@ public final class RocksRowStore implements RowStore {
         private final Family family;
         private final byte[] from;
         private final byte[] to;
-        private final ReadMode mode;
+        private final ReadOptions mode;
 
-        BehindRanges(Family family, byte[] from, byte[] to, ReadMode mode) {
+        BehindRanges(Family family, byte[] from, byte[] to, ReadOptions mode) {
             this.family = family;
             this.from = from;
             this.to = to;
@@ -348,7 +332,7 @@ public final class RocksRowStore implements RowStore {
         }
     }
 
-    private RowCursor behindRanges(Family family, byte[] from, byte @Nullable [] to, ReadMode mode) {
+    private RowCursor behindRanges(Family family, byte[] from, byte @Nullable [] to, ReadOptions mode) {
         List<RowCursor> waiting = pending.parts(family, from, to, mode);
         RowCursor applied = database.cursor(family, from, to, mode);
         return waiting.isEmpty() ? applied : new MergedCursor(waiting, applied);

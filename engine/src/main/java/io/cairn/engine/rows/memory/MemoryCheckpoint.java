@@ -2,7 +2,7 @@ package io.cairn.engine.rows.memory;
 
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.MetaKey;
-import io.cairn.engine.rows.ReadMode;
+import io.cairn.engine.rows.ReadOptions;
 import io.cairn.engine.rows.RowChanges;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowView;
@@ -83,7 +83,7 @@ final class MemoryCheckpoint implements RowView {
     }
 
     @Override
-    public byte @Nullable [] get(Family family, byte[] key, ReadMode mode) {
+    public byte @Nullable [] get(Family family, byte[] key, ReadOptions mode) {
         requireOpen();
         MemoryTable table = tables[family.ordinal()];
         long prefix = table.prefix(key);
@@ -102,12 +102,12 @@ final class MemoryCheckpoint implements RowView {
     }
 
     @Override
-    public byte @Nullable [] meta(int hash, int namespace, byte[] key, ReadMode mode) {
+    public byte @Nullable [] meta(int hash, int namespace, byte[] key, ReadOptions mode) {
         return get(Family.META, MetaKey.of(namespace, key), mode);
     }
 
     @Override
-    public RowCursor cursor(Family family, byte[] from, byte @Nullable [] to, ReadMode mode) {
+    public RowCursor cursor(Family family, byte[] from, byte @Nullable [] to, ReadOptions mode) {
         requireOpen();
         return new MemoryCursor(tables[family.ordinal()], this, from, to);
     }

@@ -4,7 +4,7 @@ import io.cairn.engine.rows.BatchRows;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.KeyUsage;
 import io.cairn.engine.rows.MetaKey;
-import io.cairn.engine.rows.ReadMode;
+import io.cairn.engine.rows.ReadOptions;
 import io.cairn.engine.rows.RowBatch;
 import io.cairn.engine.rows.RowChanges;
 import io.cairn.engine.rows.RowCursor;
@@ -53,7 +53,7 @@ public final class MemoryRowStore implements RowStore {
     private int epoch;
 
     @Override
-    public byte @Nullable [] get(Family family, byte[] key, ReadMode mode) {
+    public byte @Nullable [] get(Family family, byte[] key, ReadOptions mode) {
         requireOpen();
         MemoryTable table = tables[family.ordinal()];
         Partition partition = table.partition(table.prefix(key));
@@ -68,21 +68,16 @@ public final class MemoryRowStore implements RowStore {
     }
 
     @Override
-    public byte @Nullable [] meta(int hash, int namespace, byte[] key, ReadMode mode) {
+    public byte @Nullable [] meta(int hash, int namespace, byte[] key, ReadOptions mode) {
         requireOpen();
         KeyNode node = node(hash, namespace, key);
         if (node == null) {
             return null;
         }
-        node.usage = usage.clock.used(node.usage);
+        if (mode.fillsCaches()) {
+            node.usage = usage.clock.used(node.usage);
+        }
         return node.row;
-    }
-
-    @Override
-    public byte @Nullable [] peekMeta(int hash, int namespace, byte[] key, ReadMode mode) {
-        requireOpen();
-        KeyNode node = node(hash, namespace, key);
-        return node == null ? null : node.row;
     }
 
     private @Nullable Partition keys(int namespace) {
@@ -118,17 +113,17 @@ public final class MemoryRowStore implements RowStore {
 
     @Override
     public byte @Nullable [] peekPrefix(int hash, int namespace, byte[] key, int most) {
-        return peekMeta(hash, namespace, key, ReadMode.MEMORY);
+        return meta(hash, namespace, key, ReadOptions.MEMORY_ONCE);
     }
 
     @Override
-    public RowCursor cursor(Family family, byte[] from, byte @Nullable [] to, ReadMode mode) {
+    public RowCursor cursor(Family family, byte[] from, byte @Nullable [] to, ReadOptions mode) {
         requireOpen();
         return new MemoryCursor(tables[family.ordinal()], null, from, to);
     }
 
     @Override
-    public RowCursor.@Nullable Pick randomKey(int namespace, long count, ReadMode mode, RandomGenerator random) {
+    public RowCursor.@Nullable Pick randomKey(int namespace, long count, ReadOptions mode, RandomGenerator random) {
         requireOpen();
         KeyNode node = randomNode(namespace, random);
         byte[] row = node == null ? null : node.row;

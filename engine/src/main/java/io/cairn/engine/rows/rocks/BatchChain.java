@@ -2,7 +2,7 @@ package io.cairn.engine.rows.rocks;
 
 import io.cairn.engine.rows.CorruptStoreException;
 import io.cairn.engine.rows.Family;
-import io.cairn.engine.rows.ReadMode;
+import io.cairn.engine.rows.ReadOptions;
 import io.cairn.engine.rows.RowCursor;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -45,7 +45,7 @@ final class BatchChain {
      */
     BatchChain(RocksDatabase database) {
         List<Long> found = new ArrayList<>();
-        try (RowCursor cursor = database.cursor(Family.SYSTEM, START, END, ReadMode.DISK)) {
+        try (RowCursor cursor = database.cursor(Family.SYSTEM, START, END, ReadOptions.DISK)) {
             for (cursor.seekToFirst(); cursor.valid(); cursor.next()) {
                 found.add(ByteBuffer.wrap(cursor.key()).getLong(1));
             }

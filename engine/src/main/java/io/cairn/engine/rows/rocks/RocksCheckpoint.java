@@ -2,7 +2,7 @@ package io.cairn.engine.rows.rocks;
 
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.MetaKey;
-import io.cairn.engine.rows.ReadMode;
+import io.cairn.engine.rows.ReadOptions;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowView;
 import io.cairn.engine.rows.StorageException;
@@ -51,17 +51,17 @@ public final class RocksCheckpoint implements RowView {
     }
 
     @Override
-    public byte @Nullable [] get(Family family, byte[] key, ReadMode mode) {
+    public byte @Nullable [] get(Family family, byte[] key, ReadOptions mode) {
         return database.get(family, key, mode);
     }
 
     @Override
-    public byte @Nullable [] meta(int hash, int namespace, byte[] key, ReadMode mode) {
+    public byte @Nullable [] meta(int hash, int namespace, byte[] key, ReadOptions mode) {
         return database.get(Family.META, MetaKey.of(namespace, key), mode);
     }
 
     @Override
-    public RowCursor cursor(Family family, byte[] from, byte @Nullable [] to, ReadMode mode) {
+    public RowCursor cursor(Family family, byte[] from, byte @Nullable [] to, ReadOptions mode) {
         return database.cursor(family, from, to, mode);
     }
 

@@ -1,7 +1,7 @@
 package io.cairn.engine.rows.rocks;
 
 import io.cairn.engine.rows.LargeRows;
-import io.cairn.engine.rows.ReadMode;
+import io.cairn.engine.rows.ReadOptions;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.StorageException;
 import io.cairn.engine.rows.WouldBlockException;
@@ -9,7 +9,6 @@ import java.util.Arrays;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.ColumnFamilyHandle;
-import org.rocksdb.ReadOptions;
 import org.rocksdb.ReadTier;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.RocksIterator;
@@ -27,7 +26,7 @@ final class RocksCursor implements RowCursor {
     private static final byte[] NOTHING = new byte[0];
 
     private final RocksDatabase database;
-    private final ReadOptions options;
+    private final org.rocksdb.ReadOptions options;
     private final @Nullable Slice lower;
     private final @Nullable Slice upper;
     private final RocksIterator iterator;
@@ -46,12 +45,13 @@ final class RocksCursor implements RowCursor {
             ColumnFamilyHandle handle,
             byte[] from,
             byte @Nullable [] to,
-            ReadMode mode,
+            ReadOptions mode,
             long skippedMax) {
         this.database = database;
-        this.options = new ReadOptions();
+        this.options = new org.rocksdb.ReadOptions();
         options.setMaxSkippableInternalKeys(skippedMax);
-        if (mode == ReadMode.MEMORY) {
+        options.setFillCache(mode.fillsCaches());
+        if (!mode.mayWait()) {
             options.setReadTier(ReadTier.BLOCK_CACHE_TIER);
         }
         this.lower = from.length == 0 ? null : new Slice(from);

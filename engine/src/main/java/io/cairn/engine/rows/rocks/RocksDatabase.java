@@ -3,7 +3,7 @@ package io.cairn.engine.rows.rocks;
 import io.cairn.engine.rows.CorruptStoreException;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.LargeRows;
-import io.cairn.engine.rows.ReadMode;
+import io.cairn.engine.rows.ReadOptions;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.StorageException;
 import io.cairn.engine.rows.WouldBlockException;
@@ -24,7 +24,6 @@ import org.rocksdb.ColumnFamilyHandle;
 import org.rocksdb.ColumnFamilyOptions;
 import org.rocksdb.KeyMayExist;
 import org.rocksdb.MutableColumnFamilyOptions;
-import org.rocksdb.ReadOptions;
 import org.rocksdb.ReadTier;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
@@ -66,9 +65,11 @@ public final class RocksDatabase {
     private final RocksDB db;
     private final RocksTuning tuning;
     private final ColumnFamilyHandle[] handles;
-    private final ReadOptions diskReads = new ReadOptions();
-    private final ReadOptions memoryReads = new ReadOptions().setReadTier(ReadTier.BLOCK_CACHE_TIER);
-    private final ReadOptions persistedReads = new ReadOptions().setReadTier(ReadTier.PERSISTED_TIER);
+    private final org.rocksdb.ReadOptions diskReads = new org.rocksdb.ReadOptions();
+    private final org.rocksdb.ReadOptions memoryReads =
+            new org.rocksdb.ReadOptions().setReadTier(ReadTier.BLOCK_CACHE_TIER);
+    private final org.rocksdb.ReadOptions persistedReads =
+            new org.rocksdb.ReadOptions().setReadTier(ReadTier.PERSISTED_TIER);
     private final Set<RocksCursor> cursors = ConcurrentHashMap.newKeySet();
     private final MemoryOdds[] memoryOdds =
             Stream.generate(MemoryOdds::new).limit(Family.values().length).toArray(MemoryOdds[]::new);
@@ -237,10 +238,10 @@ public final class RocksDatabase {
 
     // ---- reads
 
-    public byte @Nullable [] get(Family family, byte[] key, ReadMode mode) {
+    public byte @Nullable [] get(Family family, byte[] key, ReadOptions mode) {
         int stripe = gate.enter();
         try {
-            return mode == ReadMode.DISK ? read(family, key, diskReads) : readMemory(family, key);
+            return mode.mayWait() ? read(family, key, diskReads) : readMemory(family, key);
         } catch (RocksDBException e) {
             throw RocksFailures.ofRead(e);
         } finally {
@@ -260,7 +261,7 @@ public final class RocksDatabase {
         }
     }
 
-    private byte @Nullable [] read(Family family, byte[] key, ReadOptions how) throws RocksDBException {
+    private byte @Nullable [] read(Family family, byte[] key, org.rocksdb.ReadOptions how) throws RocksDBException {
         byte[] buffer = BUFFERS.get().value;
         ColumnFamilyHandle handle = handles[family.ordinal()];
         int length = db.get(handle, how, key, buffer);
@@ -323,13 +324,13 @@ public final class RocksDatabase {
         }
     }
 
-    public RowCursor cursor(Family family, byte[] from, byte @Nullable [] to, ReadMode mode) {
+    public RowCursor cursor(Family family, byte[] from, byte @Nullable [] to, ReadOptions mode) {
         // A thread that may not wait for the disk may not step over any number of deleted rows either.
-        return cursor(family, from, to, mode, mode == ReadMode.MEMORY ? SKIPPED_MAX : 0);
+        return cursor(family, from, to, mode, mode.mayWait() ? 0 : SKIPPED_MAX);
     }
 
     /** A cursor that gives up as {@link RocksCursor} says. */
-    public RowCursor cursor(Family family, byte[] from, byte @Nullable [] to, ReadMode mode, long skippedMax) {
+    public RowCursor cursor(Family family, byte[] from, byte @Nullable [] to, ReadOptions mode, long skippedMax) {
         int stripe = gate.enter();
         try {
             byte[] end = to == null && family == Family.SYSTEM ? BatchChain.START : to;
@@ -349,7 +350,7 @@ public final class RocksDatabase {
         byte[] middle = from;
         boolean half = false;
         long seen = 0;
-        try (RocksCursor cursor = (RocksCursor) cursor(family, low, high, ReadMode.DISK)) {
+        try (RocksCursor cursor = (RocksCursor) cursor(family, low, high, ReadOptions.DISK)) {
             if (backward) {
                 cursor.seekToLast();
             } else {
@@ -385,7 +386,7 @@ public final class RocksDatabase {
         byte[][] next = new byte[1][];
         ByteBuffer row = ByteBuffer.allocate(bytesMost);
         work("read " + family, open -> {
-            try (ReadOptions passing = new ReadOptions().setFillCache(false);
+            try (org.rocksdb.ReadOptions passing = new org.rocksdb.ReadOptions().setFillCache(false);
                     RocksIterator rows = open.newIterator(handle(family), passing)) {
                 rows.seek(from);
                 for (int i = 0; i < count && rows.isValid(); i++) {

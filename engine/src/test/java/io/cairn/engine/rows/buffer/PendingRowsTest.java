@@ -12,7 +12,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.engine.rows.BatchRows;
 import io.cairn.engine.rows.Family;
-import io.cairn.engine.rows.ReadMode;
+import io.cairn.engine.rows.ReadOptions;
 import io.cairn.engine.rows.RowChanges;
 import io.cairn.engine.rows.StorageException;
 import io.cairn.engine.rows.StoreFullException;
@@ -78,11 +78,11 @@ class PendingRowsTest {
         }
         rows.add(batch);
         // None of these waits for the blocked application.
-        rows.settle(Family.SYSTEM, bytes("c"), null, ReadMode.DISK);
-        rows.settle(Family.SYSTEM, bytes("a"), bytes("b"), ReadMode.DISK);
-        rows.settle(Family.SCORES, bytes(""), null, ReadMode.DISK);
+        rows.settle(Family.SYSTEM, bytes("c"), null, ReadOptions.DISK);
+        rows.settle(Family.SYSTEM, bytes("a"), bytes("b"), ReadOptions.DISK);
+        rows.settle(Family.SCORES, bytes(""), null, ReadOptions.DISK);
         blocked.countDown();
-        rows.settle(Family.SYSTEM, bytes("a"), null, ReadMode.DISK);
+        rows.settle(Family.SYSTEM, bytes("a"), null, ReadOptions.DISK);
         assertEquals(0, rows.rows());
         rows.close();
     }

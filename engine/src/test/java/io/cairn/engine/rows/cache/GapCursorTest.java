@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.cairn.engine.keyspace.KeyHash;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.MetaKey;
-import io.cairn.engine.rows.ReadMode;
+import io.cairn.engine.rows.ReadOptions;
 import io.cairn.engine.rows.RowBatch;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowStore;
@@ -68,7 +68,7 @@ class GapCursorTest {
         store.write(batch);
     }
 
-    private static List<Integer> walk(RowStore store, ReadMode mode) {
+    private static List<Integer> walk(RowStore store, ReadOptions mode) {
         List<Integer> found = new ArrayList<>();
         try (RowCursor cursor = store.cursor(Family.META, FROM, TO, mode)) {
             for (cursor.seekToFirst(); cursor.valid(); cursor.next()) {
@@ -88,16 +88,16 @@ class GapCursorTest {
             delete(store, keys / 2 + 1, keys - 1);
             store.flush();
             List<Integer> left = List.of(0, keys / 2, keys - 1);
-            assertThrows(WouldBlockException.class, () -> walk(store, ReadMode.MEMORY));
-            assertEquals(left, walk(store, ReadMode.DISK));
+            assertThrows(WouldBlockException.class, () -> walk(store, ReadOptions.MEMORY));
+            assertEquals(left, walk(store, ReadOptions.DISK));
             long before = store.stats().get("rows_skipped");
             for (int i = 0; i < 10; i++) {
-                assertEquals(left, walk(store, ReadMode.MEMORY));
+                assertEquals(left, walk(store, ReadOptions.MEMORY));
             }
             long skipped = store.stats().get("rows_skipped") - before;
             assertTrue(skipped <= 10 * 2 * (RocksDatabase.SKIPPED_MAX + 2), "skipped " + skipped);
             put(store, 100, 101);
-            assertEquals(List.of(0, 100, keys / 2, keys - 1), walk(store, ReadMode.DISK));
+            assertEquals(List.of(0, 100, keys / 2, keys - 1), walk(store, ReadOptions.DISK));
         }
     }
 
@@ -109,12 +109,12 @@ class GapCursorTest {
             put(store, 0, keys);
             store.flush();
             delete(store, 0, keys);
-            assertEquals(List.of(), walk(store, ReadMode.DISK));
+            assertEquals(List.of(), walk(store, ReadOptions.DISK));
             put(store, keys / 2, keys / 2 + 1);
             store.flush();
             delete(store, keys / 2, keys / 2 + 1);
-            assertEquals(List.of(), walk(store, ReadMode.DISK));
-            assertEquals(List.of(), walk(store, ReadMode.MEMORY));
+            assertEquals(List.of(), walk(store, ReadOptions.DISK));
+            assertEquals(List.of(), walk(store, ReadOptions.MEMORY));
         }
     }
 
@@ -139,7 +139,7 @@ class GapCursorTest {
             do {
                 last = !writer.isAlive();
                 Set<Integer> before = new TreeSet<>(written);
-                before.removeAll(new TreeSet<>(walk(store, ReadMode.DISK)));
+                before.removeAll(new TreeSet<>(walk(store, ReadOptions.DISK)));
                 assertEquals(Set.of(), before, "written, but not seen");
             } while (!last);
             writer.join();
@@ -154,7 +154,7 @@ class GapCursorTest {
         RowCursor cursor(boolean patient) {
             MemoryRowStore store = new MemoryRowStore();
             live.forEach(each -> put(store, each, each + 1));
-            RowCursor all = store.cursor(Family.META, FROM, TO, ReadMode.DISK);
+            RowCursor all = store.cursor(Family.META, FROM, TO, ReadOptions.DISK);
             return new RowCursor() {
                 private boolean valid;
 
@@ -258,7 +258,7 @@ class GapCursorTest {
                 }
                 default -> {
                     List<Integer> found = new ArrayList<>();
-                    try (RowCursor cursor = new GapCursor(gaps, FROM, TO, ReadMode.DISK, rows::cursor)) {
+                    try (RowCursor cursor = new GapCursor(gaps, FROM, TO, ReadOptions.DISK, rows::cursor)) {
                         for (cursor.seek(fullKey(number)); cursor.valid(); cursor.next()) {
                             found.add(number(cursor.key()));
                         }

@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.engine.rows.BatchRows;
 import io.cairn.engine.rows.Family;
-import io.cairn.engine.rows.ReadMode;
+import io.cairn.engine.rows.ReadOptions;
 import io.cairn.engine.rows.RowBatch;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowRange;
@@ -70,7 +70,7 @@ class GapsTest {
     private List<Long> due(long from, @Nullable Long to, int most) {
         List<Long> found = new ArrayList<>();
         byte[] begin = from == 0 ? NOTHING : due(from);
-        try (RowCursor cursor = store.cursor(Family.EXPIRES, begin, to == null ? null : due(to), ReadMode.DISK)) {
+        try (RowCursor cursor = store.cursor(Family.EXPIRES, begin, to == null ? null : due(to), ReadOptions.DISK)) {
             for (cursor.seekToFirst(); cursor.valid() && found.size() < most; cursor.next()) {
                 found.add(ByteBuffer.wrap(cursor.key()).getLong());
             }
@@ -116,7 +116,8 @@ class GapsTest {
 
     private int marks() {
         int found = 0;
-        try (RowCursor cursor = store.cursor(Family.SYSTEM, new byte[] {KIND}, new byte[] {KIND + 1}, ReadMode.DISK)) {
+        try (RowCursor cursor =
+                store.cursor(Family.SYSTEM, new byte[] {KIND}, new byte[] {KIND + 1}, ReadOptions.DISK)) {
             for (cursor.seekToFirst(); cursor.valid(); cursor.next()) {
                 found++;
             }

@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.engine.rows.Family;
-import io.cairn.engine.rows.ReadMode;
+import io.cairn.engine.rows.ReadOptions;
 import io.cairn.engine.rows.RowBatch;
 import io.cairn.engine.rows.RowModel;
 import io.cairn.engine.rows.rocks.RocksOptions;
@@ -82,7 +82,7 @@ class RocksCrashTest {
     }
 
     private static void check(RocksRowStore opened, long seed) {
-        byte[] last = opened.get(Family.EXPIRES, LAST, ReadMode.DISK);
+        byte[] last = opened.get(Family.EXPIRES, LAST, ReadOptions.DISK);
         long number = last == null ? 0 : ByteBuffer.wrap(last).getLong();
         RowModel model = new RowModel();
         RowBatch ignored = opened.newBatch();

@@ -9,7 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.engine.rows.Family;
-import io.cairn.engine.rows.ReadMode;
+import io.cairn.engine.rows.ReadOptions;
 import io.cairn.engine.rows.RowBatch;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowRange;
@@ -77,7 +77,7 @@ class RocksRowStoreTest extends RowStoreContract {
         }
         for (int i = 0; i < count; i++) {
             assertEquals(rows[i], meta(1, "k" + i));
-            assertEquals(rows[i], text(store.get(Family.ROWS, row(7, i), ReadMode.DISK)));
+            assertEquals(rows[i], text(store.get(Family.ROWS, row(7, i), ReadOptions.DISK)));
         }
         assertNull(meta(1, "unknown"));
     }
@@ -95,8 +95,8 @@ class RocksRowStoreTest extends RowStoreContract {
             Thread.onSpinWait();
         }
         assertEquals(row, meta(1, "k"));
-        assertEquals(row, text(store.get(Family.ROWS, row(7, 1), ReadMode.DISK)));
-        assertEquals("short", text(store.get(Family.ROWS, row(7, 2), ReadMode.DISK)));
+        assertEquals(row, text(store.get(Family.ROWS, row(7, 1), ReadOptions.DISK)));
+        assertEquals("short", text(store.get(Family.ROWS, row(7, 2), ReadOptions.DISK)));
     }
 
     @Test
@@ -107,10 +107,10 @@ class RocksRowStoreTest extends RowStoreContract {
         assertEquals("1", text(store.persisted(Family.SYSTEM, bytes("applied"))));
         write(batch -> batch.put(Family.SYSTEM, bytes("applied"), bytes("2")));
         assertEquals("1", text(store.persisted(Family.SYSTEM, bytes("applied"))));
-        assertEquals("2", text(store.get(Family.SYSTEM, bytes("applied"), ReadMode.DISK)));
+        assertEquals("2", text(store.get(Family.SYSTEM, bytes("applied"), ReadOptions.DISK)));
         store.close();
         store = open(directory.resolve("rows"));
-        assertEquals("1", text(store.get(Family.SYSTEM, bytes("applied"), ReadMode.DISK)));
+        assertEquals("1", text(store.get(Family.SYSTEM, bytes("applied"), ReadOptions.DISK)));
     }
 
     /** What waits for merges when the server ends would wait for as long as they last; the rows still have to be flushed then. */
@@ -128,9 +128,9 @@ class RocksRowStoreTest extends RowStoreContract {
         assertEquals(merged, store.stats().get("compaction_written_bytes"));
         write(batch -> batch.put(Family.ROWS, row(7, 3), bytes("last")));
         store = reopened(store);
-        assertNull(store.get(Family.ROWS, row(7, 1), ReadMode.DISK));
-        assertEquals("left", text(store.get(Family.ROWS, row(7, 2), ReadMode.DISK)));
-        assertEquals("last", text(store.get(Family.ROWS, row(7, 3), ReadMode.DISK)));
+        assertNull(store.get(Family.ROWS, row(7, 1), ReadOptions.DISK));
+        assertEquals("left", text(store.get(Family.ROWS, row(7, 2), ReadOptions.DISK)));
+        assertEquals("last", text(store.get(Family.ROWS, row(7, 3), ReadOptions.DISK)));
     }
 
     @Test
@@ -143,7 +143,7 @@ class RocksRowStoreTest extends RowStoreContract {
         });
         List<byte[]> keys = new ArrayList<>();
         for (Family family : List.of(Family.ROWS, Family.SCORES)) {
-            try (RowCursor cursor = store.cursor(family, row(7), row(8), ReadMode.DISK)) {
+            try (RowCursor cursor = store.cursor(family, row(7), row(8), ReadOptions.DISK)) {
                 for (cursor.seekToFirst(); cursor.valid(); cursor.next()) {
                     keys.add(cursor.key());
                 }
@@ -169,27 +169,27 @@ class RocksRowStoreTest extends RowStoreContract {
             batch.putMeta(hash(1, "k"), 1, bytes("k"), bytes("row"));
             batch.put(Family.SCORES, row(7, 1), new byte[0]);
         });
-        assertEquals("value", text(store.get(Family.ROWS, key, ReadMode.MEMORY)));
-        assertArrayEquals(new byte[0], store.get(Family.ROWS, member, ReadMode.MEMORY));
-        assertNull(store.get(Family.ROWS, row(8, 1), ReadMode.MEMORY));
+        assertEquals("value", text(store.get(Family.ROWS, key, ReadOptions.MEMORY)));
+        assertArrayEquals(new byte[0], store.get(Family.ROWS, member, ReadOptions.MEMORY));
+        assertNull(store.get(Family.ROWS, row(8, 1), ReadOptions.MEMORY));
         store = reopened(store);
 
-        assertThrows(WouldBlockException.class, () -> store.get(Family.ROWS, key, ReadMode.MEMORY));
-        assertThrows(WouldBlockException.class, () -> store.get(Family.ROWS, member, ReadMode.MEMORY));
-        assertThrows(WouldBlockException.class, () -> store.meta(hash(1, "k"), 1, bytes("k"), ReadMode.MEMORY));
-        try (RowCursor cursor = store.cursor(Family.SCORES, row(7), row(8), ReadMode.MEMORY)) {
+        assertThrows(WouldBlockException.class, () -> store.get(Family.ROWS, key, ReadOptions.MEMORY));
+        assertThrows(WouldBlockException.class, () -> store.get(Family.ROWS, member, ReadOptions.MEMORY));
+        assertThrows(WouldBlockException.class, () -> store.meta(hash(1, "k"), 1, bytes("k"), ReadOptions.MEMORY));
+        try (RowCursor cursor = store.cursor(Family.SCORES, row(7), row(8), ReadOptions.MEMORY)) {
             assertThrows(WouldBlockException.class, cursor::seekToFirst);
             assertFalse(cursor.valid());
             assertThrows(WouldBlockException.class, () -> cursor.seekForPrev(row(7, 5)));
         }
 
-        assertEquals("value", text(store.get(Family.ROWS, key, ReadMode.DISK)));
+        assertEquals("value", text(store.get(Family.ROWS, key, ReadOptions.DISK)));
         assertEquals("row", meta(1, "k"));
         assertEquals(1, count(store, Family.SCORES));
-        assertEquals("value", text(store.get(Family.ROWS, key, ReadMode.MEMORY)));
-        assertArrayEquals(new byte[0], store.get(Family.ROWS, member, ReadMode.MEMORY));
-        assertEquals("row", text(store.meta(hash(1, "k"), 1, bytes("k"), ReadMode.MEMORY)));
-        try (RowCursor cursor = store.cursor(Family.SCORES, row(7), row(8), ReadMode.MEMORY)) {
+        assertEquals("value", text(store.get(Family.ROWS, key, ReadOptions.MEMORY)));
+        assertArrayEquals(new byte[0], store.get(Family.ROWS, member, ReadOptions.MEMORY));
+        assertEquals("row", text(store.meta(hash(1, "k"), 1, bytes("k"), ReadOptions.MEMORY)));
+        try (RowCursor cursor = store.cursor(Family.SCORES, row(7), row(8), ReadOptions.MEMORY)) {
             cursor.seekToFirst();
             assertArrayEquals(row(7, 1), cursor.key());
             cursor.next();
@@ -198,18 +198,18 @@ class RocksRowStoreTest extends RowStoreContract {
     }
 
     @Test
-    void doesNotCacheRowsReadInPassing() {
+    void doesNotCacheRowsThatAreReadOnce() {
         byte[] key = row(7, 1);
         write(batch -> batch.put(Family.ROWS, key, bytes("value")));
         store = reopened(store);
-        assertEquals("value", text(store.element(key, ReadMode.DISK, true)));
+        assertEquals("value", text(store.get(Family.ROWS, key, ReadOptions.DISK_ONCE)));
         assertEquals(0, store.stats().get("element_cache_rows"));
-        assertEquals("value", text(store.element(key, ReadMode.MEMORY, true)));
-        assertEquals("value", text(store.element(key, ReadMode.MEMORY, false)));
+        assertEquals("value", text(store.get(Family.ROWS, key, ReadOptions.MEMORY_ONCE)));
+        assertEquals("value", text(store.get(Family.ROWS, key, ReadOptions.MEMORY)));
         assertEquals(1, store.stats().get("element_cache_rows"));
         write(batch -> batch.delete(Family.ROWS, key));
-        assertNull(store.element(key, ReadMode.MEMORY, true));
-        assertNull(store.element(row(7, 2), ReadMode.DISK, true));
+        assertNull(store.get(Family.ROWS, key, ReadOptions.MEMORY_ONCE));
+        assertNull(store.get(Family.ROWS, row(7, 2), ReadOptions.DISK_ONCE));
         assertEquals(1, store.stats().get("element_cache_rows"));
     }
 
@@ -222,15 +222,15 @@ class RocksRowStoreTest extends RowStoreContract {
             batch.put(Family.ROWS, longKey, longValue);
             batch.put(Family.ROWS, bytes("short"), longValue);
         });
-        assertArrayEquals(longValue, store.get(Family.ROWS, longKey, ReadMode.MEMORY));
-        assertArrayEquals(longValue, store.get(Family.ROWS, bytes("short"), ReadMode.MEMORY));
+        assertArrayEquals(longValue, store.get(Family.ROWS, longKey, ReadOptions.MEMORY));
+        assertArrayEquals(longValue, store.get(Family.ROWS, bytes("short"), ReadOptions.MEMORY));
     }
 
     @Test
     void showsAppliedRowsAsOfACursorsCreation() {
         write(batch -> batch.put(Family.ROWS, bytes("a"), bytes("1")));
         store.flush();
-        try (RowCursor cursor = store.cursor(Family.ROWS, new byte[0], null, ReadMode.DISK)) {
+        try (RowCursor cursor = store.cursor(Family.ROWS, new byte[0], null, ReadOptions.DISK)) {
             write(batch -> {
                 batch.put(Family.ROWS, bytes("a"), bytes("2"));
                 batch.put(Family.ROWS, bytes("b"), bytes("2"));
@@ -261,7 +261,7 @@ class RocksRowStoreTest extends RowStoreContract {
             readers.add(reader);
             reader.start();
         }
-        RowCursor left = store.cursor(Family.META, new byte[0], null, ReadMode.DISK);
+        RowCursor left = store.cursor(Family.META, new byte[0], null, ReadOptions.DISK);
         left.seekToFirst();
         warm.await();
         store.close();
@@ -281,9 +281,9 @@ class RocksRowStoreTest extends RowStoreContract {
                 String key = "k" + random.nextInt(2000);
                 switch (which) {
                     case 0 -> assertTrue(meta(1, key) != null);
-                    case 1 -> assertTrue(store.get(Family.META, fullKey(1, key), ReadMode.MEMORY) != null);
+                    case 1 -> assertTrue(store.get(Family.META, fullKey(1, key), ReadOptions.MEMORY) != null);
                     default -> {
-                        try (RowCursor cursor = store.cursor(Family.META, fullKey(1, key), null, ReadMode.DISK)) {
+                        try (RowCursor cursor = store.cursor(Family.META, fullKey(1, key), null, ReadOptions.DISK)) {
                             cursor.seekToFirst();
                             cursor.next();
                         }
@@ -338,7 +338,7 @@ class RocksRowStoreTest extends RowStoreContract {
         RocksOptions tuned = withWords(small, "level0_file_num_compaction_trigger=8; ttl=60", "max_subcompactions=2");
         try (RocksRowStore opened = RocksRowStore.open(directory.resolve("tuned"), tuned)) {
             assertTrue(Files.isDirectory(directory.resolve("tuned")));
-            assertNull(opened.get(Family.META, fullKey(1, "k"), ReadMode.DISK));
+            assertNull(opened.get(Family.META, fullKey(1, "k"), ReadOptions.DISK));
         }
         RocksOptions wrong = withWords(small, "no_such_option=1", "");
         assertThrows(IllegalArgumentException.class, () -> RocksRowStore.open(directory.resolve("wrong"), wrong));

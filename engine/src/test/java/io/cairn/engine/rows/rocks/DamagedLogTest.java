@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.engine.rows.Family;
-import io.cairn.engine.rows.ReadMode;
+import io.cairn.engine.rows.ReadOptions;
 import io.cairn.engine.rows.RowBatch;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.disk.RocksRowStore;
@@ -45,7 +45,7 @@ class DamagedLogTest {
                     last++;
                     write(store, last, random);
                     if (random.nextInt(3) == 0) {
-                        store.cursor(Family.SYSTEM, new byte[0], null, ReadMode.DISK)
+                        store.cursor(Family.SYSTEM, new byte[0], null, ReadOptions.DISK)
                                 .close(); // has what waits applied
                     }
                     if (random.nextInt(60) == 0) {
@@ -54,7 +54,7 @@ class DamagedLogTest {
                         history.append("\nflush ").append(last);
                     }
                 }
-                store.cursor(Family.SYSTEM, new byte[0], null, ReadMode.DISK).close();
+                store.cursor(Family.SYSTEM, new byte[0], null, ReadOptions.DISK).close();
                 history.append("\nround ").append(round).append(" to ").append(last);
             }
             if (random.nextInt(2) == 0) {
@@ -64,7 +64,7 @@ class DamagedLogTest {
     }
 
     private static int last(RocksRowStore store) {
-        byte[] row = store.get(Family.SYSTEM, LAST, ReadMode.DISK);
+        byte[] row = store.get(Family.SYSTEM, LAST, ReadOptions.DISK);
         return row == null ? 0 : ByteBuffer.wrap(row).getInt();
     }
 
@@ -83,7 +83,7 @@ class DamagedLogTest {
 
     private static void requireWhole(RocksRowStore store, int last, CharSequence history) {
         int found = 0;
-        try (RowCursor cursor = store.cursor(Family.ROWS, key(0), null, ReadMode.DISK)) {
+        try (RowCursor cursor = store.cursor(Family.ROWS, key(0), null, ReadOptions.DISK)) {
             for (cursor.seekToFirst(); cursor.valid(); cursor.next()) {
                 found++;
                 assertEquals(found, ByteBuffer.wrap(cursor.key(), 1, 4).getInt(), "row of " + last + history);

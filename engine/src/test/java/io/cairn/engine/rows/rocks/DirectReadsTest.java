@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.engine.rows.Family;
-import io.cairn.engine.rows.ReadMode;
+import io.cairn.engine.rows.ReadOptions;
 import io.cairn.engine.rows.RowBatch;
 import io.cairn.engine.rows.disk.RocksRowStore;
 import java.nio.charset.StandardCharsets;
@@ -40,7 +40,7 @@ class DirectReadsTest {
         }
         RocksOptions direct = small.withDirectReads(DirectReads.YES);
         try (RocksRowStore store = RocksRowStore.open(directory, direct)) {
-            assertEquals("row", new String(store.get(Family.ROWS, key, ReadMode.DISK), StandardCharsets.UTF_8));
+            assertEquals("row", new String(store.get(Family.ROWS, key, ReadOptions.DISK), StandardCharsets.UTF_8));
         }
     }
 }

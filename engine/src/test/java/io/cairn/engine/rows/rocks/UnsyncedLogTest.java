@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.engine.rows.Family;
-import io.cairn.engine.rows.ReadMode;
+import io.cairn.engine.rows.ReadOptions;
 import io.cairn.engine.rows.RowBatch;
 import io.cairn.engine.rows.RowView;
 import io.cairn.engine.rows.disk.RocksRowStore;
@@ -43,7 +43,7 @@ class UnsyncedLogTest {
             store.flush();
             for (int i = 0; i < ROWS; i++) {
                 put(store, key(i));
-                store.cursor(Family.SYSTEM, new byte[0], null, ReadMode.DISK).close(); // has what waits applied
+                store.cursor(Family.SYSTEM, new byte[0], null, ReadOptions.DISK).close(); // has what waits applied
             }
             assertNull(store.persisted(Family.SYSTEM, key(0)), "a power cut would take it");
             assertArrayEquals(FLUSHED, store.persisted(Family.SYSTEM, FLUSHED));
@@ -67,13 +67,13 @@ class UnsyncedLogTest {
     /** How many of the rows are there; they are the first ones. */
     private static int found(RowView store) {
         int found = 0;
-        while (found < ROWS && store.get(Family.SYSTEM, key(found), ReadMode.DISK) != null) {
+        while (found < ROWS && store.get(Family.SYSTEM, key(found), ReadOptions.DISK) != null) {
             found++;
         }
         for (int i = found; i < ROWS; i++) {
-            assertNull(store.get(Family.SYSTEM, key(i), ReadMode.DISK), "row " + i + " behind a missing one");
+            assertNull(store.get(Family.SYSTEM, key(i), ReadOptions.DISK), "row " + i + " behind a missing one");
         }
-        assertArrayEquals(FLUSHED, store.get(Family.SYSTEM, FLUSHED, ReadMode.DISK));
+        assertArrayEquals(FLUSHED, store.get(Family.SYSTEM, FLUSHED, ReadOptions.DISK));
         return found;
     }
 
@@ -166,7 +166,7 @@ class UnsyncedLogTest {
             RowBatch batch = store.newBatch();
             batch.put(Family.EXPIRES, FLUSHED, new byte[2 * ROWS]);
             store.write(batch);
-            store.cursor(Family.EXPIRES, new byte[0], null, ReadMode.DISK).close();
+            store.cursor(Family.EXPIRES, new byte[0], null, ReadOptions.DISK).close();
             store.db().flush(flushing); // SYSTEM alone
         }
         Path log = log();
@@ -198,7 +198,7 @@ class UnsyncedLogTest {
                 "");
         for (int start = 0; start < 2; start++) {
             try (RocksRowStore store = RocksRowStore.open(rows, smallest, "boot")) {
-                assertNull(store.get(Family.SYSTEM, LATER, ReadMode.DISK), "behind those that are missing");
+                assertNull(store.get(Family.SYSTEM, LATER, ReadOptions.DISK), "behind those that are missing");
                 assertEquals(0, found(store));
             }
         }
@@ -209,13 +209,13 @@ class UnsyncedLogTest {
         rows = directory.resolve("never flushed");
         try (RocksRowStore store = open("boot")) {
             put(store, FLUSHED);
-            store.cursor(Family.SYSTEM, FLUSHED, null, ReadMode.DISK).close();
+            store.cursor(Family.SYSTEM, FLUSHED, null, ReadOptions.DISK).close();
         }
         Path first = logs().get(0);
         leaveLaterRow();
         Files.delete(first);
         try (RocksRowStore store = open("boot")) {
-            assertNull(store.get(Family.SYSTEM, LATER, ReadMode.DISK));
+            assertNull(store.get(Family.SYSTEM, LATER, ReadOptions.DISK));
         }
     }
 
@@ -224,7 +224,7 @@ class UnsyncedLogTest {
             RowBatch batch = store.newBatch();
             batch.put(Family.SYSTEM, LATER, new byte[LATER_BYTES]);
             store.write(batch);
-            store.cursor(Family.SYSTEM, LATER, null, ReadMode.DISK).close();
+            store.cursor(Family.SYSTEM, LATER, null, ReadOptions.DISK).close();
         }
     }
 

@@ -17,7 +17,7 @@ import java.util.concurrent.ConcurrentHashMap;
  *
  * <p><i>Thread-safe for one writer, under the cache's lock, and any readers.</i>
  */
-final class WholeVersions {
+final class CompleteCollections {
     private static final int VERSION_BYTES = 8;
     private static final int VERSIONS_MAX = 1 << 16;
     private static final int[] NONE = {};

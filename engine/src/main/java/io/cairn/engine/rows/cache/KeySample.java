@@ -32,7 +32,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p><i>Thread-safe.</i>
  */
-public final class Landmarks implements RowChanges.Visitor {
+public final class KeySample implements RowChanges.Visitor {
     /** Keys of a stretch that are drawn from, in average stretches. */
     private static final int LONGEST = 16;
 
@@ -56,8 +56,8 @@ public final class Landmarks implements RowChanges.Visitor {
     private final ReentrantLock learning = new ReentrantLock();
     private volatile byte @Nullable [] learnedTo; // null when all is
 
-    /** Landmarks of a namespace that has about so many keys. */
-    public Landmarks(int namespace, long count) {
+    /** A sample of a namespace that has about so many keys. */
+    public KeySample(int namespace, long count) {
         this.namespace = namespace;
         this.start = MetaKey.of(namespace, new byte[0]);
         this.learnedTo = start;

@@ -28,7 +28,7 @@ import java.util.concurrent.atomic.AtomicReferenceArray;
 import org.junit.jupiter.api.Test;
 
 /** What the cache of elements knows of versions whose rows it has seen from the first on. */
-class WholeVersionsTest {
+class CompleteCollectionsTest {
     private static final byte[] NOTHING = new byte[0];
 
     private final RowCache cache = new RowCache(RowCache.Kind.ELEMENTS, 4 << 20);
@@ -79,15 +79,15 @@ class WholeVersionsTest {
     void aVersionThatLacksTooManyRowsDoesNotCount() {
         begins(cache, 7);
         begins(cache, 8);
-        for (int i = 0; i < WholeVersions.LACKING_MAX; i++) {
+        for (int i = 0; i < CompleteCollections.LACKING_MAX; i++) {
             put(key(7, i), NOTHING, false);
             put(key(7, i), NOTHING, false); // the same once more is not one more
         }
-        for (int i = 0; i < WholeVersions.LACKING_MAX; i++) {
+        for (int i = 0; i < CompleteCollections.LACKING_MAX; i++) {
             assertSame(RowCache.MISS, find(key(7, i)));
         }
         assertSame(RowChanges.DELETED, find(key(7, -1)));
-        put(key(7, WholeVersions.LACKING_MAX), NOTHING, false);
+        put(key(7, CompleteCollections.LACKING_MAX), NOTHING, false);
         assertSame(RowCache.MISS, find(key(7, -1)));
         assertSame(RowChanges.DELETED, find(key(8, -1)));
         assertEquals(1, figure("whole_versions"));
@@ -99,13 +99,13 @@ class WholeVersionsTest {
         int versions = 100;
         for (int version = 1; version <= versions; version++) {
             begins(cache, version);
-            for (int i = 0; i < WholeVersions.LACKING_MAX; i++) {
+            for (int i = 0; i < CompleteCollections.LACKING_MAX; i++) {
                 put(key(version, i), NOTHING, false);
             }
         }
         assertEquals(64, figure("whole_versions"));
         for (int version = 1; version <= versions; version++) {
-            for (int i = 0; i < WholeVersions.LACKING_MAX; i++) {
+            for (int i = 0; i < CompleteCollections.LACKING_MAX; i++) {
                 assertSame(RowCache.MISS, find(key(version, i)));
             }
             ends(cache, version);
