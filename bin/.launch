@@ -247,15 +247,15 @@ fit_memory() {
         budget_mb=${budget_mb:-$(memory_share)}
         FLAGS+=("-Dcairn.budget.mb=$budget_mb") # for the next server's memory_share
     fi
-    # The heap gets 30 percent, buffers outside the heap 50, RocksDB the rest: MemoryBudget.java divides in the same way.
+    # The heap gets 30 percent, buffers outside the heap 50, the write buffer up to 5, RocksDB the rest: MemoryBudget.java divides in the same way.
     SHARED_MB=$((${budget_mb:-0} > 256 ? budget_mb - 128 : 128))
     if [[ "${CAIRN_JAVA_OPTS:-}" != *-Xmx* && "${CAIRN_JAVA_OPTS:-}" != *RAMPercentage* ]]; then
         FLAGS+=("-Xmx$((SHARED_MB * 30 / 100))m")
     fi
-    FLAGS+=("-XX:MaxDirectMemorySize=$((SHARED_MB * 50 / 100))m")
+    FLAGS+=("-XX:MaxDirectMemorySize=$((SHARED_MB * 50 / 100 + (SHARED_MB < 3200 ? SHARED_MB / 20 : 160)))m")
 
-    # Memory outside the heap (memtables, blocks, row cache): in huge pages where the system offers them on request, and not
-    # given back and fetched again for each memtable. One arena for all threads, since only the first one grows by more than
+    # Memory outside the heap (write buffer, blocks, row cache): in huge pages where the system offers them on request, and not
+    # given back and fetched again for each flush. One arena for all threads, since only the first one grows by more than
     # is asked for: any other calls the kernel for each block that RocksDB reads. docs/benchmarks.md has what it brings.
     malloc=(hugetlb=1 arena_max=1 top_pad=16777216 mmap_threshold=33554432 trim_threshold=268435456)
     printf -v tunables ':glibc.malloc.%s' "${malloc[@]}"

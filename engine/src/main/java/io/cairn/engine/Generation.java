@@ -263,12 +263,13 @@ final class Generation implements Closeable {
     /** Makes the image of a generation whose rows RocksDB has held. */
     static void takeRowsIntoMemory(DataDirectory data, EngineOptions options, String name) throws IOException {
         requirePart(data, data.wal(name));
-        try (RowView rows = RocksRowStore.look(data.store(name), options.rocks())) {
+        examine(data, options, name);
+        try (RowView rows = RocksRowStore.open(
+                data.store(name), options.rocks(), options.wal().bootId().get())) {
             AppliedState state = Keyspace.readState(rows, options.databases());
             if (state == null) {
                 throw noState(data, name);
             }
-            requireFit(data, options, name, data.store(name), state);
             firstImage(data, options, name, rows, state.offset());
         }
     }

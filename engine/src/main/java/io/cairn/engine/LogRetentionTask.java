@@ -74,7 +74,7 @@ final class LogRetentionTask {
         boolean isLongAgo = Math.abs(options.wallMillis().getAsLong() - flushedMillis) >= EARLY_MILLIS;
         boolean isFar =
                 keyspace.state().offset() - keyspace.durableOffset() > (isLongAgo ? Math.min(EARLY_BYTES, most) : most);
-        return isFar || !keyspace.isIdentityDurable();
+        return isFar && !keyspace.store().isFlushing() || !keyspace.isIdentityDurable();
     }
 
     private void retain(Keyspace keyspace, Wal wal) throws IOException {

@@ -326,6 +326,7 @@ class NewRowsTest {
                 alive.add(MetaRow.version(row));
             }
         }
+        running.store.flush();
         for (Family family : List.of(Family.ROWS, Family.SCORES)) {
             Set<Long> found = new HashSet<>();
             try (RowCursor cursor =

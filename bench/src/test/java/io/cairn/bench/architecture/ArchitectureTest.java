@@ -91,8 +91,8 @@ class ArchitectureTest {
             new Arrow("engine.entry"),
             new Arrow("engine.resp"),
             new Arrow("engine.rows"),
-            new Arrow("engine.rows.buffer", "engine.rows", "engine.rows.rocks"),
-            new Arrow("engine.rows.bulk", "engine.rows", "engine.rows.rocks"),
+            new Arrow("engine.rows.buffer", "engine.rows"),
+            new Arrow("engine.rows.bulk", "engine.rows", "engine.rows.buffer", "engine.rows.rocks"),
             new Arrow("engine.rows.cache", "engine.rows"),
             new Arrow(
                     "engine.rows.disk",
@@ -102,7 +102,7 @@ class ArchitectureTest {
                     "engine.rows.cache",
                     "engine.rows.rocks"),
             new Arrow("engine.rows.memory", "engine.rows"),
-            new Arrow("engine.rows.rocks", "engine.rows"),
+            new Arrow("engine.rows.rocks", "engine.rows", "engine.rows.buffer"),
             new Arrow("engine.keyspace", "engine.entry", "engine.rows"),
             new Arrow("engine.replay", "engine.keyspace", "engine.resp", "engine.rows"),
             new Arrow("engine.types", "engine.entry", "engine.keyspace", "engine.rows"),
@@ -151,13 +151,6 @@ class ArchitectureTest {
                     "WholeDatabases"),
             new Together("an obstacle is over when the lock says so", "engine.keyspace", "KeyspaceLock", "Obstacle"),
             new Together(
-                    "a table of rows, its order, and cursors over it",
-                    "engine.rows.buffer",
-                    "KeyOrder",
-                    "PendingRuns",
-                    "PendingTable",
-                    "RunCursor"),
-            new Together(
                     "caches take memory from each other", "engine.rows.cache", "CacheMemory", "RowCache", "RowIndex"),
             new Together(
                     "a cache of ranges and what it consists of",
@@ -173,13 +166,7 @@ class ArchitectureTest {
                     "MemoryCheckpoint",
                     "MemoryCursor",
                     "MemoryRowStore"),
-            new Together(
-                    "a store, its checkpoints, and cursors over both",
-                    "engine.rows.rocks",
-                    "BatchChain",
-                    "RocksCheckpoint",
-                    "RocksCursor",
-                    "RocksDatabase"),
+            new Together("a database, and cursors over it", "engine.rows.rocks", "RocksCursor", "RocksDatabase"),
             new Together(
                     "an element lies in the rows' layout", "engine.types", "Element", "ElementRows", "ElementVisitor"),
             new Together(

@@ -79,6 +79,18 @@ public final class Keyspace implements AutoCloseable {
         this.state = state;
         this.versions = versions;
         this.commitLock = commitLock;
+        if (wal != null) {
+            store.beforeFlush(() -> sync(wal));
+        }
+    }
+
+    /** Else a power cut could leave rows ahead of the log, which would have to begin anew behind them. */
+    private static void sync(Wal log) {
+        try {
+            log.sync();
+        } catch (IOException e) {
+            LOG.debug("rows are flushed ahead of a log that is closed, or has said why it failed", e);
+        }
     }
 
     /** What is known of commands that failed here and not on the primary. */

@@ -59,7 +59,7 @@ public final class NewRows implements AutoCloseable {
 
     /** Puts a row. */
     public void put(Family family, byte[] key, byte[] value) {
-        if (files == null || key.length > RowFiles.KEY_BYTES_MAX || value.length > RowFiles.VALUE_BYTES_MAX) {
+        if (files == null) {
             batch.putNewRow(family, key, value);
         } else {
             files.put(family, key, value);
@@ -84,9 +84,6 @@ public final class NewRows implements AutoCloseable {
 
     @Override
     public void close() {
-        if (files != null) {
-            files.close();
-            hold(0);
-        }
+        hold(0);
     }
 }

@@ -7,10 +7,7 @@ import java.util.List;
 /**
  * A batch as a list of its changes, by family, as references.
  *
- * <p>A store may put the changes that it was given where they belong later than {@link RowStore#write} returns. At the latest
- * {@link #clear} has it do so: then the lists are used again.
- *
- * <p><i>Confined to the owning batch's thread while it adds; then any thread reads.</i>
+ * <p><i>Confined to the owning batch's thread.</i>
  */
 public final class BatchRows implements RowBatch {
     private static final int INITIAL = 64;
@@ -20,31 +17,20 @@ public final class BatchRows implements RowBatch {
     private static final int CHANGE_BYTES = 16;
 
     private final long bytesMax;
-    private final Runnable putOff;
     private final List<Long> begun = new ArrayList<>(0);
     private final List<Long> ended = new ArrayList<>(0);
-    private RowChanges[] changes = none();
+    private final RowChanges[] changes = new RowChanges[FAMILIES.length];
     private long bytes;
 
-    /** A batch of any size for a store that puts nothing off. */
+    /** A batch of any size. */
     public BatchRows() {
-        this(Long.MAX_VALUE, () -> {});
+        this(Long.MAX_VALUE);
     }
 
-    /**
-     * A batch that refuses more than so many bytes.
-     *
-     * @param putOff does what the store has put off when the batch was written
-     */
-    public BatchRows(long bytesMax, Runnable putOff) {
+    /** A batch that refuses more than so many bytes. */
+    public BatchRows(long bytesMax) {
         this.bytesMax = bytesMax;
-        this.putOff = putOff;
-    }
-
-    private static RowChanges[] none() {
-        RowChanges[] none = new RowChanges[FAMILIES.length];
-        Arrays.setAll(none, family -> new RowChanges(INITIAL));
-        return none;
+        Arrays.setAll(changes, family -> new RowChanges(INITIAL));
     }
 
     @Override
@@ -105,11 +91,6 @@ public final class BatchRows implements RowBatch {
         return changes[family.ordinal()];
     }
 
-    /** The changes of all families by their ordinals, which stay as they are until {@link #clear} has done what was put off. */
-    public RowChanges[] all() {
-        return changes;
-    }
-
     /** Whether versions begin or end with this batch. */
     public boolean hasVersions() {
         return !begun.isEmpty() || !ended.isEmpty();
@@ -144,12 +125,6 @@ public final class BatchRows implements RowBatch {
         bytes = 0;
         begun.clear();
         ended.clear();
-        try {
-            putOff.run();
-        } catch (RuntimeException | Error e) {
-            changes = none(); // the store still needs the others, and they must not be written again
-            throw e;
-        }
         for (int i = 0; i < changes.length; i++) {
             changes[i] = changes[i].cleared(INITIAL);
         }

@@ -7,7 +7,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A cursor over rows that lie in layers: a batch's own over those that wait to be applied, these over RocksDB's. Of rows with
+ * A cursor over rows that lie in layers: a batch's own over those of the write buffer, these over RocksDB's. Of rows with
  * the same key the uppermost counts; {@link RowChanges#DELETED} there hides the others.
  *
  * <p><i>Confined to the calling thread.</i>
@@ -29,14 +29,21 @@ public final class MergedCursor implements RowCursor {
 
     private final Layer[] layers;
     private final RowCursor store;
+    private final long skippedMax;
     private boolean forward = true;
     private byte @Nullable [] key;
 
     /** The row; null if it is the store's, which is read only if it is asked for. */
     private byte @Nullable [] row;
 
-    /** Lays rows, the uppermost first, over those of a store. Closes that one's cursor; the others have nothing to close. */
+    /** Lays rows, the uppermost first, over those of a store. Closes all of them. */
     public MergedCursor(List<? extends RowCursor> above, RowCursor store) {
+        this(above, store, 0);
+    }
+
+    /** The same; a movement that has to step over more than so many deleted rows throws {@link WouldBlockException}, unless that is 0. */
+    public MergedCursor(List<? extends RowCursor> above, RowCursor store, long skippedMax) {
+        this.skippedMax = skippedMax == 0 ? Long.MAX_VALUE : skippedMax;
         List<Layer> all = new ArrayList<>(above.size() + 1);
         above.forEach(rows -> all.add(new Layer(rows)));
         all.add(new Layer(store));
@@ -109,7 +116,7 @@ public final class MergedCursor implements RowCursor {
 
     /** Finds the nearest row that is not deleted. */
     private void settle() {
-        while (true) {
+        for (long skipped = 0; ; skipped++) {
             Layer nearest = null;
             byte[] least = null;
             for (Layer layer : layers) {
@@ -123,6 +130,10 @@ public final class MergedCursor implements RowCursor {
             row = nearest == null || nearest.rows == store ? null : nearest.rows.value();
             if (least == null || row != RowChanges.DELETED) {
                 return;
+            }
+            if (skipped == skippedMax) {
+                key = null;
+                throw WouldBlockException.INSTANCE;
             }
             advance(least);
         }
@@ -176,6 +187,8 @@ public final class MergedCursor implements RowCursor {
 
     @Override
     public void close() {
-        store.close();
+        for (Layer layer : layers) {
+            layer.rows.close();
+        }
     }
 }

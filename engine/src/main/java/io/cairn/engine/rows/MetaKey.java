@@ -3,6 +3,7 @@ package io.cairn.engine.rows;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.nio.ByteOrder;
+import java.util.Arrays;
 
 /**
  * The key of a row in {@link Family#META}: the namespace (4 bytes, big endian), then the name of the key.
@@ -23,6 +24,11 @@ public final class MetaKey {
         INT.set(full, 0, namespace);
         System.arraycopy(name, 0, full, NAMESPACE_BYTES, name.length);
         return full;
+    }
+
+    /** The name in such a key. */
+    public static byte[] name(byte[] full) {
+        return Arrays.copyOfRange(full, NAMESPACE_BYTES, full.length);
     }
 
     /** The namespace of such a key. */

@@ -43,6 +43,6 @@ public interface RowBatch {
     /** Number of changes. */
     int size();
 
-    /** Forgets all changes. Behind a write it may do what that has put off: best called when no other thread waits for the writer any more. */
+    /** Forgets all changes. */
     void clear();
 }

@@ -93,6 +93,24 @@ public final class RowChanges {
         return hashes[change];
     }
 
+    public int namespace(int change) {
+        return spaces[change];
+    }
+
+    public byte[] key(int change) {
+        return keys[change];
+    }
+
+    /** The row, or {@link #DELETED}. */
+    public byte[] row(int change) {
+        return rows[change];
+    }
+
+    /** Whether the store is known to have no row of the key. */
+    public boolean isNew(int change) {
+        return before[change] == Before.NO_ROW;
+    }
+
     public void visit(Visitor visitor) {
         for (int i = 0; i < size; i++) {
             if (rows[i] == DELETED) {

@@ -5,17 +5,11 @@ package io.cairn.engine.rows;
  * writing, flushing and merging each.
  *
  * <p>Rows may come in any order, each key once, and under versions of which nobody reads or writes a row before {@link #finish}. They are there
- * from then on, also after a crash that takes earlier writes.
+ * from then on, and some before, also after a crash that takes earlier writes.
  *
  * <p><i>Confined to the calling thread.</i>
  */
-public interface RowFiles extends AutoCloseable {
-    /** Longest key that is taken. */
-    int KEY_BYTES_MAX = 2 << 10;
-
-    /** Longest value that is taken. */
-    int VALUE_BYTES_MAX = 16 << 10;
-
+public interface RowFiles {
     /** Heap that rows take now which are in no file yet. */
     long heapBytes();
 
@@ -28,8 +22,4 @@ public interface RowFiles extends AutoCloseable {
      * @throws StorageException if it cannot: it may have some of them then
      */
     void finish();
-
-    /** Forgets what is not in the store. */
-    @Override
-    void close();
 }

@@ -44,7 +44,7 @@ public interface RowStore extends RowView, RowSink {
     default void refillCaches() {}
 
     /**
-     * Deletes all rows of ranges that are never written or read again: what a read there finds is left open. Beside
+     * Deletes all rows of ranges that are never written or read again: what a read there finds before the next {@link #flush} is left open. Beside
      * writes, which do not wait for it; a crash that leaves what is written afterwards leaves none of these rows.
      */
     void drop(List<RowRange> ranges);
@@ -105,6 +105,14 @@ public interface RowStore extends RowView, RowSink {
 
     /** Makes everything written so far survive a crash. */
     void flush();
+
+    /** Whether rows are on their way to the disk, so that {@link #persisted} is about to see more. */
+    default boolean isFlushing() {
+        return false;
+    }
+
+    /** Has something done before each flush, when it is settled which rows that has. */
+    default void beforeFlush(Runnable work) {}
 
     /**
      * Gives the disk back what a deleted range took, if that is much; it must not be read any more.

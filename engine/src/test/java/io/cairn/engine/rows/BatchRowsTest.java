@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 class BatchRowsTest {
     @Test
     void refusesMoreThanFitsBeforeAnythingIsLogged() {
-        BatchRows batch = new BatchRows(1 << 20, () -> {});
+        BatchRows batch = new BatchRows(1 << 20);
         batch.put(Family.ROWS, bytes("a"), new byte[600_000]);
         StorageException refused =
                 assertThrows(StorageException.class, () -> batch.put(Family.ROWS, bytes("b"), new byte[600_000]));
@@ -21,20 +21,6 @@ class BatchRowsTest {
         // What is logged must be followed by its applied state.
         batch.put(Family.SYSTEM, bytes("applied"), new byte[60_000]);
         assertEquals(2, batch.size());
-    }
-
-    /** What the store could not yet put where it belongs is neither changed nor written again. */
-    @Test
-    void leavesToTheStoreWhatItCannotPutWhereItBelongs() {
-        BatchRows batch = new BatchRows(Long.MAX_VALUE, () -> {
-            throw new OutOfMemoryError("none left");
-        });
-        batch.put(Family.ROWS, bytes("a"), bytes("row"));
-        RowChanges written = batch.all()[Family.ROWS.ordinal()];
-        assertThrows(OutOfMemoryError.class, batch::clear);
-        assertEquals(0, batch.size());
-        batch.put(Family.ROWS, bytes("b"), bytes("row"));
-        assertEquals(1, written.size());
     }
 
     private static byte[] bytes(String text) {

@@ -335,6 +335,7 @@ public abstract class RowStoreContract {
 
     private void drop(Family family, byte[] from, byte[] to) {
         store.drop(List.of(new RowRange(family, from, to)));
+        store.flush();
     }
 
     @Test
@@ -357,6 +358,7 @@ public abstract class RowStoreContract {
             }
         });
         store.drop(List.of(new RowRange(Family.ROWS, row(2), row(3)), new RowRange(Family.ROWS, row(4, 3), row(5, 2))));
+        store.flush();
         assertEquals(10 + 10 + 3 + 8, count(store, Family.ROWS));
         assertNotNull(store.get(Family.ROWS, row(3, 0), ReadOptions.DISK));
 

@@ -200,14 +200,16 @@ public final class Directives {
 
     public static final Directive ROCKS_BLOCK_CACHE = ROCKSDB.directive(Kind.MEMORY, "rocksdb-block-cache-bytes", "0")
             .fixed()
-            .doc("Memory for RocksDB's blocks, indexes, filters and memtables; 0 for a share of the machine's memory.");
+            .doc("Memory for RocksDB's blocks, indexes and filters; 0 for a share of the machine's memory.");
     public static final Directive ROCKS_ROW_CACHE = ROCKSDB.directive(Kind.MEMORY, "rocksdb-row-cache-bytes", "0")
             .fixed()
             .doc(
                     "Cache of hot rows outside the heap, at most three fifths of -XX:MaxDirectMemorySize; 0 for a share of the memory.");
     public static final Directive ROCKS_MEMTABLE = ROCKSDB.directive(Kind.MEMORY, "rocksdb-write-buffer-bytes", "0")
             .fixed()
-            .doc("Size at which a memtable is flushed; 0 for a share of the machine's memory.");
+            .doc(
+                    "Size at which rows that wait in memory are flushed to files, at most a sixteenth of -XX:MaxDirectMemorySize;"
+                            + " 0 for a share of the machine's memory.");
     public static final Directive ROCKS_JOBS = ROCKSDB.directive(Kind.INTEGER, "rocksdb-background-jobs", "0")
             .range(0, 64)
             .fixed()

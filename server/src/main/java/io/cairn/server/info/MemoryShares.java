@@ -43,6 +43,7 @@ public final class MemoryShares {
                 figures.getOrDefault("block_cache_capacity_bytes", 0L),
                 figures.getOrDefault("block_cache_bytes", 0L));
         share(fields, "row_cache", rowCacheMost, rowCache);
+        share(fields, "write_buffer", budget.writeBufferBytes(), figures.getOrDefault("memtable_bytes", 0L));
         share(fields, "network", budget.networkBytes(), Math.max(0, PlatformDependent.usedDirectMemory()));
     }
 

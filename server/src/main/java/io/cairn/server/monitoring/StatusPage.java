@@ -204,6 +204,7 @@ final class StatusPage {
                 "Cache of blocks",
                 figures.number("memory_block_cache_used"),
                 figures.number("memory_block_cache_target"));
+        share("Write buffer", figures.number("memory_write_buffer_used"), figures.number("memory_write_buffer_target"));
         share("Network buffers", figures.number("memory_network_used"), figures.number("memory_network_target"));
         if (figures.number("used_memory_dataset") > 0) {
             share("Keys", figures.number("used_memory_dataset"), figures.number("maxmemory"));

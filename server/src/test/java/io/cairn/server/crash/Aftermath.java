@@ -58,7 +58,7 @@ record Aftermath(Map<String, String> values, LogIdentity identity, long offset) 
             "--rocksdb-row-cache-bytes",
             "2mb",
             "--rocksdb-write-buffer-bytes",
-            "1mb",
+            "128kb",
             "--hash-max-listpack-entries",
             "16",
             "--hash-max-listpack-value",

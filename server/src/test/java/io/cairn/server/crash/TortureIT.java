@@ -237,7 +237,8 @@ class TortureIT {
         if (end == End.POWER_CUT) {
             Path log = log(primaryData);
             PowerCut.of(log, durable, random::nextInt);
-            Files.deleteIfExists(log.resolveSibling("store").resolve("BOOT")); // of which boot RocksDB's own log is
+            Files.deleteIfExists(
+                    log.resolveSibling("store").resolve("BOOT")); // of which boot the journal of the write buffer is
         }
     }
 

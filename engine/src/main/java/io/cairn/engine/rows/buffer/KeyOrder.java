@@ -1,133 +1,169 @@
 package io.cairn.engine.rows.buffer;
 
-import io.cairn.engine.rows.buffer.PendingTable.Entry;
-import java.lang.invoke.MethodHandles;
-import java.lang.invoke.VarHandle;
-import java.nio.ByteOrder;
+import io.cairn.engine.rows.StorageException;
 import java.util.Arrays;
-import java.util.Comparator;
 
 /**
- * Sorts entries as RocksDB orders their keys: by namespace, then by the key's bytes, unsigned.
+ * Puts entries of a {@link Table} into the order of their keys.
  *
- * <p>Keys of an application have long beginnings in common, so it is the bytes behind the common beginning that are made
- * into numbers and sorted as such, behind as much of the namespaces as differs; what is still equal is sorted again in the same way. If keys were compared instead, to apply a
- * row would take two thirds more processor time.
+ * <p>Bytes that all keys of a range have in common are skipped; then the range is sorted by the next eight bytes, which
+ * are fetched once, with a radix sort that leaves out the bytes that do not differ. Keys that agree in these eight are a
+ * range of their own. Comparing keys in place would cost two cache misses a comparison.
  *
  * <p><i>Confined to one call.</i>
  */
 final class KeyOrder {
-    private static final Comparator<Entry> BY_KEY = KeyOrder::compare;
-    private static final int FEW = 12;
-    private static final int INDEX_BITS = 20;
-    private static final long UNSIGNED = 0xFFFF_FFFFL;
-    private static final VarHandle LONG = MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.BIG_ENDIAN);
+    private static final int FEW = 48;
+    private static final int VALUES = 256;
 
-    private final Entry[] entries;
-    private final long[] numbers;
-    private final Entry[] moved;
+    /** Of ranges within ranges: keys may be made so that each one loses a single key. */
+    private static final int LEVELS_MAX = 32;
 
-    // Of those that are being sorted.
-    private int common;
-    private long lowest;
-    private int namespaceBits;
+    private final Records records;
+    private final int[] places;
+    private final int[] entries;
+    private final long[] words;
+    private int[] otherEntries = {};
+    private long[] otherWords = {};
+    private int[] counts = {};
 
-    private KeyOrder(Entry[] entries) {
+    private KeyOrder(Records records, int[] places, int[] entries) {
+        this.records = records;
+        this.places = places;
         this.entries = entries;
-        this.numbers = new long[entries.length];
-        this.moved = new Entry[entries.length];
+        this.words = new long[entries.length];
     }
 
-    static void sort(Entry[] entries) {
-        if (entries.length > 1 << INDEX_BITS) {
-            Arrays.sort(entries, BY_KEY);
-        } else {
-            new KeyOrder(entries).sort(0, entries.length);
+    /**
+     * The numbers from {@code from} to before {@code to}, in the order of the keys at their places.
+     *
+     * @throws StorageException if a key comes twice
+     */
+    static int[] of(Records records, int[] places, int from, int to) {
+        int[] entries = new int[to - from];
+        Arrays.setAll(entries, i -> from + i);
+        for (int entry = from + 1; entry < to; entry++) {
+            if (records.compare(places[entry - 1], places[entry], 0) >= 0) {
+                new KeyOrder(records, places, entries).sort(0, entries.length, 0, 0);
+                break;
+            }
         }
+        return entries;
     }
 
-    static int compare(Entry one, Entry other) {
-        int byNamespace = Integer.compareUnsigned(one.namespace, other.namespace);
-        return byNamespace != 0 ? byNamespace : Arrays.compareUnsigned(one.key, other.key);
-    }
-
-    private void sort(int from, int to) {
-        int count = to - from;
-        if (count <= FEW) {
-            insertionSort(from, to);
+    private void sort(int from, int to, int knownCommon, int level) {
+        int depth = knownCommon + common(from, to, knownCommon);
+        for (int i = from; i < to; i++) {
+            words[i] = records.word(places[entries[i]], depth);
+        }
+        if (to - from <= FEW) {
+            insert(from, to);
+        } else {
+            radix(from, to);
+        }
+        if (words[from] == words[to - 1] || level == LEVELS_MAX) {
+            compareAll(from, to, depth); // keys that end here stand among keys that go on with zeros
             return;
         }
-        compareAll(from, to);
-        for (int i = 0; i < count; i++) {
-            // The sign is turned over: what is compared is unsigned.
-            long number = number(entries[from + i]) ^ Long.MIN_VALUE;
-            numbers[i] = number >> INDEX_BITS << INDEX_BITS | i;
-        }
-        Arrays.sort(numbers, 0, count);
-        int mask = (1 << INDEX_BITS) - 1;
-        boolean[] equalToNext = new boolean[count];
-        for (int i = 0; i < count; i++) {
-            moved[i] = entries[from + ((int) numbers[i] & mask)];
-            equalToNext[i] = i + 1 < count && numbers[i] >> INDEX_BITS == numbers[i + 1] >> INDEX_BITS;
-        }
-        System.arraycopy(moved, 0, entries, from, count);
-        for (int first = 0; first < count; ) {
-            int last = first;
-            while (equalToNext[last]) {
-                last++;
+        int first = from;
+        for (int i = from + 1; i <= to; i++) {
+            if (i == to || words[i] != words[first]) {
+                if (i - first > 1) {
+                    sort(first, i, depth + Long.BYTES, level + 1);
+                }
+                first = i;
             }
-            if (last - first + 1 == count) {
-                Arrays.sort(entries, from, to, BY_KEY); // keys that differ only in how many zeros they end with
-            } else if (last > first) {
-                sort(from + first, from + last + 1);
-            }
-            first = last + 1;
         }
     }
 
-    private void insertionSort(int from, int to) {
-        for (int i = from + 1; i < to; i++) {
-            Entry entry = entries[i];
-            int at = i;
-            while (at > from && compare(entries[at - 1], entry) > 0) {
-                entries[at] = entries[at - 1];
-                at--;
+    /** Number of bytes from {@code depth} on in which all keys agree, as far as the first one goes. */
+    private int common(int from, int to, int depth) {
+        int first = places[entries[from]];
+        int common = Math.max(0, records.keyLength(first) - depth);
+        for (int i = from + 1; i < to && common > 0; i++) {
+            int place = places[entries[i]];
+            for (int at = 0; at < common; at += Long.BYTES) {
+                long difference = records.word(first, depth + at) ^ records.word(place, depth + at);
+                if (difference != 0) {
+                    common = Math.min(common, at + Long.numberOfLeadingZeros(difference) / Byte.SIZE);
+                }
             }
+        }
+        return common;
+    }
+
+    private void insert(int from, int to) {
+        for (int i = from + 1; i < to; i++) {
+            long word = words[i];
+            int entry = entries[i];
+            int at = i;
+            for (; at > from && Long.compareUnsigned(words[at - 1], word) > 0; at--) {
+                words[at] = words[at - 1];
+                entries[at] = entries[at - 1];
+            }
+            words[at] = word;
             entries[at] = entry;
         }
     }
 
-    /** Finds out what the namespaces and the keys of some entries have in common. */
-    private void compareAll(int from, int to) {
-        Entry first = entries[from];
-        long highest = first.namespace & UNSIGNED;
-        common = first.key.length;
-        lowest = highest;
-        for (int i = from + 1; i < to; i++) {
-            Entry entry = entries[i];
-            lowest = Math.min(lowest, entry.namespace & UNSIGNED);
-            highest = Math.max(highest, entry.namespace & UNSIGNED);
-            int mismatch = Arrays.mismatch(first.key, 0, common, entry.key, 0, Math.min(common, entry.key.length));
-            if (mismatch >= 0) {
-                common = mismatch;
+    private void radix(int from, int to) {
+        if (counts.length == 0) {
+            counts = new int[VALUES];
+            otherEntries = new int[entries.length];
+            otherWords = new long[entries.length];
+        }
+        long differing = 0;
+        for (int i = from; i < to; i++) {
+            differing |= words[i] ^ words[from];
+        }
+        boolean isAside = false;
+        for (int shift = 0; shift < Long.SIZE; shift += Byte.SIZE) {
+            if ((differing >>> shift & 0xFF) != 0) {
+                spread(from, to, shift, isAside);
+                isAside = !isAside;
             }
         }
-        namespaceBits = Long.SIZE - Long.numberOfLeadingZeros(highest - lowest);
+        if (isAside) {
+            System.arraycopy(otherWords, from, words, from, to - from);
+            System.arraycopy(otherEntries, from, entries, from, to - from);
+        }
     }
 
-    /** The bits by which the namespaces differ, then the bytes of the key behind the common ones, zeros behind its end. */
-    private long number(Entry entry) {
-        byte[] key = entry.key;
-        long number = 0;
-        if (key.length - common >= Long.BYTES) {
-            number = (long) LONG.get(key, common);
-        } else {
-            for (int i = common; i < key.length; i++) {
-                number |= (key[i] & 0xFFL) << Long.SIZE - Byte.SIZE * (i - common + 1);
-            }
+    /** Moves a range aside or back, in the order of one byte of its words. */
+    private void spread(int from, int to, int shift, boolean back) {
+        long[] fromWords = back ? otherWords : words;
+        long[] toWords = back ? words : otherWords;
+        int[] fromEntries = back ? otherEntries : entries;
+        int[] toEntries = back ? entries : otherEntries;
+        int[] next = counts;
+        Arrays.fill(next, 0);
+        for (int i = from; i < to; i++) {
+            next[(int) (fromWords[i] >>> shift) & 0xFF]++;
         }
-        return namespaceBits == 0
-                ? number
-                : (entry.namespace & UNSIGNED) - lowest << Long.SIZE - namespaceBits | number >>> namespaceBits;
+        for (int value = 0, at = from; value < VALUES; value++) {
+            int ofValue = next[value];
+            next[value] = at;
+            at += ofValue;
+        }
+        for (int i = from; i < to; i++) {
+            int at = next[(int) (fromWords[i] >>> shift) & 0xFF]++;
+            toWords[at] = fromWords[i];
+            toEntries[at] = fromEntries[i];
+        }
+    }
+
+    private void compareAll(int from, int to, int depth) {
+        Integer[] sorted = new Integer[to - from];
+        Arrays.setAll(sorted, i -> entries[from + i]);
+        Arrays.sort(sorted, (left, right) -> {
+            int order = records.compare(places[left], places[right], depth);
+            if (order == 0) {
+                throw new StorageException("a row comes twice in what is loaded: a key, or an element of a collection");
+            }
+            return order;
+        });
+        for (int i = from; i < to; i++) {
+            entries[i] = sorted[i - from];
+        }
     }
 }

@@ -2,38 +2,32 @@ package io.cairn.engine.rows.bulk;
 
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.RowBatch;
-import io.cairn.engine.rows.RowLimits;
+import io.cairn.engine.rows.RowRange;
 import io.cairn.engine.rows.RowSink;
 import io.cairn.engine.rows.StorageException;
-import io.cairn.engine.rows.disk.RocksRowStore;
+import io.cairn.engine.rows.buffer.Table;
 import io.cairn.engine.rows.rocks.RocksDatabase;
-import io.cairn.engine.rows.rocks.RocksFailures;
 import io.cairn.engine.rows.rocks.RocksOptions;
 import io.cairn.engine.rows.rocks.RocksTuning;
-import java.io.IOException;
+import io.cairn.engine.rows.rocks.RocksWriter;
+import io.cairn.engine.rows.rocks.SortedFiles;
+import io.cairn.wal.ThreadEnd;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.Arrays;
-import java.util.EnumMap;
+import java.util.ArrayDeque;
+import java.util.Deque;
 import java.util.List;
-import java.util.Map;
-import org.rocksdb.ColumnFamilyHandle;
-import org.rocksdb.CompactRangeOptions;
-import org.rocksdb.FlushOptions;
-import org.rocksdb.IngestExternalFileOptions;
-import org.rocksdb.RocksDBException;
-import org.rocksdb.WriteOptions;
+import java.util.concurrent.atomic.AtomicReference;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Makes a row store of rows that come once each, in any order.
  *
- * <p>Rows are gathered in {@link Run}s, one a family; a run that is large enough is sorted and becomes a file of RocksDB's
- * on a thread of its own, while the next is gathered. The files become the store at the end. Rows that came in order lie
- * where RocksDB would have merged them to; others are merged once the store is in use, or here if they are so many that
+ * <p>Rows are gathered ({@link NewFiles}); each table is sorted and becomes a file of the store on a thread of its own, while the next is gathered.
+ * Rows that came in order lie where RocksDB would have merged them to; others are merged once the store is in use, or here if they are so many that
  * the first writes would have to wait for it.
  *
- * <p>Life: {@link #begin}, batches, {@link #finish}; then {@link RocksRowStore#open} opens the directory. If it is closed
+ * <p>Life: {@link #begin}, batches, {@link #finish}; then the directory is opened as any other. If it is closed
  * or dies before, the directory is worth what it held at the last {@link #keep}, from where {@link #goOn} leads on; without
  * one it is worth nothing.
  *
@@ -42,63 +36,57 @@ import org.rocksdb.WriteOptions;
 public final class BulkLoad implements RowSink, AutoCloseable {
     private static final int FILES_UNMERGED_MAX = 12;
     private static final int WRITERS_MAX = 4;
-    private static final int FIRST_RUN_SHARE = 8;
-
-    /** Values from this length on must not stay in blocks, which are read and kept in memory as a whole. */
-    private static final int HUGE_BYTES = 8 << 20;
 
     /** A key behind all that begin with a version. */
     private static final byte[] BEHIND_VERSIONS = {-1};
 
-    private final Path directory;
     private final RocksDatabase database;
-    private final long runBytesMost;
-    private final RunWriters writers;
-    private final Map<Family, Run> gathered = new EnumMap<>(Family.class);
+    private final RocksWriter writer;
+    private final SortedFiles files;
+    private final NewFiles gathered;
     private final RowBatch batch = new Rows();
-    private final List<byte[]> huge = new ArrayList<>();
-    /** Size of the next run: the first are small, so that the writers have something to do from early on. */
-    private long runBytes;
+    private final int writersMax;
+    private final Deque<Thread> writers = new ArrayDeque<>(); // one table each, so memory is bounded
+    private final AtomicReference<@Nullable Throwable> failure = new AtomicReference<>();
+    private int tables;
 
-    private long gatheredBytes;
-    private boolean closed;
-
-    private BulkLoad(Path directory, RocksDatabase database, RocksOptions options) {
-        this.directory = directory;
-        this.database = database;
-        this.runBytesMost = Math.min(64 << 20, options.blockCacheBytes() / 4);
-        this.runBytes = runBytesMost / FIRST_RUN_SHARE;
-        int threads = Math.max(1, Math.min(WRITERS_MAX, options.backgroundJobs() / 2));
-        this.writers = new RunWriters(directory, database.tuning(), threads);
+    private BulkLoad(Path directory, RocksOptions options, boolean isNew) {
+        RocksTuning tuning = new RocksTuning(options, RocksTuning.Purpose.BULK_LOAD);
+        tuning.databaseOptions().setErrorIfExists(isNew);
+        this.database = RocksDatabase.open(directory, tuning, false);
+        this.writer = new RocksWriter(database, directory);
+        try {
+            this.files = new SortedFiles(database, writer, directory);
+        } catch (RuntimeException e) {
+            writer.close();
+            throw e;
+        }
+        this.gathered = NewFiles.outsideHeap(Math.min(64 << 20, options.blockCacheBytes() / 4), this::write);
+        this.writersMax = Math.max(1, Math.min(WRITERS_MAX, options.backgroundJobs() / 2));
     }
 
     /** Begins in a new or empty directory. */
     public static BulkLoad begin(Path directory, RocksOptions options) {
-        RocksTuning tuning = new RocksTuning(options, RocksTuning.Purpose.BULK_LOAD);
-        return new BulkLoad(directory, RocksDatabase.open(directory, tuning, false), options);
+        return new BulkLoad(directory, options, true);
     }
 
     /**
      * Goes on behind the last {@link #keep} of a load that was interrupted. What came later may be there in part, so it must come
      * again: keys as they were, and rows under versions above {@code versions}, which are deleted here.
      */
-    public static BulkLoad goOn(Path directory, RocksOptions options, long versions) throws IOException {
-        RunWriters.deleteLeftovers(directory);
-        RocksTuning tuning = new RocksTuning(options, RocksTuning.Purpose.BULK_LOAD);
-        tuning.databaseOptions().setErrorIfExists(false);
-        RocksDatabase database = RocksDatabase.open(directory, tuning, false);
-        try (WriteOptions unlogged = new WriteOptions().setDisableWAL(true);
-                FlushOptions waiting = new FlushOptions().setWaitForFlush(true)) {
+    public static BulkLoad goOn(Path directory, RocksOptions options, long versions) {
+        BulkLoad load = new BulkLoad(directory, options, false);
+        try {
             byte[] later = ByteBuffer.allocate(Long.BYTES).putLong(versions + 1).array();
             for (Family family : List.of(Family.ROWS, Family.SCORES)) {
-                database.db().deleteRange(database.handle(family), unlogged, later, BEHIND_VERSIONS);
+                load.writer.delete(new RowRange(family, later, BEHIND_VERSIONS));
             }
-            database.db().flush(waiting, database.handles());
-        } catch (RocksDBException e) {
-            database.close();
-            throw RocksFailures.of("go on with what was loaded into " + directory, e);
+            load.writer.flush();
+        } catch (RuntimeException e) {
+            load.close();
+            throw e;
         }
-        return new BulkLoad(directory, database, options);
+        return load;
     }
 
     @Override
@@ -109,142 +97,82 @@ public final class BulkLoad implements RowSink, AutoCloseable {
     /** Does nothing but tell of failures: rows are taken as they are put into the batch. */
     @Override
     public void write(RowBatch rows) {
-        writers.requireNoFailure();
+        awaitAtMost(writersMax);
         rows.clear();
     }
 
-    private Run gathering(Family family) {
-        Run run = gathered.get(family);
-        if (run == null) {
-            run = new Run(writers);
-            gathered.put(family, run);
-        }
-        return run;
+    /** Rows of SYSTEM become durable last, so that they say of others only what is there. */
+    private void write(Table table) {
+        awaitAtMost(table.family() == Family.SYSTEM ? 0 : writersMax - 1);
+        Thread thread = new Thread(() -> add(table), "bulk-" + (tables++ % writersMax + 1));
+        thread.setDaemon(true);
+        thread.start();
+        writers.add(thread);
     }
 
-    private void gathered(Run run, long bytesBefore) {
-        gatheredBytes += run.bytes() - bytesBefore;
-        if (gatheredBytes >= runBytes || run.isFull()) {
-            handOverLargest();
-            runBytes = Math.min(runBytesMost, 2 * runBytes);
-        }
-    }
-
-    private void handOverLargest() {
-        Family largest = Family.SYSTEM;
-        long bytes = -1;
-        for (Map.Entry<Family, Run> entry : gathered.entrySet()) {
-            if (entry.getValue().bytes() > bytes) {
-                bytes = entry.getValue().bytes();
-                largest = entry.getKey();
-            }
-        }
-        Run run = gathered.remove(largest);
-        if (run != null) {
-            gatheredBytes -= run.bytes();
-            writers.write(largest, run);
-        }
-    }
-
-    /**
-     * Makes what was taken so far durable, and goes on taking. Rows of SYSTEM may come again after it; they become durable last, so that
-     * they say of others only what is there.
-     */
-    public void keep() {
-        if (closed) {
-            throw new StorageException("bulk load is closed");
-        }
+    private void add(Table table) {
         try {
-            while (!gathered.isEmpty()) {
-                handOverLargest();
-            }
-            Map<Family, List<String>> files = writers.written();
-            List<String> system = files.remove(Family.SYSTEM);
-            for (Map.Entry<Family, List<String>> others : files.entrySet()) {
-                ingest(database.handle(others.getKey()), others.getValue());
-            }
-            if (system != null) {
-                ingest(database.handle(Family.SYSTEM), system);
-            }
-            moveHuge();
-        } catch (RocksDBException e) {
-            throw RocksFailures.of("take what was loaded into " + directory, e);
+            files.add(table);
+        } catch (RuntimeException | Error e) {
+            failure.compareAndSet(null, e);
+        } finally {
+            table.records().retire();
         }
+    }
+
+    private void awaitAtMost(int count) {
+        while (writers.size() > count) {
+            ThreadEnd.await(writers.remove());
+        }
+        Throwable failed = failure.get();
+        if (failed != null) {
+            throw failed instanceof StorageException known
+                    ? known
+                    : new StorageException("rows could not be written: " + failed.getMessage(), failed);
+        }
+    }
+
+    /** Makes what was taken so far durable, and goes on taking. Rows of SYSTEM may come again after it. */
+    public void keep() {
+        gathered.finish();
+        awaitAtMost(0);
     }
 
     /** Makes the store of what was taken, durably, and closes. */
     public void finish() {
         try {
             keep();
-            for (ColumnFamilyHandle family : database.handles()) {
-                merge(family);
+            for (Family family : Family.values()) {
+                if (database.unmergedFiles(family) > FILES_UNMERGED_MAX) {
+                    writer.compact(family);
+                }
             }
-        } catch (RocksDBException e) {
-            throw RocksFailures.of("merge what was loaded into " + directory, e);
         } finally {
             close();
         }
     }
 
-    /** A file that is taken in has its rows in blocks, however long; what merges it takes long ones out of them. */
-    private void moveHuge() throws RocksDBException {
-        try (CompactRangeOptions all = new CompactRangeOptions()
-                .setBottommostLevelCompaction(CompactRangeOptions.BottommostLevelCompaction.kForce)) {
-            for (byte[] key : huge) {
-                database.db().compactRange(database.handle(Family.ROWS), key, Arrays.copyOf(key, key.length + 1), all);
-            }
-            huge.clear();
-        }
-    }
-
-    private void ingest(ColumnFamilyHandle family, List<String> files) throws RocksDBException {
-        try (IngestExternalFileOptions moving = new IngestExternalFileOptions().setMoveFiles(true)) {
-            database.db().ingestExternalFile(family, files, moving);
-        }
-    }
-
-    private void merge(ColumnFamilyHandle family) throws RocksDBException {
-        String unmerged = database.db().getProperty(family, "rocksdb.num-files-at-level0");
-        if (Integer.parseInt(unmerged) > FILES_UNMERGED_MAX) {
-            database.db().compactRange(family);
-        }
-    }
-
+    /** Waits for the files that are being written. */
     @Override
     public void close() {
-        if (!closed) {
-            closed = true;
-            writers.close();
-            database.close();
-        }
+        failure.compareAndSet(null, new StorageException("bulk load is closed"));
+        writer.close();
     }
 
-    /** Rows on their way into the runs. */
+    /** Rows on their way into the tables. */
     private final class Rows implements RowBatch {
         private int size;
 
         @Override
         public void putMeta(int hash, int namespace, byte[] key, byte[] row) {
-            RowLimits.requireKey(key);
-            Run run = gathering(Family.META);
-            long before = run.bytes();
-            run.add(namespace, key, row);
+            gathered.put(Family.META, namespace, key, row);
             size++;
-            gathered(run, before);
         }
 
         @Override
         public void put(Family family, byte[] key, byte[] value) {
-            family.requireNotMeta();
-            RowLimits.requireKey(key);
-            Run run = gathering(family);
-            long before = run.bytes();
-            run.add(key, value);
+            gathered.put(family, key, value);
             size++;
-            if (value.length >= HUGE_BYTES && family == Family.ROWS) {
-                huge.add(key);
-            }
-            gathered(run, before);
         }
 
         @Override

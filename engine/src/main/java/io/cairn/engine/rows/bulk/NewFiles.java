@@ -2,114 +2,100 @@ package io.cairn.engine.rows.bulk;
 
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.RowFiles;
-import io.cairn.engine.rows.StorageException;
-import io.cairn.engine.rows.rocks.RocksWriter;
-import java.io.IOException;
-import java.nio.ByteBuffer;
-import java.nio.file.Files;
-import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.EnumMap;
-import java.util.List;
-import java.util.Map;
-import java.util.concurrent.atomic.AtomicLong;
+import io.cairn.engine.rows.RowLimits;
+import io.cairn.engine.rows.buffer.Records;
+import io.cairn.engine.rows.buffer.Table;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Files of rows that are written beside a store in use and then taken into it.
- *
- * <p>Rows are gathered in one {@link Run} a family, in the heap: memory outside of it would be given back late, and there is one of these for each
- * large command. A run that is large enough becomes a file.
+ * Gathers rows that come once each in a {@link Table} a family, and hands over the largest whenever all have enough for a file.
  *
  * <p><i>Confined to the calling thread.</i>
  */
 public final class NewFiles implements RowFiles {
-    /** A run has one chunk at least, and should not need another for its last rows. */
-    private static final long RUN_BYTES_MOST = Math.max(
-            Run.CHUNK_BYTES / 16 * 15, Math.min(32 << 20, Runtime.getRuntime().maxMemory() / 32));
+    private final @Nullable Table[] tables = new Table[Family.values().length];
+    private final long bytesMax;
+    private final long directBytesMax;
+    private final Consumer<Table> files;
+    private long limitBytes;
+    private long bytes;
 
-    private static final AtomicLong NUMBERS = new AtomicLong();
-
-    private final RocksWriter writer;
-    private final Path directory;
-    private final Map<Family, Run> runs = new EnumMap<>(Family.class);
-    private final Map<Family, List<String>> files = new EnumMap<>(Family.class);
-    private long chunks;
-    private final ByteBuffer key = ByteBuffer.allocateDirect(KEY_BYTES_MAX);
-    private final ByteBuffer value = ByteBuffer.allocateDirect(VALUE_BYTES_MAX);
-
-    /** For the store in a directory. */
-    public NewFiles(RocksWriter writer, Path directory) {
-        this.writer = writer;
-        this.directory = directory;
+    private NewFiles(long firstBytes, long bytesMax, long directBytesMax, Consumer<Table> files) {
+        this.limitBytes = firstBytes;
+        this.bytesMax = bytesMax;
+        this.directBytesMax = directBytesMax;
+        this.files = files;
     }
 
-    /** Deletes files that a process left before they were taken in. */
-    public static void deleteLeftovers(Path directory) {
-        try {
-            RunWriters.deleteLeftovers(directory);
-        } catch (IOException e) {
-            throw new StorageException("files that an earlier process left could not be deleted: " + directory, e);
-        }
+    /** For a command, of which there may be many: its rows wait in the heap, of which it has its share. */
+    public static NewFiles inHeap(Consumer<Table> files) {
+        long bytes = Math.max(1 << 20, Math.min(32 << 20, Runtime.getRuntime().maxMemory() / 32));
+        return new NewFiles(bytes, bytes, 0, files);
+    }
+
+    /** For a load: the first tables are small, so that files are written from early on. Whatever takes a table retires its records. */
+    static NewFiles outsideHeap(long bytesMax, Consumer<Table> files) {
+        return new NewFiles(bytesMax / 8, bytesMax, Long.MAX_VALUE, files);
     }
 
     /** To put rows in order takes half as much again. */
     @Override
     public long heapBytes() {
-        return chunks * (Run.CHUNK_BYTES / 2 * 3);
+        return bytes + bytes / 2 & -1L << 16;
     }
 
     @Override
-    public void put(Family family, byte[] rowKey, byte[] row) {
-        Run run = runs.get(family);
-        if (run == null) {
-            run = new Run(this::chunk);
-            runs.put(family, run);
+    public void put(Family family, byte[] key, byte[] row) {
+        put(family.requireNotMeta(), 0, key, row);
+    }
+
+    /** The namespace counts for META alone. Rows of SYSTEM wait for {@link #finish}. */
+    void put(Family family, int namespace, byte[] key, byte[] row) {
+        RowLimits.requireKey(key);
+        Table table = tables[family.ordinal()];
+        if (table == null) {
+            table = new Table(family, new Records(directBytesMax), 0);
+            tables[family.ordinal()] = table;
         }
-        run.add(rowKey, row);
-        if (run.bytes() >= RUN_BYTES_MOST) {
-            runs.remove(family);
-            write(family, run);
-        }
-    }
-
-    private ByteBuffer chunk() {
-        chunks++;
-        return ByteBuffer.allocate(Run.CHUNK_BYTES);
-    }
-
-    private void write(Family family, Run run) {
-        RunOrder.sort(run);
-        Path file = directory.resolve(RunWriters.FILE + "new-" + NUMBERS.incrementAndGet() + ".sst");
-        files.computeIfAbsent(family, any -> new ArrayList<>()).add(file.toString());
-        writer.writeFile(
-                family,
-                file,
-                run.bytes(),
-                into -> run.visit((rowKey, row) -> into.put(
-                        key.clear().put(rowKey).flip(), value.clear().put(row).flip())));
-        chunks -= run.chunks().size();
-    }
-
-    @Override
-    public void finish() {
-        runs.forEach(this::write);
-        runs.clear();
-        files.forEach(writer::takeIn);
-        files.clear();
-    }
-
-    @Override
-    public void close() {
-        runs.clear();
-        for (List<String> left : files.values()) {
-            for (String file : left) {
-                try {
-                    Files.deleteIfExists(Path.of(file));
-                } catch (IOException e) {
-                    throw new StorageException("a file that is not needed could not be deleted: " + file, e);
-                }
+        Records records = table.records();
+        long before = records.bytes();
+        table.add(namespace, key, row);
+        if (family != Family.SYSTEM) {
+            bytes += records.bytes() - before;
+            if (directBytesMax > 0 && records.heapBytes() >= Records.HEAP_BYTES_MAX) {
+                handOver(table);
+            } else if (bytes >= limitBytes) {
+                handOver(largest(table));
+                limitBytes = Math.min(bytesMax, 2 * limitBytes);
             }
         }
-        files.clear();
+    }
+
+    private Table largest(Table any) {
+        Table largest = any;
+        for (Table table : tables) {
+            if (table != null && table.family() != Family.SYSTEM && table.bytes() > largest.bytes()) {
+                largest = table;
+            }
+        }
+        return largest;
+    }
+
+    private void handOver(Table table) {
+        tables[table.family().ordinal()] = null;
+        bytes -= table.family() == Family.SYSTEM ? 0 : table.records().bytes();
+        files.accept(table);
+    }
+
+    /** Hands over all tables, that of SYSTEM last. */
+    @Override
+    public void finish() {
+        for (int i = tables.length - 1; i >= 0; i--) {
+            Table table = tables[i];
+            if (table != null) {
+                handOver(table);
+            }
+        }
     }
 }

@@ -20,8 +20,8 @@ public final class GapCursor implements RowCursor {
     /** Opens cursors over the range, which see what was written before the call. */
     @FunctionalInterface
     public interface Opener {
-        /** A cursor that gives up ({@link WouldBlockException}) where it would step over many deleted rows, unless it is patient. */
-        RowCursor open(boolean patient);
+        /** A cursor from a key on that gives up ({@link WouldBlockException}) where it would step over many deleted rows, unless it is patient. */
+        RowCursor open(byte[] from, boolean patient);
     }
 
     private final Gaps gaps;
@@ -32,13 +32,20 @@ public final class GapCursor implements RowCursor {
     private RowCursor cursor;
     private byte @Nullable [] key; // of the row that the cursor is on, if it is known
 
-    public GapCursor(Gaps gaps, byte[] from, byte[] to, ReadOptions mode, Opener opener) {
+    /** A cursor over a range; one without an end learns nothing. */
+    public static RowCursor of(Gaps gaps, byte[] from, byte @Nullable [] to, ReadOptions mode, Opener opener) {
+        return to == null
+                ? opener.open(gaps.behind(from), mode.mayWait())
+                : new GapCursor(gaps, from, to, mode, opener);
+    }
+
+    private GapCursor(Gaps gaps, byte[] from, byte[] to, ReadOptions mode, Opener opener) {
         this.gaps = gaps;
         this.from = from;
         this.to = to;
         this.mayLook = mode.mayWait();
         this.opener = opener;
-        this.cursor = opener.open(false);
+        this.cursor = opener.open(from, false);
     }
 
     @Override
@@ -64,7 +71,7 @@ public final class GapCursor implements RowCursor {
     private byte[] look(byte[] start) {
         boolean noted = gaps.beginLook(start);
         byte[] found = null;
-        try (RowCursor patient = opener.open(true)) {
+        try (RowCursor patient = opener.open(from, true)) {
             patient.seek(start);
             found = patient.valid() ? patient.key() : to;
             return found;
@@ -77,7 +84,7 @@ public final class GapCursor implements RowCursor {
 
     private void reopen(boolean patient) {
         cursor.close();
-        cursor = opener.open(patient);
+        cursor = opener.open(from, patient);
     }
 
     @Override

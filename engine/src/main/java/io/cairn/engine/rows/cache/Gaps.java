@@ -3,6 +3,7 @@ package io.cairn.engine.rows.cache;
 import io.cairn.engine.rows.BatchRows;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.RowChanges;
+import io.cairn.engine.rows.RowCursor;
 import java.util.Arrays;
 import java.util.Map;
 import java.util.concurrent.ConcurrentSkipListMap;
@@ -97,7 +98,19 @@ public final class Gaps implements CommitListener, RowChanges.Visitor {
 
     @Override
     public void put(int hash, int namespace, byte[] key, byte[] row) {
-        byte[] full = family.fullKey(namespace, key);
+        put(family.fullKey(namespace, key));
+    }
+
+    /** Rows have come all at once; one with a negative length is a deletion. */
+    public void put(RowCursor rows) {
+        for (rows.seekToFirst(); wanted && rows.valid(); rows.next()) {
+            if (rows.valueBytes() >= 0) {
+                put(rows.key());
+            }
+        }
+    }
+
+    private void put(byte[] full) {
         // In this order: a look that ends after the first question has left its gap for the second.
         if (lookingFrom != null || behind(full) != full) {
             split(full);

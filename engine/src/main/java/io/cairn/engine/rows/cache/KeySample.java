@@ -215,7 +215,7 @@ public final class KeySample implements RowChanges.Visitor {
     }
 
     private static int hash(byte[] fullKey) {
-        return RowHash.of(Arrays.copyOfRange(fullKey, MetaKey.NAMESPACE_BYTES, fullKey.length));
+        return RowHash.of(MetaKey.name(fullKey));
     }
 
     // ---- draws

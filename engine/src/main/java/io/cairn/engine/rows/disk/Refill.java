@@ -2,14 +2,13 @@ package io.cairn.engine.rows.disk;
 
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.MetaKey;
-import io.cairn.engine.rows.RowChanges;
+import io.cairn.engine.rows.ReadOptions;
+import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowHash;
-import io.cairn.engine.rows.buffer.PendingRows;
+import io.cairn.engine.rows.RowView;
 import io.cairn.engine.rows.cache.RowCache;
-import io.cairn.engine.rows.rocks.RocksDatabase;
 import io.cairn.wal.ThreadEnd;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
@@ -33,11 +32,14 @@ final class Refill {
     /** Commits wait while so many are put into the cache. */
     private static final int ROWS_AT_ONCE = 256;
 
+    /** Stands for a row that no cache takes: together such rows could take more than the heap. */
+    private static final byte[] TOO_LONG = new byte[RowCache.TOO_LONG];
+
     private static final long HURRY_NANOS = TimeUnit.SECONDS.toNanos(5);
     private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
 
-    private final RocksDatabase database;
-    private final PendingRows pending;
+    private final RowView store;
+    private final long bytes;
     private final Family family;
     private final RowCache cache;
     private final Consumer<List<RowCache.Row>> reader;
@@ -48,18 +50,19 @@ final class Refill {
     /**
      * Begins.
      *
+     * @param bytes of the family's files
      * @param reader is shown all rows
      * @param ended is told at the end whether those were all of the family
      */
     Refill(
-            RocksDatabase database,
-            PendingRows pending,
+            RowView store,
+            long bytes,
             Family family,
             RowCache cache,
             Consumer<List<RowCache.Row>> reader,
             Consumer<Boolean> ended) {
-        this.database = database;
-        this.pending = pending;
+        this.store = store;
+        this.bytes = bytes;
         this.family = family;
         this.cache = cache;
         this.reader = reader;
@@ -71,7 +74,7 @@ final class Refill {
     private void run() {
         boolean isWhole = false;
         try {
-            isWhole = database.bytes(family) <= cache.capacityBytes() && fill();
+            isWhole = bytes <= cache.capacityBytes() && fill();
         } catch (RuntimeException | Error e) { // whoever reads the rows meets the error, too, and says so
             LOG.debug("a cache is filled by what is asked for alone family={}", family, e);
         }
@@ -86,8 +89,7 @@ final class Refill {
         while (next != null) {
             rows.clear();
             int[] stamps = cache.stamps();
-            PendingRows.Waiting newer = pending.waiting(); // before RocksDB is asked, which may have them by then
-            next = read(next, newer, rows);
+            next = read(next, rows);
             reader.accept(rows);
             if (closed || !cache.refill(rows, stamps)) {
                 return false;
@@ -100,16 +102,16 @@ final class Refill {
     }
 
     /** Reads some rows; returns where the next ones begin, or null if there are none. */
-    private byte @Nullable [] read(byte[] from, PendingRows.Waiting newer, List<RowCache.Row> into) {
-        boolean isMeta = family == Family.META;
-        return database.scan(family, from, ROWS_AT_ONCE, RowCache.TOO_LONG, (full, old) -> {
-            int namespace = isMeta ? MetaKey.namespace(full) : 0;
-            byte[] key = isMeta ? Arrays.copyOfRange(full, MetaKey.NAMESPACE_BYTES, full.length) : full;
-            int hash = RowHash.of(namespace, key);
-            byte[] row = newer.find(family, hash, namespace, key);
-            into.add(
-                    new RowCache.Row(hash, namespace, key, row == null ? old : row == RowChanges.DELETED ? null : row));
-        });
+    private byte @Nullable [] read(byte[] from, List<RowCache.Row> into) {
+        try (RowCursor rows = store.cursor(family, from, null, ReadOptions.DISK_ONCE)) {
+            for (rows.seekToFirst(); rows.valid() && into.size() < ROWS_AT_ONCE; rows.next()) {
+                int namespace = family == Family.META ? MetaKey.namespace(rows.key()) : 0;
+                byte[] key = family == Family.META ? MetaKey.name(rows.key()) : rows.key();
+                byte[] row = rows.valueBytes() < TOO_LONG.length ? rows.value() : TOO_LONG;
+                into.add(new RowCache.Row(RowHash.of(namespace, key), namespace, key, row));
+            }
+            return rows.valid() ? rows.key() : null;
+        }
     }
 
     /** Waits until nothing is under way. */

@@ -15,8 +15,8 @@ import io.cairn.engine.rows.RowRange;
 import io.cairn.engine.rows.RowStore;
 import io.cairn.engine.rows.RowView;
 import io.cairn.engine.rows.StorageException;
-import io.cairn.engine.rows.buffer.PendingRows;
-import io.cairn.engine.rows.buffer.PendingWindow;
+import io.cairn.engine.rows.buffer.Window;
+import io.cairn.engine.rows.buffer.WriteBuffer;
 import io.cairn.engine.rows.bulk.BulkLoad;
 import io.cairn.engine.rows.bulk.NewFiles;
 import io.cairn.engine.rows.cache.CacheMemory;
@@ -28,13 +28,13 @@ import io.cairn.engine.rows.cache.RandomKeys;
 import io.cairn.engine.rows.cache.RangeCache;
 import io.cairn.engine.rows.cache.RangeCursor;
 import io.cairn.engine.rows.cache.RowCache;
-import io.cairn.engine.rows.rocks.BatchBytes;
 import io.cairn.engine.rows.rocks.ReadAhead;
 import io.cairn.engine.rows.rocks.RocksCheckpoint;
 import io.cairn.engine.rows.rocks.RocksDatabase;
 import io.cairn.engine.rows.rocks.RocksDirectory;
 import io.cairn.engine.rows.rocks.RocksOptions;
 import io.cairn.engine.rows.rocks.RocksWriter;
+import io.cairn.engine.rows.rocks.SortedFiles;
 import io.cairn.wal.BootId;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
@@ -42,7 +42,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.DoubleConsumer;
 import java.util.random.RandomGenerator;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.RocksDB;
@@ -52,14 +54,14 @@ import org.rocksdb.RocksDB;
  *
  * <ul>
  *   <li>Every {@link Family} is a column family whose id is its ordinal; a directory where that is not so is refused.
- *   <li>Rows are applied to RocksDB a little after they are written, see {@link PendingRows}; readers do not notice.
- *   <li>Memtables of all families are flushed together, so a crash takes whole batches, never a part of one. A power cut takes what
- *       was not flushed (see {@link #persisted}), a kill only what was not applied. Close neither applies nor flushes.
+ *   <li>Rows wait in the {@link WriteBuffer} and come to RocksDB many batches at a time ({@link SortedFiles}); readers do not notice.
+ *   <li>A crash takes whole batches, never a part of one. A power cut takes what was not flushed (see {@link #persisted}), a kill only the last
+ *       moments. Close is like a kill.
  *   <li>A directory with missing or damaged files is refused and left as it is.
  * </ul>
  *
- * <p>Life cycle: {@link #open}, use, close; a {@link BulkLoad} makes the files of a whole one. Close waits for reads under way; everything after
- * it throws.
+ * <p>Life cycle: {@link #open}, use, close; a {@link BulkLoad} makes the files of a whole one. Close waits for reads under way; what needs
+ * RocksDB throws after it.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -76,14 +78,10 @@ public final class RocksRowStore implements RowStore {
     /** And one part in so many, but no more of the heap either, in which it stands, for the filter of all keys. */
     private static final int KEYS_SHARE = 16;
 
-    /** Rows are applied as one array, which a batch must fit into beside two full windows of rows that wait already. */
+    /** Long rows come to RocksDB in one batch, with those of a full window. */
     private static final long BATCH_BYTES_MAX = Integer.MAX_VALUE - (64L << 20);
 
     private static final long RECLAIMED_BYTES_LEAST = 8 << 20;
-
-    /** Rows that wait survive collections of garbage, and everybody waits while they are copied. */
-    private static final long PENDING_BYTES_MAX =
-            Math.min(4 << 20, Runtime.getRuntime().maxMemory() / 64);
 
     private static final long AHEAD_BYTES_MAX = 4 << 20;
 
@@ -91,7 +89,7 @@ public final class RocksRowStore implements RowStore {
     private static final int AHEAD_SHARE = 16;
 
     private final RocksDatabase database;
-    private final Path directory;
+    private final SortedFiles files;
     private final RocksWriter writer;
     private final RocksOptions options;
     private final CacheMemory memory;
@@ -102,13 +100,14 @@ public final class RocksRowStore implements RowStore {
     private final KeyFilter keys;
     private final ReentrantLock writing = new ReentrantLock();
 
-    private final PendingRows pending;
+    private final WriteBuffer buffer;
+    private volatile Runnable beforeFlush = () -> {};
 
-    /** Of the families whose rows cursors find in RocksDB alone. */
-    private final Map<Family, Gaps> gaps = Map.of(
-            Family.SYSTEM, new Gaps(Family.SYSTEM),
-            Family.META, new Gaps(Family.META),
-            Family.EXPIRES, new Gaps(Family.EXPIRES));
+    /** Of the families of which no ranges are cached: where readers find no rows. */
+    private final Map<Family, Gaps> gaps = newGaps();
+
+    /** And where RocksDB has none: its cursor has to find its next row, though the write buffer has one before that. */
+    private final Map<Family, Gaps> flushedGaps = newGaps();
 
     private final RandomKeys randomKeys = new RandomKeys();
 
@@ -118,10 +117,11 @@ public final class RocksRowStore implements RowStore {
     private final ReadAhead ahead;
     private List<Refill> refills = List.of(); // guarded by writing
 
-    private RocksRowStore(RocksDatabase database, Path directory, RocksOptions options) {
+    private RocksRowStore(RocksDatabase database, RocksWriter writer, Path directory, RocksOptions options) {
         this.database = database;
-        this.directory = directory;
-        this.writer = new RocksWriter(database, directory);
+        this.writer = writer;
+        this.files = new SortedFiles(database, writer, directory);
+        this.buffer = new WriteBuffer(new Flush(), options.writeBufferBytes(), directory, files.flushedFrame());
         this.options = options;
         long cacheBytes = options.rowCacheBytes();
         long elementsBytes = cacheBytes / ELEMENTS_SHARE;
@@ -134,24 +134,34 @@ public final class RocksRowStore implements RowStore {
         memory.shareAmong(
                 Stream.of(metas, elements, nodes).filter(Objects::nonNull).toList());
         this.ranges = cacheBytes > 0 ? new RangeCache(cacheBytes / RANGES_SHARE) : null;
-        this.keys = new KeyFilter(Math.min(cacheBytes, heapBytes) / KEYS_SHARE, !database.hasRows(Family.META));
+        this.keys = new KeyFilter(
+                Math.min(cacheBytes, heapBytes) / KEYS_SHARE,
+                !buffer.hasRows(Family.META) && !database.hasRows(Family.META));
         this.listeners = Stream.concat(
                         gaps.values().stream(), Stream.of(randomKeys, keys, metas, elements, nodes, ranges))
                 .filter(Objects::nonNull)
                 .toArray(CommitListener[]::new);
         this.ahead = new ReadAhead(database::warm, Math.min(AHEAD_BYTES_MAX, options.blockCacheBytes() / AHEAD_SHARE));
-        PendingRows.Target target = new PendingRows.Target() {
-            @Override
-            public void write(byte[] batch) {
-                writer.write(batch);
-            }
+    }
 
-            @Override
-            public void writeLarge(PendingWindow window) {
-                writer.writeLarge(window::writeTo, window.bytes());
-            }
-        };
-        this.pending = new PendingRows(target, Math.min(PENDING_BYTES_MAX, options.writeBufferBytes() / 2));
+    private static Map<Family, Gaps> newGaps() {
+        return Stream.of(Family.SYSTEM, Family.META, Family.EXPIRES)
+                .collect(Collectors.toMap(family -> family, Gaps::new));
+    }
+
+    private final class Flush implements WriteBuffer.Target {
+        @Override
+        public void flush(Window window, DoubleConsumer progress) {
+            beforeFlush.run();
+            files.flush(window, progress);
+            flushedGaps.forEach(
+                    (family, known) -> known.put(window.table(family).sorted(List.of())));
+        }
+
+        @Override
+        public long bytesPerSecond() {
+            return files.bytesPerSecond();
+        }
     }
 
     private @Nullable RowCache cache(RowCache.Kind kind, long bytes) {
@@ -173,14 +183,18 @@ public final class RocksRowStore implements RowStore {
      * @param bootId names the time for which the page cache lives
      */
     public static RocksRowStore open(Path directory, RocksOptions options, String bootId) {
-        RocksDirectory.requireWhole(directory);
-        RocksDatabase database = RocksDatabase.open(directory, options, bootId);
-        NewFiles.deleteLeftovers(directory);
-        return new RocksRowStore(database, directory, options);
+        RocksDatabase database = RocksDirectory.open(directory, options, bootId);
+        RocksWriter writer = new RocksWriter(database, directory);
+        try {
+            return new RocksRowStore(database, writer, directory, options);
+        } catch (RuntimeException | Error e) {
+            writer.close();
+            throw e;
+        }
     }
 
     /**
-     * Opens the store in a directory for looking at what is flushed of it; nothing is changed.
+     * Opens the store in a directory for looking at what is flushed of it; nothing is changed. After a crash only SYSTEM is sure to be whole.
      *
      * @throws CorruptStoreException if files are missing or damaged
      */
@@ -199,8 +213,8 @@ public final class RocksRowStore implements RowStore {
     @Override
     public byte @Nullable [] get(Family family, byte[] key, ReadOptions mode) {
         if (family == Family.META) {
-            pending.drain(); // the hash under which the row waits is not known here
-            return database.get(family, key, mode);
+            byte[] name = MetaKey.name(key);
+            return meta(RowHash.of(MetaKey.namespace(key), name), MetaKey.namespace(key), name, mode);
         }
         return find(cache(family), family, RowHash.of(key), 0, key, mode);
     }
@@ -225,7 +239,7 @@ public final class RocksRowStore implements RowStore {
         return metas == null ? null : metas.peekPrefix(hash, namespace, key, most);
     }
 
-    /** Looks where the newest rows are first: cache, rows that wait, RocksDB. */
+    /** Looks where the newest rows are first: cache, write buffer, RocksDB. */
     private byte @Nullable [] find(
             @Nullable RowCache cache, Family family, int hash, int namespace, byte[] key, ReadOptions mode) {
         if (cache == null) {
@@ -247,7 +261,7 @@ public final class RocksRowStore implements RowStore {
     }
 
     private byte @Nullable [] behindCache(Family family, int hash, int namespace, byte[] key, ReadOptions mode) {
-        byte[] row = pending.find(family, hash, namespace, key);
+        byte[] row = buffer.find(family, hash, namespace, key);
         return row == null ? database.get(family, family.fullKey(namespace, key), mode) : orNull(row);
     }
 
@@ -264,7 +278,7 @@ public final class RocksRowStore implements RowStore {
     public RowCursor cursor(Family family, byte[] from, byte @Nullable [] to, ReadOptions mode) {
         Gaps empty = gaps.get(family);
         if (empty != null) {
-            return overGaps(empty, family, from, to, mode);
+            return GapCursor.of(empty, from, to, mode, (first, patient) -> stored(family, first, to, mode, patient));
         }
         RangeCache known = ranges;
         if (known != null && to != null) {
@@ -275,18 +289,7 @@ public final class RocksRowStore implements RowStore {
                 return cursor;
             }
         }
-        return behindRanges(family, from, to, mode);
-    }
-
-    private RowCursor overGaps(Gaps empty, Family family, byte[] from, byte @Nullable [] to, ReadOptions mode) {
-        if (to == null) {
-            pending.settle(family, from, to, mode);
-            return database.cursor(family, empty.behind(from), to, mode);
-        }
-        return new GapCursor(empty, from, to, mode, patient -> {
-            pending.settle(family, from, to, mode);
-            return database.cursor(family, from, to, mode, patient ? 0 : RocksDatabase.SKIPPED_MAX);
-        });
+        return stored(family, from, to, mode, mode.mayWait());
     }
 
     @Override
@@ -323,7 +326,7 @@ public final class RocksRowStore implements RowStore {
 
         @Override
         public RowCursor open() {
-            return behindRanges(family, from, to, mode);
+            return stored(family, from, to, mode, mode.mayWait());
         }
 
         @Override
@@ -332,10 +335,23 @@ public final class RocksRowStore implements RowStore {
         }
     }
 
-    private RowCursor behindRanges(Family family, byte[] from, byte @Nullable [] to, ReadOptions mode) {
-        List<RowCursor> waiting = pending.parts(family, from, to, mode);
-        RowCursor applied = database.cursor(family, from, to, mode);
-        return waiting.isEmpty() ? applied : new MergedCursor(waiting, applied);
+    /** Over write buffer and RocksDB; unless it is patient it gives up where it would step over many deleted rows. */
+    private RowCursor stored(Family family, byte[] from, byte @Nullable [] to, ReadOptions mode, boolean patient) {
+        List<RowCursor> waiting = buffer.cursors(family, from, to, mode.mayWait());
+        Gaps empty = flushedGaps.get(family);
+        RowCursor flushed = empty == null
+                ? database.cursor(family, from, to, mode)
+                : GapCursor.of(
+                        empty,
+                        from,
+                        to,
+                        mode,
+                        (first, slow) -> database.cursor(family, first, to, mode, skippedMax(slow)));
+        return waiting.isEmpty() ? flushed : new MergedCursor(waiting, flushed, skippedMax(patient));
+    }
+
+    private static long skippedMax(boolean patient) {
+        return patient ? 0 : RocksDatabase.SKIPPED_MAX;
     }
 
     @Override
@@ -349,8 +365,9 @@ public final class RocksRowStore implements RowStore {
         try {
             if (metas != null && elements != null && refills.isEmpty() && !database.isClosed()) {
                 refills = List.of(
-                        new Refill(database, pending, Family.META, metas, this::learn, this::learned),
-                        new Refill(database, pending, Family.ROWS, elements, rows -> {}, isWhole -> {}));
+                        new Refill(this, database.bytes(Family.META), Family.META, metas, this::learn, this::learned),
+                        new Refill(
+                                this, database.bytes(Family.ROWS), Family.ROWS, elements, rows -> {}, isWhole -> {}));
             }
         } finally {
             writing.unlock();
@@ -388,7 +405,7 @@ public final class RocksRowStore implements RowStore {
 
     @Override
     public RowBatch newBatch() {
-        return new BatchRows(BATCH_BYTES_MAX, pending::place);
+        return new BatchRows(BATCH_BYTES_MAX);
     }
 
     @Override
@@ -399,7 +416,7 @@ public final class RocksRowStore implements RowStore {
         writing.lock();
         try {
             requireOpen();
-            pending.add(changes);
+            buffer.add(changes);
             for (CommitListener each : listeners) {
                 each.committed(changes);
             }
@@ -410,25 +427,22 @@ public final class RocksRowStore implements RowStore {
 
     @Override
     public RowFiles newFiles() {
-        return new NewFiles(writer, directory);
+        return NewFiles.inHeap(files::add);
     }
 
     @Override
     public void requireRoom() {
-        pending.requireRoom();
+        buffer.requireRoom();
     }
 
     @Override
     public boolean isBehind() {
-        return pending.isBehind();
+        return buffer.isBehind();
     }
 
     @Override
     public void drop(List<RowRange> ranges) {
-        BatchBytes batch = new BatchBytes(1 << 12);
-        ranges.forEach(batch::drop);
-        pending.drain();
-        writer.write(batch.finished());
+        buffer.drop(ranges);
         for (RowRange range : ranges) {
             RowCache cache = cache(range.family());
             if (cache != null) {
@@ -454,26 +468,33 @@ public final class RocksRowStore implements RowStore {
 
     @Override
     public long passingBytes() {
-        return pending.excessBytes();
+        return buffer.excessBytes();
     }
 
     @Override
     public void flush() {
-        pending.drain();
-        writer.flush();
+        buffer.flush();
+    }
+
+    @Override
+    public boolean isFlushing() {
+        return buffer.isFlushing();
+    }
+
+    @Override
+    public void beforeFlush(Runnable work) {
+        beforeFlush = work;
     }
 
     /**
      * Deletes whole files of the range. They are gone at once, whatever is flushed, so the deletion is made durable first: else
-     * a crash would bring back a collection that lacks rows, and the log would be replayed on it. What deleted the rows may be in these files,
-     * while a file that goes on beyond the range keeps some of the rows: so the range is deleted once more, above all files.
+     * a crash would bring back a collection that lacks rows, and the log would be replayed on it.
      */
     @Override
     public void reclaim(Family family, byte[] from, byte[] to, long bytesAtLeast) {
         if (bytesAtLeast >= RECLAIMED_BYTES_LEAST || writer.bytes(family, from, to) >= RECLAIMED_BYTES_LEAST) {
             flush();
-            drop(List.of(new RowRange(family, from, to)));
-            writer.deleteFiles(family, from, to);
+            writer.deleteFiles(new RowRange(family, from, to));
         }
     }
 
@@ -503,18 +524,23 @@ public final class RocksRowStore implements RowStore {
 
     @Override
     public void link(Path directory) {
-        pending.drain();
-        writer.link(directory);
+        buffer.between(() -> {
+            buffer.flush();
+            writer.linkFlushed(directory);
+        });
     }
 
     @Override
     public void linkPersisted(Path directory) {
-        writer.linkFlushed(directory);
+        buffer.between(() -> {
+            writer.linkFlushed(directory);
+            files.linkUnfinished(directory);
+        });
     }
 
     @Override
     public @Nullable StorageException failure() {
-        return pending.failure();
+        return buffer.failure();
     }
 
     @Override
@@ -534,7 +560,8 @@ public final class RocksRowStore implements RowStore {
     public Map<String, Long> stats() {
         Map<String, Long> stats = new LinkedHashMap<>();
         database.stats(stats);
-        stats.put("pending_rows", (long) pending.rows());
+        buffer.stats(stats);
+        stats.merge("flush_written_bytes", files.writtenBytes(), Long::sum);
         ahead.stats(stats);
         if (metas != null && elements != null && nodes != null) {
             metas.stats("row_cache", stats);
@@ -558,7 +585,7 @@ public final class RocksRowStore implements RowStore {
 
     @Override
     public void close() {
-        pending.close();
+        buffer.close();
         ahead.close();
         memory.close();
         refills().forEach(Refill::close);

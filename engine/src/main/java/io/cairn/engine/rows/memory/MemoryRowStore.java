@@ -277,7 +277,7 @@ public final class MemoryRowStore implements RowStore {
             if (node == null || row == null) {
                 return null;
             }
-            byte[] key = Arrays.copyOfRange(node.fullKey, MetaKey.NAMESPACE_BYTES, node.fullKey.length);
+            byte[] key = MetaKey.name(node.fullKey);
             return new Sample(key, row, node.usage);
         }
     }

@@ -8,7 +8,7 @@ import java.lang.management.ManagementFactory;
  *
  * <pre>
  *   the JVM itself       128 MiB
- *   of the rest          heap 30 %, row cache 30 %, network and what is loaded 20 %, RocksDB's blocks and memtables 20 %
+ *   of the rest          heap 30 %, row cache 30 %, network and what is loaded 20 %, RocksDB's blocks and the write buffer 20 %
  * </pre>
  *
  * <p>The heap is chosen when the process starts: {@code bin/cairn-server} divides in the same way. Where it was chosen otherwise, the
@@ -19,15 +19,23 @@ import java.lang.management.ManagementFactory;
  * @param bytes all of it
  * @param heapBytes of the heap
  * @param networkBytes buffers outside the heap
- * @param blockCacheBytes RocksDB's blocks, indexes, filters and memtables
+ * @param blockCacheBytes RocksDB's blocks, indexes and filters
+ * @param writeBufferBytes its windows, outside the heap
  * @param rowCacheBytes hot rows, outside the heap
  */
-public record MemoryBudget(long bytes, long heapBytes, long networkBytes, long blockCacheBytes, long rowCacheBytes) {
+public record MemoryBudget(
+        long bytes,
+        long heapBytes,
+        long networkBytes,
+        long blockCacheBytes,
+        long writeBufferBytes,
+        long rowCacheBytes) {
     private static final long MIB = 1 << 20;
     private static final long PROCESS_BYTES = 128 * MIB;
     private static final long BLOCK_CACHE_LEAST = 32 * MIB;
     private static final long ROW_CACHE_LEAST = 8 * MIB;
     private static final long ROW_CACHE_MOST = 8192 * MIB;
+    private static final long WRITE_BUFFER_MOST = 160 * MIB;
     private static final int HEAP_PERCENT = 30;
     private static final int DIRECT_PERCENT = 50;
 
@@ -67,8 +75,21 @@ public record MemoryBudget(long bytes, long heapBytes, long networkBytes, long b
         long buffers = Math.min(directBytesMost, besideHeap / (100 - HEAP_PERCENT) * DIRECT_PERCENT);
         long direct = Math.max(2 * ROW_CACHE_LEAST, buffers);
         long rows = Math.min(ROW_CACHE_MOST, rowCacheShare(direct));
-        return new MemoryBudget(
-                bytes, heapBytes, direct - rows, Math.max(BLOCK_CACHE_LEAST, besideHeap - direct), rows);
+        long rest = Math.max(BLOCK_CACHE_LEAST, besideHeap - direct);
+        long windows = Math.min(WRITE_BUFFER_MOST, rest / 4);
+        return new MemoryBudget(bytes, heapBytes, direct - rows, rest - windows, windows, rows);
+    }
+
+    /** Size of a window: there are two, and each may be a quarter fuller than it should. */
+    long windowBytes() {
+        return writeBufferBytes * 2 / 5;
+    }
+
+    /** The largest window that leaves others enough of what this JVM may take, in the heap and outside. */
+    static long windowBytesMost() {
+        return Math.min(
+                1024 * MIB,
+                Math.min(directBytesMost() / 16, Runtime.getRuntime().maxMemory() / 8));
     }
 
     /** What row caches may have of the memory outside of the heap: what is loaded, and a store that takes another's place, need some. */

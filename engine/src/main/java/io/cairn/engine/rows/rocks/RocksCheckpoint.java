@@ -7,7 +7,6 @@ import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowView;
 import io.cairn.engine.rows.StorageException;
 import java.io.IOException;
-import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
@@ -37,7 +36,8 @@ public final class RocksCheckpoint implements RowView {
     public static RocksCheckpoint open(Path directory, RocksOptions options, boolean links) {
         RocksTuning tuning = new RocksTuning(options, RocksTuning.Purpose.CHECKPOINT);
         if (!links) {
-            // What is flushed: the log of a store that is only looked at is left alone, and not found elsewhere.
+            // What is flushed: the log that an earlier version has left in a store is left alone, and not found
+            // elsewhere.
             tuning.databaseOptions().setWalDir(directory.resolve("..").toString());
         }
         try {
@@ -75,11 +75,7 @@ public final class RocksCheckpoint implements RowView {
     /** Removes a flat directory of links. */
     static void remove(Path directory) {
         try {
-            try (DirectoryStream<Path> files = Files.newDirectoryStream(directory)) {
-                for (Path file : files) {
-                    Files.delete(file);
-                }
-            }
+            RocksDirectory.delete(directory, "*");
             Files.delete(directory);
         } catch (IOException e) {
             throw new StorageException("checkpoint could not be removed, do it by hand: " + directory, e);

@@ -7,6 +7,7 @@ import io.cairn.engine.rows.ReadOptions;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.StorageException;
 import io.cairn.engine.rows.WouldBlockException;
+import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -16,18 +17,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.BiConsumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import org.rocksdb.ColumnFamilyDescriptor;
 import org.rocksdb.ColumnFamilyHandle;
-import org.rocksdb.ColumnFamilyOptions;
 import org.rocksdb.KeyMayExist;
-import org.rocksdb.MutableColumnFamilyOptions;
 import org.rocksdb.ReadTier;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
-import org.rocksdb.RocksIterator;
 import org.rocksdb.TickerType;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -46,20 +42,20 @@ public final class RocksDatabase {
     private static final int KEY_BUFFER_BYTES = 1 << 10;
     private static final int VALUE_BUFFER_BYTES = 16 << 10;
 
-    /** Small rows take so much more memory than they take in the log. */
-    private static final int MEMTABLE_BYTES_PER_LOGGED = 4;
+    /** Rows of SYSTEM from this key on are the store's own: no cursor without an end comes to them. */
+    private static final byte[] OWN_ROWS = {-1};
 
     /** Deleted rows that a movement steps over where it must not take long: they take a tenth of a millisecond or two. */
     public static final long SKIPPED_MAX = 2048;
 
     /** Buffers of one thread for crossing into native code and back. */
-    private static final class Buffers {
+    static final class Buffers {
         final byte[] value = new byte[VALUE_BUFFER_BYTES];
         final ByteBuffer directKey = ByteBuffer.allocateDirect(KEY_BUFFER_BYTES);
         final ByteBuffer directValue = ByteBuffer.allocateDirect(VALUE_BUFFER_BYTES);
     }
 
-    private static final ThreadLocal<Buffers> BUFFERS = ThreadLocal.withInitial(Buffers::new);
+    static final ThreadLocal<Buffers> BUFFERS = ThreadLocal.withInitial(Buffers::new);
 
     final Gate gate;
     private final RocksDB db;
@@ -74,9 +70,6 @@ public final class RocksDatabase {
     private final MemoryOdds[] memoryOdds =
             Stream.generate(MemoryOdds::new).limit(Family.values().length).toArray(MemoryOdds[]::new);
 
-    /** What they are to have once the log that was found is flushed; null if they have it. */
-    private volatile long @Nullable [] memtableBytes;
-
     private RocksDatabase(String what, RocksDB db, RocksTuning tuning, List<ColumnFamilyHandle> handles) {
         this.gate = new Gate(what);
         this.db = db;
@@ -84,22 +77,8 @@ public final class RocksDatabase {
         this.handles = handles.toArray(ColumnFamilyHandle[]::new);
     }
 
-    /** Opens the database in a directory for use, with all that it had in this boot. */
-    public static RocksDatabase open(Path directory, RocksOptions options, String bootId) {
-        UnsyncedLog.keepOf(bootId, directory);
-        try {
-            return open(directory, options);
-        } catch (CorruptStoreException e) {
-            // A kill may leave the last write of a log in parts. RocksDB refuses that if files have later rows.
-            // A store that is damaged itself is refused here, and stays as it is.
-            RocksCheckpoint.open(directory, options, false).close();
-            LOG.info("opened without the log of rows that are not flushed, since with it: {}", e.getMessage());
-            UnsyncedLog.delete(directory);
-            return open(directory, options);
-        }
-    }
-
-    private static RocksDatabase open(Path directory, RocksOptions options) {
+    /** Opens the database in a directory for use. */
+    static RocksDatabase open(Path directory, RocksOptions options) {
         if (options.directReads() == DirectReads.AUTO && DirectReads.isLarger(directory, MemoryBudget.machineBytes())) {
             try {
                 return open(directory, options.withDirectReads(DirectReads.YES));
@@ -107,46 +86,7 @@ public final class RocksDatabase {
                 LOG.info("opened with reads through the page cache, since without it: {}", e.getMessage());
             }
         }
-        return openWhole(directory, new RocksTuning(options, RocksTuning.Purpose.LIVE));
-    }
-
-    /**
-     * Opens it for writing if its log is whole. Until that is known nothing of it is flushed, or the rows of the last flush would be gone: so
-     * memtables first have room for all of it.
-     */
-    private static RocksDatabase openWhole(Path directory, RocksTuning tuning) {
-        long recovered = MEMTABLE_BYTES_PER_LOGGED * UnsyncedLog.bytes(directory);
-        List<ColumnFamilyOptions> families = tuning.families().stream()
-                .map(ColumnFamilyDescriptor::getOptions)
-                .toList();
-        long[] usual = families.stream()
-                .mapToLong(ColumnFamilyOptions::writeBufferSize)
-                .toArray();
-        families.forEach(family -> family.setWriteBufferSize(Math.max(recovered, family.writeBufferSize())));
-        RocksDatabase database = open(directory, tuning, false);
-        try {
-            new BatchChain(database);
-        } catch (StorageException e) {
-            database.close();
-            throw e;
-        }
-        if (recovered > Arrays.stream(usual).min().orElseThrow()) {
-            database.memtableBytes = usual;
-        }
-        return database;
-    }
-
-    /** Gives memtables their usual size, which takes RocksDB a tenth of a second. */
-    void shrinkMemtables() throws RocksDBException {
-        long[] usual = memtableBytes;
-        for (int i = 0; usual != null && i < usual.length; i++) {
-            db.setOptions(
-                    handles[i],
-                    MutableColumnFamilyOptions.builder()
-                            .setWriteBufferSize(usual[i])
-                            .build());
-        }
-        memtableBytes = null; // not before: a full disk may have refused it
+        return open(directory, new RocksTuning(options, RocksTuning.Purpose.LIVE), false);
     }
 
     /** Opens (for a checkpoint: read-only) the database in a directory; the tuning is closed with it, or if it fails. */
@@ -221,7 +161,7 @@ public final class RocksDatabase {
     /** Something that is done in native code. */
     @FunctionalInterface
     interface Work {
-        void on(RocksDB db) throws RocksDBException;
+        void on(RocksDB db) throws RocksDBException, IOException;
     }
 
     /** Does some work, while which the database is not closed. */
@@ -230,6 +170,8 @@ public final class RocksDatabase {
         try {
             work.on(db);
         } catch (RocksDBException e) {
+            throw RocksFailures.of(what, e);
+        } catch (IOException e) {
             throw RocksFailures.of(what, e);
         } finally {
             gate.leave(stripe);
@@ -333,7 +275,7 @@ public final class RocksDatabase {
     public RowCursor cursor(Family family, byte[] from, byte @Nullable [] to, ReadOptions mode, long skippedMax) {
         int stripe = gate.enter();
         try {
-            byte[] end = to == null && family == Family.SYSTEM ? BatchChain.START : to;
+            byte[] end = to == null && family == Family.SYSTEM ? OWN_ROWS : to;
             RocksCursor cursor = new RocksCursor(this, handles[family.ordinal()], from, end, mode, skippedMax);
             cursors.add(cursor);
             return cursor;
@@ -375,58 +317,28 @@ public final class RocksDatabase {
         return new ReadAhead.Reach(middle, null);
     }
 
-    /**
-     * Shows some rows from a key on, and leaves the cache of blocks as it is.
-     *
-     * @param bytesMost what follows of a row is left out: together they could take more than the heap
-     * @return the key of the next row, null if there is none
-     */
-    public byte @Nullable [] scan(
-            Family family, byte[] from, int count, int bytesMost, BiConsumer<byte[], byte[]> reader) {
-        byte[][] next = new byte[1][];
-        ByteBuffer row = ByteBuffer.allocate(bytesMost);
-        work("read " + family, open -> {
-            try (org.rocksdb.ReadOptions passing = new org.rocksdb.ReadOptions().setFillCache(false);
-                    RocksIterator rows = open.newIterator(handle(family), passing)) {
-                rows.seek(from);
-                for (int i = 0; i < count && rows.isValid(); i++) {
-                    rows.value(row.clear());
-                    reader.accept(rows.key(), Arrays.copyOf(row.array(), row.limit()));
-                    rows.next();
-                }
-                if (rows.isValid()) {
-                    next[0] = rows.key();
-                } else {
-                    rows.status();
-                }
-            }
-        });
-        return next[0];
-    }
-
     // ---- figures
 
     /** Whether there may be rows of a family. */
     public boolean hasRows(Family family) {
-        boolean[] any = new boolean[1];
-        work("read its figures", open -> {
-            ColumnFamilyHandle handle = handle(family);
-            any[0] = open.getColumnFamilyMetaData(handle).fileCount() > 0
-                    || open.getLongProperty(handle, "rocksdb.num-entries-active-mem-table") > 0
-                    || open.getLongProperty(handle, "rocksdb.num-entries-imm-mem-tables") > 0;
-        });
-        return any[0];
+        return figure(family, "rocksdb.total-sst-files-size") > 0;
+    }
+
+    /** Files of a family in level 0. */
+    public int unmergedFiles(Family family) {
+        return (int) figure(family, "rocksdb.num-files-at-level0");
+    }
+
+    /** One of RocksDB's properties. */
+    long figure(Family family, String name) {
+        long[] figure = new long[1];
+        work("read its figures", open -> figure[0] = Long.parseLong(open.getProperty(handle(family), name)));
+        return figure[0];
     }
 
     /** Bytes of a family's rows in files, as they are compressed there; about. */
     public long bytes(Family family) {
-        long[] bytes = new long[1];
-        work("read its figures", open -> {
-            ColumnFamilyHandle handle = handle(family);
-            bytes[0] = open.getLongProperty(handle, "rocksdb.estimate-live-data-size")
-                    + open.getLongProperty(handle, "rocksdb.live-blob-file-size");
-        });
-        return bytes[0];
+        return figure(family, "rocksdb.estimate-live-data-size") + figure(family, "rocksdb.live-blob-file-size");
     }
 
     /** Adds figures by their names in INFO. */

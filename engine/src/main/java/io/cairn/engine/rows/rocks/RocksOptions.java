@@ -9,9 +9,9 @@ import java.util.Locale;
  *
  * <p><i>Immutable.</i>
  *
- * @param blockCacheBytes memory for blocks of rows, their indexes and filters; memtables count towards it
+ * @param blockCacheBytes memory for blocks of rows, their indexes and filters
  * @param rowCacheBytes memory, outside the heap, for hot rows of META and ROWS; 0 for none
- * @param writeBufferBytes size at which a memtable is flushed. Bounds the log that is run again after a power cut: at most a few of them
+ * @param writeBufferBytes size at which a window of the write buffer is flushed, as far as this JVM has memory for that
  * @param backgroundJobs threads for flushes and compactions together
  * @param backgroundBytesPerSecond limit of what they write, 0 for none
  * @param blockBytes size of a block of rows before compression
@@ -66,6 +66,7 @@ public record RocksOptions(
         require(
                 maxOpenFiles == -1 || maxOpenFiles >= LEAST_FILES,
                 LEAST_FILES + " open files are the least, -1 means all");
+        writeBufferBytes = Math.min(writeBufferBytes, MemoryBudget.windowBytesMost());
     }
 
     private static void require(boolean holds, String message) {
@@ -108,7 +109,7 @@ public record RocksOptions(
         return new RocksOptions(
                 budget.blockCacheBytes(),
                 budget.rowCacheBytes(),
-                clamp(budget.blockCacheBytes() / 8, 4 * MIB, 16 * MIB),
+                budget.windowBytes(),
                 Math.max(2, processors),
                 0,
                 BLOCK_BYTES,
@@ -147,9 +148,5 @@ public record RocksOptions(
                 maxOpenFiles,
                 familyOptions,
                 databaseOptions);
-    }
-
-    private static long clamp(long value, long least, long most) {
-        return Math.max(least, Math.min(most, value));
     }
 }

@@ -41,6 +41,7 @@ public final class RocksTuning implements AutoCloseable {
     private static final double BLOOM_BITS = 10;
     private static final int LEVELS = 7;
     private static final int LEVEL_0_FILES = 12;
+    private static final int LEVEL_0_WINDOWS = 6;
 
     /** Values of ROWS from this length on stand in files of their own, and not in blocks. */
     private static final int BLOB_BYTES_LEAST = 256 << 10;
@@ -103,6 +104,12 @@ public final class RocksTuning implements AutoCloseable {
         return made;
     }
 
+    /** Rows from this length on are not written to files beside the database, which have no place for them but their blocks. */
+    long longRowBytes(Family family) {
+        ColumnFamilyOptions of = families.get(family.ordinal()).getOptions();
+        return of.enableBlobFiles() ? Math.max(1, of.minBlobSize()) : Long.MAX_VALUE;
+    }
+
     RocksOptions options() {
         return options;
     }
@@ -134,7 +141,6 @@ public final class RocksTuning implements AutoCloseable {
         set(names, "max_log_file_size", 16 << 20);
         set(names, "info_log_level", purpose == Purpose.LIVE ? "INFO_LEVEL" : "WARN_LEVEL");
         set(names, "stats_persist_period_sec", 0);
-        set(names, "enforce_write_buffer_manager_during_recovery", false); // RocksDatabase says why
         // One writer at a time, so the cheaper memtable inserts will do.
         set(names, "allow_concurrent_memtable_write", false);
         set(names, "enable_write_thread_adaptive_yield", false);
@@ -158,9 +164,8 @@ public final class RocksTuning implements AutoCloseable {
         made.setAtomicFlush(true);
         made.setParanoidChecks(true);
         made.setOpenFilesAsync(false);
-        // What is not flushed is in RocksDB's log, or in ours: neither closing nor opening need wait for a flush.
+        // What is not flushed is in our log: closing need not wait for a flush.
         made.setAvoidFlushDuringShutdown(true);
-        made.setAvoidFlushDuringRecovery(true);
         made.setStatistics(statistics);
         if (purpose == Purpose.LIVE) {
             made.setWriteBufferManager(
@@ -181,20 +186,13 @@ public final class RocksTuning implements AutoCloseable {
         // A merge of level 0 writes most of level 1 anew, so it waits for many files: there are more filters to ask. It
         // begins, too, when they have more bytes than level 1 may have.
         set(names, "level0_file_num_compaction_trigger", LEVEL_0_FILES);
-        set(names, "max_bytes_for_level_base", Math.max(64 << 20, LEVEL_0_FILES * options.writeBufferBytes()));
-        // Some 800 MB may wait to be merged before writers are slowed down.
+        set(names, "max_bytes_for_level_base", Math.max(64 << 20, LEVEL_0_WINDOWS * options.writeBufferBytes()));
         set(names, "level0_slowdown_writes_trigger", 48);
         set(names, "level0_stop_writes_trigger", 80);
         set(names, "compression_per_level", compressionPerLevel());
-        // Every range deletion in a memtable slows its reads down; so many and it is flushed.
-        set(names, "memtable_max_range_deletions", 500);
-        // Rows are applied in the order of their keys: where one went in tells where the next belongs. All keys of a
+        // Rows come in the order of their keys: where one went in tells where the next belongs. All keys of a
         // family that are alike in their first byte share the place, which is nearly all.
         set(names, "memtable_insert_with_hint_prefix_extractor", "fixed:1");
-        if (hasPointReads(family)) {
-            set(names, "memtable_whole_key_filtering", true);
-            set(names, "memtable_prefix_bloom_size_ratio", 0.05);
-        }
         if (family == Family.ROWS) {
             // A value of hundreds of megabytes would be a block of its own: read, cached and merged as one.
             set(names, "enable_blob_files", true);

@@ -1,11 +1,11 @@
 package io.cairn.engine.rows.rocks;
 
 import io.cairn.engine.rows.Family;
+import io.cairn.engine.rows.RowRange;
 import io.cairn.engine.rows.StorageException;
 import io.cairn.engine.rows.StoreFullException;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.FileStore;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -15,17 +15,13 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.ColumnFamilyHandle;
 import org.rocksdb.CompactRangeOptions;
-import org.rocksdb.EnvOptions;
 import org.rocksdb.FlushOptions;
-import org.rocksdb.IngestExternalFileOptions;
 import org.rocksdb.MutableColumnFamilyOptions;
-import org.rocksdb.Options;
 import org.rocksdb.Range;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.SizeApproximationFlag;
 import org.rocksdb.Slice;
-import org.rocksdb.SstFileWriter;
 import org.rocksdb.WriteBatch;
 import org.rocksdb.WriteOptions;
 
@@ -37,26 +33,11 @@ import org.rocksdb.WriteOptions;
  * <p><i>Thread-safe.</i>
  */
 public final class RocksWriter implements AutoCloseable {
-    private static final byte[] NO_ROW = "no row".getBytes(StandardCharsets.US_ASCII);
     private static final long MERGED_BYTES_LEAST = 16 << 20;
     private static final long OPTIONS_BYTES = 1 << 20;
 
-    /** Puts rows into a batch one by one. */
-    @FunctionalInterface
-    public interface Rows {
-        void writeTo(WriteBatch batch, List<ColumnFamilyHandle> handles) throws RocksDBException;
-    }
-
-    /** Puts rows into a file, in the order of their keys. */
-    @FunctionalInterface
-    public interface SortedRows {
-        void writeTo(SstFileWriter file) throws RocksDBException;
-    }
-
     private final RocksDatabase database;
     private final Path directory;
-    private final BatchChain chain; // guarded by itself
-    private final WriteOptions logged = new WriteOptions();
     private final WriteOptions unlogged = new WriteOptions().setDisableWAL(true);
     private final FlushOptions flushing =
             new FlushOptions().setWaitForFlush(true).setAllowWriteStall(true);
@@ -70,87 +51,33 @@ public final class RocksWriter implements AutoCloseable {
     public RocksWriter(RocksDatabase database, Path directory) {
         this.database = database;
         this.directory = directory;
-        this.chain = new BatchChain(database);
-        // RocksDB tells what is in files alone (RocksDatabase.persisted) only after a write without its log.
-        database.work("write", db -> db.delete(database.handle(Family.SYSTEM), unlogged, NO_ROW));
     }
 
-    // ---- rows
+    // ---- memtables
 
-    /** Writes a batch that {@link BatchBytes} has made. */
-    public void write(byte[] serialised) {
-        requireSpace("write rows", serialised.length);
-        database.work("write", db -> {
-            synchronized (chain) {
-                try (WriteBatch batch = new WriteBatch(serialised)) {
-                    chain.add(batch, database.handle(Family.SYSTEM));
-                    db.write(logged, batch);
-                    chain.added();
-                }
-            }
-        });
+    /** Writes a batch as one. Only a {@link #flush} makes it last: RocksDB keeps no log. */
+    void write(WriteBatch batch) {
+        requireSpace("write rows", batch.getDataSize()); // else each attempt would leave them in memory once more
+        database.work("write", db -> db.write(unlogged, batch));
     }
 
-    /** Writes rows of about so many bytes without another copy of them in the heap or on the disk, and has them leave memory. */
-    public void writeLarge(Rows rows, long bytes) {
-        requireSpace("write large rows", bytes); // else each attempt would leave them in memory once more
-        database.work("write", db -> {
-            try (WriteBatch batch = new WriteBatch((int) Math.min(Integer.MAX_VALUE, bytes))) {
-                rows.writeTo(batch, database.handles());
-                db.write(unlogged, batch);
-            }
-        });
-        flush();
-    }
-
-    // ---- files
-
-    /** Makes a file of rows of about so many bytes, durably, to be taken in later. */
-    public void writeFile(Family family, Path file, long bytes, SortedRows rows) {
-        requireSpace("write a file of rows", bytes);
-        database.work("write a file of rows", db -> {
-            try (EnvOptions environment = new EnvOptions(database.tuning().databaseOptions());
-                    Options options = database.tuning().fileOptions(family, true);
-                    SstFileWriter writer = new SstFileWriter(environment, options)) {
-                writer.open(file.toString());
-                rows.writeTo(writer);
-                writer.finish();
-            }
-        });
-    }
-
-    /** Moves files into the database. Readers may see their rows at once: older views too, which saves renumbering rows. */
-    public void takeIn(Family family, List<String> files) {
-        requireSpace("take in files", 0);
-        database.work("take in files", db -> {
-            try (IngestExternalFileOptions moving =
-                    new IngestExternalFileOptions().setMoveFiles(true).setSnapshotConsistency(false)) {
-                db.ingestExternalFile(database.handle(family), files, moving);
-            }
-        });
+    /** Deletes the rows of a range, in the same way. */
+    public void delete(RowRange range) {
+        database.work(
+                "write", db -> db.deleteRange(database.handle(range.family()), unlogged, range.from(), range.to()));
     }
 
     /** Makes all that was written durable. */
     public void flush() {
         requireSpace("flush", 0);
-        database.work("flush", db -> {
-            db.flush(flushing, database.handles());
-            database.shrinkMemtables();
-        });
+        database.work("flush", db -> db.flush(flushing, database.handles()));
     }
 
-    /**
-     * Makes a database of its own in a new directory, of hard links. (Rejected: RocksDB's own checkpoint, which does not flush while merges are
-     * behind, however long that lasts.)
-     */
-    public void link(Path to) {
-        flush();
-        linkFlushed(to);
-    }
+    // ---- files
 
     /**
      * Makes a database of its own in a new directory, of what this one has flushed. Nothing is written to this one for it, so it works where
-     * RocksDB has stopped writing. If it fails nothing is left of it.
+     * RocksDB has stopped writing. If it fails nothing is left of it. (Rejected: RocksDB's own checkpoint, which waits while merges are behind.)
      */
     public void linkFlushed(Path to) {
         database.work("link its files", db -> {
@@ -184,7 +111,7 @@ public final class RocksWriter implements AutoCloseable {
         }
     }
 
-    private static void sync(Path file) throws IOException {
+    static void sync(Path file) throws IOException {
         try (FileChannel channel = FileChannel.open(file, StandardOpenOption.READ)) {
             channel.force(true);
         }
@@ -200,7 +127,8 @@ public final class RocksWriter implements AutoCloseable {
         }
     }
 
-    private void requireSpace(String what, long more) {
+    /** Refuses what the disk has no room for beside what is in memtables. */
+    void requireSpace(String what, long more) {
         database.work("read its figures", db -> {
             long needed = more + db.getAggregatedLongProperty("rocksdb.cur-size-all-mem-tables");
             long usable = usableBytes();
@@ -238,11 +166,15 @@ public final class RocksWriter implements AutoCloseable {
         return bytes[0];
     }
 
-    /** Deletes the files that have rows of a deleted range alone, and merges those that have others too. */
-    public void deleteFiles(Family family, byte[] from, byte[] to) {
+    /**
+     * Deletes the files that have rows of a deleted range alone, and merges those that have others too. What deleted the rows may be in these files,
+     * while a file that goes on beyond the range keeps some of the rows: so the range is deleted once more, above all files.
+     */
+    public void deleteFiles(RowRange range) {
+        delete(range);
         database.work("delete files", db -> {
-            db.deleteFilesInRanges(database.handle(family), List.of(from, to), false);
-            merge(db, family, from, to);
+            db.deleteFilesInRanges(database.handle(range.family()), List.of(range.from(), range.to()), false);
+            merge(db, range.family(), range.from(), range.to());
         });
     }
 
@@ -317,7 +249,6 @@ public final class RocksWriter implements AutoCloseable {
     public void close() {
         endMerges();
         if (database.close()) {
-            logged.close();
             unlogged.close();
             flushing.close();
         }

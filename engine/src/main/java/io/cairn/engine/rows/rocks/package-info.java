@@ -1,8 +1,8 @@
 /**
  * RocksDB: the one place where its options, errors and native objects are known. {@link
- * io.cairn.engine.rows.rocks.RocksDatabase} is an open database, {@link io.cairn.engine.rows.rocks.RocksWriter} changes it.
+ * io.cairn.engine.rows.rocks.RocksDatabase} is an open database, {@link io.cairn.engine.rows.rocks.SortedFiles} brings rows there.
  *
- * <p>Used by {@code disk} and {@code bulk}, and by {@code buffer} for the form of its batches; of the rest only {@link
+ * <p>Used by {@code disk} and {@code bulk}; of the rest only {@link
  * io.cairn.engine.rows.rocks.RocksOptions} is known outside.
  */
 @NullMarked

@@ -122,10 +122,10 @@ class BulkLoadTest {
 
     @Test
     void takesRowsLargerThanItsChunks() {
-        byte[] value = new byte[3 * Run.CHUNK_BYTES + 1];
+        byte[] value = new byte[3 * (1 << 20) + 1];
         new Random(5).nextBytes(value);
         byte[] key = Arrays.copyOf(value, RowLimits.KEY_BYTES_MAX); // with its lengths more than a chunk
-        byte[] filling = Arrays.copyOf(value, Run.CHUNK_BYTES - 8 - 1);
+        byte[] filling = Arrays.copyOf(value, (1 << 20) - 8 - 1);
         try (BulkLoad bulk = BulkLoad.begin(store(), OPTIONS)) {
             RowBatch batch = bulk.newBatch();
             batch.put(Family.ROWS, bytes("b"), value);

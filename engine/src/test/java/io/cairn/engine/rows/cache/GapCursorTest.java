@@ -118,6 +118,22 @@ class GapCursorTest {
         }
     }
 
+    /** RocksDB knows nothing of the key that the write buffer has in its gap, until that is flushed. */
+    @Test
+    void findsAKeyThatWaitsAmongDeletedOnes() {
+        try (RocksRowStore store = RocksRowStore.open(directory.resolve("rows"), RocksOptions.small())) {
+            put(store, 0, 50_000);
+            store.flush();
+            delete(store, 0, 50_000);
+            store.flush();
+            put(store, 7, 8);
+            assertEquals(List.of(7), walk(store, ReadOptions.DISK));
+            assertEquals(List.of(7), walk(store, ReadOptions.MEMORY));
+            store.flush();
+            assertEquals(List.of(7), walk(store, ReadOptions.DISK));
+        }
+    }
+
     @Seeded(runs = 1, longRuns = 20)
     void losesNothingToWritersMeanwhile(long seed) throws InterruptedException {
         try (RocksRowStore store = RocksRowStore.open(directory.resolve("rows"), RocksOptions.small())) {
@@ -258,7 +274,8 @@ class GapCursorTest {
                 }
                 default -> {
                     List<Integer> found = new ArrayList<>();
-                    try (RowCursor cursor = new GapCursor(gaps, FROM, TO, ReadOptions.DISK, rows::cursor)) {
+                    try (RowCursor cursor =
+                            GapCursor.of(gaps, FROM, TO, ReadOptions.DISK, (from, patient) -> rows.cursor(patient))) {
                         for (cursor.seek(fullKey(number)); cursor.valid(); cursor.next()) {
                             found.add(number(cursor.key()));
                         }

@@ -142,8 +142,11 @@ class GapsTest {
                     model.remove(at);
                 }
                 case 3 -> {
-                    store.drop(List.of(new RowRange(Family.EXPIRES, due(0), due(at / 2))));
-                    model.headSet(at / 2).clear();
+                    if (step % 8 == 0) {
+                        store.drop(List.of(new RowRange(Family.EXPIRES, due(0), due(at / 2))));
+                        store.flush();
+                        model.headSet(at / 2).clear();
+                    }
                 }
                 case 4 -> assertEquals(new ArrayList<>(model.headSet(at)), due(0, at, 1000), "step " + step);
                 default -> {

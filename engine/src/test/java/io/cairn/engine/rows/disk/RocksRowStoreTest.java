@@ -261,6 +261,7 @@ class RocksRowStoreTest extends RowStoreContract {
             readers.add(reader);
             reader.start();
         }
+        store.flush();
         RowCursor left = store.cursor(Family.META, new byte[0], null, ReadOptions.DISK);
         left.seekToFirst();
         warm.await();

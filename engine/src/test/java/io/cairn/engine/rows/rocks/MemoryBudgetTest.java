@@ -14,6 +14,7 @@ class MemoryBudgetTest {
                 + budget.heapBytes()
                 + budget.networkBytes()
                 + budget.blockCacheBytes()
+                + budget.writeBufferBytes()
                 + budget.rowCacheBytes();
     }
 
@@ -33,7 +34,7 @@ class MemoryBudgetTest {
     void aSmallHeapOnALargeMachineHasSmallCaches() {
         MemoryBudget budget = MemoryBudget.of(0, 24_576 * MIB, 512 * MIB, 6144 * MIB);
         assertTrue(sum(budget) < 2048 * MIB, budget.toString());
-        assertTrue(budget.blockCacheBytes() >= 300 * MIB, budget.toString());
+        assertTrue(budget.blockCacheBytes() + budget.writeBufferBytes() >= 300 * MIB, budget.toString());
     }
 
     @Test

@@ -210,7 +210,7 @@ class RocksDamageTest {
     private Path file(String part) throws IOException {
         try (Stream<Path> files = Files.list(rows)) {
             return files.filter(file -> file.getFileName().toString().contains(part))
-                    .min(Comparator.naturalOrder())
+                    .max(Comparator.comparingLong(file -> file.toFile().length()))
                     .orElseThrow();
         }
     }

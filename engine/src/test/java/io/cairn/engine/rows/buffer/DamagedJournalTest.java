@@ -1,4 +1,4 @@
-package io.cairn.engine.rows.rocks;
+package io.cairn.engine.rows.buffer;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -8,6 +8,7 @@ import io.cairn.engine.rows.ReadOptions;
 import io.cairn.engine.rows.RowBatch;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.disk.RocksRowStore;
+import io.cairn.engine.rows.rocks.RocksOptions;
 import io.cairn.wal.simulation.Seeded;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -19,8 +20,8 @@ import java.util.Random;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Whatever becomes of RocksDB's own log, a start finds the rows of some moment since the last flush, whole. */
-class DamagedLogTest {
+/** Whatever becomes of the journal, a start finds the rows of some moment since the last flush, whole. */
+class DamagedJournalTest {
     private static final byte[] LAST = {0};
     private static final int ROUNDS = 30;
 
@@ -44,17 +45,12 @@ class DamagedLogTest {
                 for (int i = random.nextInt(40); i > 0; i--) {
                     last++;
                     write(store, last, random);
-                    if (random.nextInt(3) == 0) {
-                        store.cursor(Family.SYSTEM, new byte[0], null, ReadOptions.DISK)
-                                .close(); // has what waits applied
-                    }
                     if (random.nextInt(60) == 0) {
                         store.flush();
                         flushed = last;
                         history.append("\nflush ").append(last);
                     }
                 }
-                store.cursor(Family.SYSTEM, new byte[0], null, ReadOptions.DISK).close();
                 history.append("\nround ").append(round).append(" to ").append(last);
             }
             if (random.nextInt(2) == 0) {
@@ -75,7 +71,7 @@ class DamagedLogTest {
     /** One row in one family a batch, as well as the number of the batch. */
     private static void write(RocksRowStore store, int number, Random random) {
         RowBatch batch = store.newBatch();
-        batch.put(Family.ROWS, key(number), new byte[1 + random.nextInt(200)]);
+        batch.put(Family.ROWS, key(number), new byte[1 + random.nextInt(100_000)]);
         batch.put(number % 3 == 0 ? Family.SCORES : Family.EXPIRES, key(number), new byte[1]);
         batch.put(Family.SYSTEM, LAST, ByteBuffer.allocate(4).putInt(number).array());
         store.write(batch);
@@ -93,14 +89,17 @@ class DamagedLogTest {
     }
 
     private void damage(Random random, StringBuilder history) throws IOException {
-        List<Path> logs;
+        List<Path> journal;
         try (Stream<Path> files = Files.list(directory)) {
-            logs = files.filter(file -> file.toString().endsWith(".log"))
+            journal = files.filter(file -> file.getFileName().toString().startsWith("buffer-"))
                     .sorted()
                     .toList();
         }
+        if (journal.isEmpty()) {
+            return;
+        }
         boolean changes = random.nextBoolean();
-        Path log = logs.get(changes ? random.nextInt(logs.size()) : logs.size() - 1);
+        Path log = journal.get(random.nextInt(journal.size()));
         byte[] bytes = Files.readAllBytes(log);
         int at = bytes.length == 0 ? 0 : random.nextInt(bytes.length);
         String how;
@@ -118,6 +117,6 @@ class DamagedLogTest {
                 .append(how)
                 .append(log.getFileName())
                 .append(" of ")
-                .append(logs);
+                .append(journal);
     }
 }

@@ -1,0 +1,230 @@
+package io.cairn.engine.rows.buffer;
+
+import io.cairn.engine.rows.StorageException;
+import java.io.IOException;
+import java.io.RandomAccessFile;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.TreeMap;
+import java.util.function.ObjLongConsumer;
+import java.util.zip.CRC32C;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * A copy of the write buffer's memory in files that nobody syncs. A start after a kill reads rows from there ten times as fast as their commands
+ * would run again. Nothing else depends on it: wherever it ends, the write-ahead log leads on.
+ *
+ * <pre>
+ *   buffer-N := frame*                                  frames N, N + 1, ...; one file a window
+ *   frame    := length(4) crc32c(4) what a seal gives   whole batches, see {@link Records}; the checksum covers the frame's number, too
+ * </pre>
+ *
+ * A start reads the frames behind the last one that was flushed, up to the first that is missing or damaged. A frame is left out if it is too
+ * long or cannot be written; those of the next window count again once this one is flushed.
+ *
+ * <p><i>Confined to one thread at a time</i>: the opening one, then {@code rows-journal}.
+ */
+public final class Journal {
+    private static final Logger LOG = LoggerFactory.getLogger(Journal.class);
+    private static final String FILE = "buffer-";
+    private static final int HEADER_BYTES = 8;
+
+    /** Java copies what is written from the heap, and keeps the memory for it. */
+    private static final int WRITTEN_AT_ONCE = 256 << 10;
+
+    /** A start has a frame in the heap as a whole. */
+    static final long FRAME_BYTES_MAX = 2 * Records.HEAP_BYTES_MAX;
+
+    /** What one seal of a window's records gave. */
+    record Frame(long number, Records of, List<ByteBuffer> parts) {
+        long bytes() {
+            return parts.stream().mapToLong(ByteBuffer::remaining).sum();
+        }
+    }
+
+    private final Path directory;
+
+    /** The first frame of each file, and its last. */
+    private final NavigableMap<Long, Long> files = new TreeMap<>();
+
+    private @Nullable Records written; // to the last file
+    private @Nullable FileChannel file; // null when a frame was left out
+    private boolean isFailing;
+
+    Journal(Path directory) {
+        this.directory = directory;
+    }
+
+    /** Deletes the one in a directory. */
+    public static void delete(Path directory) throws IOException {
+        for (long first : list(directory).keySet()) {
+            Files.delete(directory.resolve(FILE + first));
+        }
+    }
+
+    private static NavigableMap<Long, Path> list(Path directory) throws IOException {
+        NavigableMap<Long, Path> found = new TreeMap<>();
+        try (DirectoryStream<Path> all = Files.newDirectoryStream(directory, FILE + "*")) {
+            for (Path each : all) {
+                String number = each.getFileName().toString().substring(FILE.length());
+                if (number.matches("[1-9][0-9]{0,17}")) {
+                    found.put(Long.valueOf(number), each);
+                }
+            }
+        }
+        return found;
+    }
+
+    /** Shows the frames that follow one, with their numbers, and deletes whatever else there is: other frames will have those numbers. */
+    void read(long flushed, ObjLongConsumer<ByteBuffer> reader) {
+        try {
+            long last = flushed;
+            NavigableMap<Long, Path> found = list(directory);
+            for (Map.Entry<Long, Path> each : found.entrySet()) {
+                long first = each.getKey();
+                Long next = found.higherKey(first);
+                boolean follows = first <= last + 1 && (next == null || next > last + 1);
+                long reached = follows ? read(each.getValue(), first, last, reader) : last;
+                if (reached > last) {
+                    files.put(first, reached);
+                    last = reached;
+                } else {
+                    Files.delete(each.getValue());
+                }
+            }
+        } catch (IOException e) {
+            throw new StorageException(
+                    "files " + directory.resolve(FILE) + "* could not be read; they may be deleted, the log has all: "
+                            + e,
+                    e);
+        }
+    }
+
+    /** Returns the number of the last whole frame, behind which the file ends from now on. */
+    private static long read(Path path, long first, long known, ObjLongConsumer<ByteBuffer> reader) throws IOException {
+        try (RandomAccessFile in = new RandomAccessFile(path.toFile(), "rw")) {
+            byte[] bytes = {};
+            long number = first;
+            long end = 0;
+            for (; in.length() - end >= HEADER_BYTES; number++) {
+                int length = in.readInt();
+                int checksum = in.readInt();
+                if (length < 0 || length > Math.min(FRAME_BYTES_MAX, in.length() - end - HEADER_BYTES)) {
+                    break;
+                }
+                bytes = length > bytes.length ? new byte[length + length / 8] : bytes;
+                in.readFully(bytes, 0, length);
+                ByteBuffer frame = ByteBuffer.wrap(bytes, 0, length);
+                if (checksum(number, List.of(frame)) != checksum) {
+                    break;
+                }
+                if (number > known) {
+                    reader.accept(frame, number);
+                }
+                end += HEADER_BYTES + length;
+            }
+            in.setLength(end);
+            return number - 1;
+        }
+    }
+
+    private static int checksum(long number, List<ByteBuffer> parts) {
+        CRC32C crc = new CRC32C();
+        crc.update(ByteBuffer.allocate(Long.BYTES).putLong(0, number));
+        parts.forEach(part -> crc.update(part.duplicate()));
+        return (int) crc.getValue();
+    }
+
+    /** Appends a frame, unless its window is flushed by now. */
+    void append(Frame frame) {
+        if (!frame.of().enter()) {
+            return;
+        }
+        try {
+            if (frame.of() != written) {
+                close();
+                written = frame.of();
+                files.put(frame.number(), frame.number());
+                Path path = directory.resolve(FILE + frame.number());
+                file = FileChannel.open(path, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE);
+            }
+            FileChannel out = file;
+            if (out != null && frame.bytes() <= FRAME_BYTES_MAX) {
+                files.put(files.lastKey(), frame.number());
+                write(out, frame);
+                isFailing = false;
+            } else {
+                close();
+            }
+        } catch (IOException | OutOfMemoryError e) {
+            failed(e);
+            close();
+        } finally {
+            frame.of().leave();
+        }
+    }
+
+    private static void write(FileChannel out, Frame frame) throws IOException {
+        ByteBuffer header = ByteBuffer.allocate(HEADER_BYTES);
+        write(
+                out,
+                header.putInt((int) frame.bytes())
+                        .putInt(checksum(frame.number(), frame.parts()))
+                        .flip());
+        for (ByteBuffer part : frame.parts()) {
+            write(out, part);
+        }
+    }
+
+    private static void write(FileChannel out, ByteBuffer part) throws IOException {
+        for (int at = 0; at < part.limit(); ) {
+            at += out.write(part.slice(at, Math.min(WRITTEN_AT_ONCE, part.limit() - at)));
+        }
+    }
+
+    /** Deletes the files of frames up to one that is flushed. */
+    void flushed(long frame) {
+        while (!files.isEmpty() && files.firstEntry().getValue() <= frame) {
+            long first = files.pollFirstEntry().getKey();
+            if (files.isEmpty()) {
+                close();
+            }
+            try {
+                Files.deleteIfExists(directory.resolve(FILE + first));
+            } catch (IOException e) {
+                failed(e); // the next start deletes it
+            }
+        }
+    }
+
+    private void failed(Throwable cause) {
+        if (!isFailing) {
+            LOG.warn(
+                    "no copy of the write buffer is kept, a start after a kill takes longer reason=\"{}\"",
+                    cause.toString());
+        }
+        isFailing = true;
+    }
+
+    /** Writes no more to the last file. */
+    void close() {
+        FileChannel open = file;
+        file = null;
+        try {
+            if (open != null) {
+                open.close();
+            }
+        } catch (IOException e) {
+            failed(e);
+        }
+    }
+}

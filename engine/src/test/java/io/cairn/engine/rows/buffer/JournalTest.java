@@ -1,0 +1,236 @@
+package io.cairn.engine.rows.buffer;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
+import static org.junit.jupiter.api.Assertions.assertNull;
+
+import io.cairn.engine.rows.Family;
+import io.cairn.engine.rows.ReadOptions;
+import io.cairn.engine.rows.RowBatch;
+import io.cairn.engine.rows.RowRange;
+import io.cairn.engine.rows.RowView;
+import io.cairn.engine.rows.disk.RocksRowStore;
+import io.cairn.engine.rows.rocks.RocksDatabase;
+import io.cairn.engine.rows.rocks.RocksOptions;
+import io.cairn.engine.rows.rocks.RocksTuning;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.util.Arrays;
+import java.util.List;
+import java.util.concurrent.locks.LockSupport;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.rocksdb.WriteOptions;
+
+/** What a kill leaves of rows that were not flushed, and what a power cut does. */
+class JournalTest {
+    private static final int ROWS = 3;
+    private static final byte[] FLUSHED = {1};
+
+    /** A row of this length ends its frame, and three do not fill a window. */
+    private static final int FRAME_BYTES = (int) RocksOptions.small().writeBufferBytes() / 4;
+
+    @TempDir
+    Path directory;
+
+    private Path rows;
+
+    /** A row that is flushed, then some that are not, each a frame; closing flushes nothing, as a kill does. */
+    @BeforeEach
+    void leaveRowsInTheJournal() {
+        rows = directory.resolve("rows");
+        try (RocksRowStore store = open("boot")) {
+            put(store, FLUSHED, 1);
+            store.flush();
+            for (int i = 0; i < ROWS; i++) {
+                put(store, key(i), FRAME_BYTES);
+            }
+            assertNull(store.persisted(Family.SYSTEM, key(0)), "a power cut would take it");
+        }
+    }
+
+    private RocksRowStore open(String boot) {
+        return RocksRowStore.open(rows, RocksOptions.small(), boot);
+    }
+
+    private static void put(RocksRowStore store, byte[] key, int bytes) {
+        RowBatch batch = store.newBatch();
+        batch.put(Family.SYSTEM, key, new byte[bytes]);
+        store.write(batch);
+    }
+
+    private static byte[] key(int number) {
+        return new byte[] {2, (byte) number};
+    }
+
+    /** How many of the rows are there; they are the first ones. */
+    private static int found(RowView store) {
+        int found = 0;
+        while (found < ROWS && store.get(Family.SYSTEM, key(found), ReadOptions.DISK) != null) {
+            found++;
+        }
+        for (int i = found; i < ROWS; i++) {
+            assertNull(store.get(Family.SYSTEM, key(i), ReadOptions.DISK), "row " + i + " behind a missing one");
+        }
+        assertNotNull(store.get(Family.SYSTEM, FLUSHED, ReadOptions.DISK));
+        return found;
+    }
+
+    private int found(String boot) {
+        try (RocksRowStore store = open(boot)) {
+            return found(store);
+        }
+    }
+
+    @Test
+    void hasAllRowsWhileTheKernelRuns() throws IOException {
+        assertEquals(ROWS, found("boot"));
+        try (RocksRowStore store = open("boot")) {
+            assertEquals(ROWS, found(store), "killed once more");
+            assertNull(store.persisted(Family.SYSTEM, key(0)), "a power cut would still take it");
+            store.flush();
+        }
+        assertEquals(List.of(), files());
+        assertEquals(ROWS, found("next boot"));
+    }
+
+    @Test
+    void hasASmallRowAfterAWhile() throws IOException {
+        try (RocksRowStore store = open("boot")) {
+            put(store, key(9), 1);
+            while (files().size() < 2) {
+                LockSupport.parkNanos(1_000_000);
+            }
+        }
+        try (RocksRowStore store = open("boot")) {
+            assertNotNull(store.get(Family.SYSTEM, key(9), ReadOptions.DISK));
+        }
+    }
+
+    /** Else the rows would stay for ever: what says that they are garbage is deleted behind the drop. */
+    @Test
+    void hasWhatWasDropped() {
+        try (RocksRowStore store = open("boot")) {
+            store.flush();
+            store.drop(List.of(new RowRange(Family.SYSTEM, key(1), key(9))));
+            put(store, key(9), FRAME_BYTES);
+        }
+        try (RocksRowStore store = open("boot")) {
+            store.flush();
+            assertEquals(1, found(store));
+        }
+    }
+
+    @Test
+    void hasTheFlushedRowsAfterAnotherBoot() throws IOException {
+        assertEquals(0, found("next boot"));
+        assertEquals(List.of(), files());
+    }
+
+    @Test
+    void hasAllRowsWhereItWasMoved() throws IOException {
+        rows = Files.move(rows, directory.resolve("other"));
+        assertEquals(ROWS, found("boot"));
+    }
+
+    /** It may have been copied later than the log. */
+    @Test
+    void hasTheFlushedRowsInACopy() throws IOException {
+        Path copy = Files.createDirectory(directory.resolve("copy"));
+        try (Stream<Path> files = Files.list(rows)) {
+            for (Path file : files.toList()) {
+                Files.copy(file, copy.resolve(file.getFileName()), StandardCopyOption.COPY_ATTRIBUTES);
+            }
+        }
+        rows = copy;
+        assertEquals(0, found("boot"));
+    }
+
+    /** That one has written later rows, and left the journal as it was. What it had in RocksDB's own log is in the write-ahead log, too. */
+    @Test
+    void countsForNothingAfterAVersionWithoutOne() throws Exception {
+        RocksDatabase former =
+                RocksDatabase.open(rows, new RocksTuning(RocksOptions.small(), RocksTuning.Purpose.LIVE), false);
+        try (WriteOptions logged = new WriteOptions()) {
+            former.db().put(logged, key(0), FLUSHED);
+        } finally {
+            former.close();
+        }
+        assertEquals(0, found("boot"));
+    }
+
+    @Test
+    void looksAtTheFlushedRowsAlone() {
+        try (RowView flushed = RocksRowStore.look(rows, RocksOptions.small())) {
+            assertEquals(0, found(flushed));
+        }
+        assertEquals(ROWS, found("boot"), "nothing was changed");
+    }
+
+    @Test
+    void linksWhatIsThereAndNoJournal() throws IOException {
+        Path links = directory.resolve("links");
+        try (RocksRowStore store = open("boot")) {
+            store.link(links);
+        }
+        rows = links;
+        assertEquals(List.of(), files());
+        assertEquals(ROWS, found("another boot"));
+    }
+
+    /** The write-ahead log leads on from wherever that is; what is written then follows the last whole frame. */
+    @Test
+    void endsWhereItIsDamaged() throws IOException {
+        Path file = files().get(0);
+        byte[] bytes = Files.readAllBytes(file);
+        bytes[bytes.length / 2] ^= 1;
+        Files.write(file, bytes);
+        try (RocksRowStore store = open("boot")) {
+            assertEquals(1, found(store));
+            put(store, key(1), FRAME_BYTES);
+        }
+        assertEquals(2, found("boot"));
+    }
+
+    /** Each start goes on in a new file, and leaves the old ones until their rows are flushed. */
+    @Test
+    void hasTheFlushedRowsWhereAFileIsMissing() throws IOException {
+        Path first = files().get(0);
+        Files.write(first, Arrays.copyOf(Files.readAllBytes(first), FRAME_BYTES * 3 / 2));
+        try (RocksRowStore store = open("boot")) {
+            put(store, key(1), FRAME_BYTES);
+        }
+        Files.delete(first);
+        assertEquals(0, found("boot"));
+        assertEquals(List.of(), files());
+    }
+
+    /** Writes do not depend on it. */
+    @Test
+    void goesOnWithTheNextWindowIfItCannotBeWritten() throws IOException {
+        try (RocksRowStore store = open("boot")) {
+            store.flush();
+        }
+        try (RocksRowStore store = open("boot")) {
+            Files.createDirectory(rows.resolve("buffer-" + (ROWS + 2)));
+            put(store, key(8), FRAME_BYTES);
+            store.flush();
+            put(store, key(9), FRAME_BYTES);
+        }
+        try (RocksRowStore store = open("boot")) {
+            assertNotNull(store.get(Family.SYSTEM, key(8), ReadOptions.DISK));
+            assertNotNull(store.get(Family.SYSTEM, key(9), ReadOptions.DISK));
+        }
+    }
+
+    private List<Path> files() throws IOException {
+        try (Stream<Path> files = Files.list(rows)) {
+            return files.filter(file -> file.getFileName().toString().startsWith("buffer-"))
+                    .toList();
+        }
+    }
+}

@@ -1,0 +1,40 @@
+package io.cairn.engine.rows.buffer;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import org.junit.jupiter.api.Test;
+
+class PaceTest {
+    private final Pace pace = new Pace();
+
+    @Test
+    void theNextWindowFillsAsTheFrozenOneIsFlushed() {
+        pace.filled(1.1);
+        assertFalse(pace.isBehind());
+        pace.filled(0);
+        pace.flushed(0);
+        double fill = 0;
+        for (int step = 1; step <= 10; step++) {
+            while (!pace.isBehind()) {
+                fill += 0.01;
+                pace.filled(fill);
+            }
+            pace.flushed(step / 10.0);
+            assertFalse(pace.isBehind(), "writers go on with each step");
+        }
+        assertTrue(fill < 1.25, "fill " + fill);
+    }
+
+    @Test
+    void writersWaitForWhatTheyAddedBeyondTheRate() {
+        pace.added(1L << 40);
+        assertEquals(0, pace.stalledMicros());
+        pace.limit(1000);
+        pace.added(500);
+        assertEquals(500_000, pace.stalledMicros(), 10_000);
+        pace.limit(0);
+        assertFalse(pace.isBehind());
+    }
+}

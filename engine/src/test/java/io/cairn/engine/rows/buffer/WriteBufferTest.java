@@ -1,0 +1,262 @@
+package io.cairn.engine.rows.buffer;
+
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertSame;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.cairn.engine.rows.BatchRows;
+import io.cairn.engine.rows.Family;
+import io.cairn.engine.rows.RowChanges;
+import io.cairn.engine.rows.RowCursor;
+import io.cairn.engine.rows.StorageException;
+import io.cairn.engine.rows.StoreFullException;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Consumer;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Rows wait, are found meanwhile, go in order and as whole batches. */
+class WriteBufferTest {
+    private static final long WINDOW_BYTES = 1 << 14;
+
+    @TempDir
+    Path directory;
+
+    private final CountDownLatch blocked = new CountDownLatch(1);
+    private WriteBuffer rows;
+
+    private void open(Consumer<Window> target) {
+        rows = new WriteBuffer((window, progress) -> target.accept(window), WINDOW_BYTES, directory, 0);
+    }
+
+    @AfterEach
+    void close() {
+        blocked.countDown();
+        rows.close();
+    }
+
+    @Test
+    void findsWhatWaitsAndForgetsWhatIsFlushed() {
+        open(window -> {});
+        rows.add(meta("k", "one"));
+        BatchRows batch = meta("k", "two");
+        rows.add(batch);
+        batch.clear();
+        batch.putMeta(7, 1, bytes("k"), bytes("never written"));
+        assertArrayEquals(bytes("two"), find("k"));
+        BatchRows gone = new BatchRows();
+        gone.deleteMeta(7, 1, bytes("k"));
+        gone.put(Family.SCORES, bytes("s"), bytes("row"));
+        rows.add(gone);
+        assertSame(RowChanges.DELETED, find("k"));
+        assertNull(rows.find(Family.META, 7, 2, bytes("k")));
+        rows.flush();
+        assertNull(find("k"));
+        assertFalse(rows.hasRows(Family.SCORES));
+    }
+
+    /** A key's row is always the newest that was added before the look, wherever it is just then, and though cursors keep old windows. */
+    @Test
+    void losesNothingBetweenWindows() throws InterruptedException {
+        AtomicLong stored = new AtomicLong();
+        AtomicInteger windows = new AtomicInteger();
+        byte[] counter = bytes("counter");
+        open(window -> {
+            windows.incrementAndGet();
+            stored.set(ByteBuffer.wrap(window.table(Family.META).find(1, 0, counter))
+                    .getLong());
+        });
+        AtomicLong written = new AtomicLong();
+        AtomicLong wrong = new AtomicLong();
+        Thread reader = new Thread(() -> {
+            while (written.get() < 50_000) {
+                long before = written.get();
+                List<RowCursor> open = rows.cursors(Family.META, new byte[0], null, true);
+                byte[] row = rows.find(Family.META, 1, 0, counter);
+                long found = row == null ? stored.get() : ByteBuffer.wrap(row).getLong();
+                if (found < before || found > 50_000) {
+                    wrong.set(before);
+                }
+                open.forEach(RowCursor::close);
+            }
+        });
+        reader.start();
+        for (long number = 1; number <= 50_000; number++) {
+            BatchRows batch = new BatchRows();
+            batch.putMeta(1, 0, counter, ByteBuffer.allocate(8).putLong(number).array());
+            while (rows.isBehind()) {
+                LockSupport.parkNanos(1);
+            }
+            batch.putMeta((int) number % 1000, 0, bytes("other" + number % 1000), new byte[20]);
+            rows.add(batch);
+            written.set(number);
+        }
+        reader.join();
+        rows.flush();
+        assertEquals(0, wrong.get());
+        assertEquals(50_000, stored.get());
+        assertTrue(windows.get() > 10, "windows: " + windows.get());
+    }
+
+    /** A batch that writes has locks: if it waited here, all would. */
+    @Test
+    void neverWaitsForAFlushButSaysThatItIsBehind() {
+        open(window -> await(blocked));
+        int added = 0;
+        while (!rows.isBehind()) {
+            rows.add(meta("k" + added++, "x".repeat(2000)));
+        }
+        assertTrue(added <= 3 * WINDOW_BYTES / 2000, "added " + added);
+        for (int i = 0; i < 100; i++) {
+            rows.add(meta("more" + i, "x".repeat(2000)));
+        }
+        blocked.countDown();
+        rows.flush();
+        assertFalse(rows.isBehind());
+        assertFalse(rows.hasRows(Family.META));
+    }
+
+    /** Else several of them would become one batch, which may be more than RocksDB takes. */
+    @Test
+    void isBehindWithOneLargeBatchThatWaits() {
+        open(window -> await(blocked));
+        int added = 0;
+        while (!rows.isBehind()) {
+            rows.add(meta("k" + added++, "x".repeat(2 * (int) Records.HEAP_BYTES_MAX)));
+        }
+        assertTrue(added <= 2, "one is flushed, one waits, but " + added + " were added");
+        assertTrue(rows.excessBytes() >= Records.HEAP_BYTES_MAX);
+        blocked.countDown();
+        rows.flush();
+        assertFalse(rows.isBehind());
+        assertEquals(0, rows.excessBytes());
+    }
+
+    @Test
+    void isNotBehindWhenClosed() throws InterruptedException {
+        open(window -> await(blocked));
+        rows.add(meta("first", "x".repeat((int) WINDOW_BYTES)));
+        while (!rows.isFlushing()) {
+            Thread.onSpinWait(); // else it would take what is added below, and not be behind for that reason
+        }
+        for (int i = 0; !rows.isBehind(); i++) {
+            rows.add(meta("k" + i, "x".repeat(2000)));
+        }
+        Thread closer = new Thread(rows::close);
+        closer.start();
+        while (rows.isBehind()) {
+            Thread.onSpinWait();
+        }
+        StorageException refused = assertThrows(StorageException.class, () -> rows.add(meta("k", "row")));
+        assertEquals("row store is closed", refused.getMessage());
+        blocked.countDown();
+        closer.join();
+    }
+
+    /** A full disk is no failure: its rows wait, and nobody waits for them. */
+    @Test
+    void rowsThatTheDiskHasNoRoomForAreFlushedWhenItHas() {
+        AtomicBoolean full = new AtomicBoolean(true);
+        open(window -> {
+            if (full.get()) {
+                throw new StoreFullException("no space");
+            }
+        });
+        rows.add(meta("first", "row"));
+        assertThrows(StoreFullException.class, rows::flush);
+        rows.requireRoom(); // in memory
+        for (int i = 0; i < 100; i++) {
+            rows.add(meta("k" + i, "x".repeat(2000))); // as if they were logged already
+        }
+        assertThrows(StoreFullException.class, rows::requireRoom);
+        assertFalse(rows.isBehind());
+        assertArrayEquals(bytes("row"), find("first"));
+        full.set(false);
+        while (rows.hasRows(Family.META)) {
+            LockSupport.parkNanos(1_000_000); // nobody has to ask for it
+        }
+        rows.requireRoom();
+    }
+
+    @Test
+    void aFailureStaysAndIsTold() {
+        StorageException cause = new StorageException("disk is gone");
+        open(window -> {
+            throw cause;
+        });
+        rows.add(meta("k", "row"));
+        assertThrows(StorageException.class, rows::flush);
+        StorageException later = assertThrows(StorageException.class, () -> rows.add(meta("k", "other")));
+        assertSame(cause, later.getCause());
+        assertSame(cause, rows.failure());
+        assertThrows(StorageException.class, rows::flush);
+        assertArrayEquals(bytes("row"), find("k"));
+    }
+
+    /** Else the thread would be gone, those that wait for it would wait for ever, and the next window would take this one's place. */
+    @Test
+    void anErrorOfWhateverKindIsAFailure() {
+        open(window -> {
+            throw new StackOverflowError("of a test");
+        });
+        assertThrows(StorageException.class, () -> {
+            for (int i = 0; ; i++) {
+                rows.add(meta("k" + i % 20, "x".repeat(2000)));
+            }
+        });
+        assertThrows(StorageException.class, rows::flush);
+        assertEquals(2000, find("k0").length);
+    }
+
+    @Test
+    void goesOnWhenMemoryWasShort() {
+        AtomicInteger attempts = new AtomicInteger();
+        open(window -> {
+            if (attempts.incrementAndGet() <= 3) {
+                throw new OutOfMemoryError("of a test");
+            }
+        });
+        rows.add(meta("k", "x".repeat((int) WINDOW_BYTES)));
+        while (rows.hasRows(Family.META)) {
+            LockSupport.parkNanos(1_000_000);
+        }
+        assertEquals(4, attempts.get());
+        rows.add(meta("k", "other"));
+        rows.flush();
+    }
+
+    private byte[] find(String key) {
+        return rows.find(Family.META, 7, 1, bytes(key));
+    }
+
+    private static BatchRows meta(String key, String row) {
+        BatchRows batch = new BatchRows();
+        batch.putMeta(7, 1, bytes(key), bytes(row));
+        return batch;
+    }
+
+    private static byte[] bytes(String text) {
+        return text.getBytes(StandardCharsets.UTF_8);
+    }
+
+    private static void await(CountDownLatch latch) {
+        try {
+            latch.await();
+        } catch (InterruptedException e) {
+            throw new IllegalStateException(e);
+        }
+    }
+}

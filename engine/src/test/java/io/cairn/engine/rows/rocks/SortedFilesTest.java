@@ -1,0 +1,196 @@
+package io.cairn.engine.rows.rocks;
+
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertSame;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.cairn.engine.rows.CorruptStoreException;
+import io.cairn.engine.rows.Family;
+import io.cairn.engine.rows.ReadOptions;
+import io.cairn.engine.rows.RowBatch;
+import io.cairn.engine.rows.RowStoreContract;
+import io.cairn.engine.rows.RowView;
+import io.cairn.engine.rows.StorageException;
+import io.cairn.engine.rows.disk.RocksRowStore;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.rocksdb.LiveFileMetaData;
+
+/** A window comes to RocksDB whole or not at all, at whichever step its way ends. A folder in the place of a file makes a step fail. */
+class SortedFilesTest {
+    private static final int ROWS = 1000;
+    private static final byte[] STATE = {1};
+    private static final List<Family> LARGE = List.of(Family.ROWS, Family.SCORES);
+
+    @TempDir
+    Path directory;
+
+    private Path rows;
+    private RocksRowStore store;
+
+    /** Window 1 is flushed, in two files, and window 2 waits. */
+    @BeforeEach
+    void flushOneWindowAndFillTheNext() {
+        rows = directory.resolve("rows");
+        store = open(rows);
+        write(1);
+        store.flush();
+        write(2);
+    }
+
+    @AfterEach
+    void close() {
+        store.close();
+    }
+
+    /** Each time after a power cut. */
+    private static RocksRowStore open(Path where) {
+        return RocksRowStore.open(where, RocksOptions.small(), UUID.randomUUID().toString());
+    }
+
+    private static byte[] key(int number) {
+        return ByteBuffer.allocate(4).putInt(number).array();
+    }
+
+    private static byte[] row(int window) {
+        byte[] row = new byte[100];
+        Arrays.fill(row, (byte) window);
+        return row;
+    }
+
+    /** Each window deletes the row of its number. */
+    private void write(int window) {
+        RowBatch batch = store.newBatch();
+        for (Family family : LARGE) {
+            for (int i = 0; i < ROWS; i++) {
+                batch.put(family, key(i), row(window));
+            }
+            batch.delete(family, key(window));
+        }
+        batch.put(Family.EXPIRES, STATE, row(window));
+        batch.put(Family.SYSTEM, STATE, row(window));
+        store.write(batch);
+    }
+
+    private static void requireWindow(int window, RowView view) {
+        assertArrayEquals(row(window), view.get(Family.SYSTEM, STATE, ReadOptions.DISK_ONCE));
+        assertArrayEquals(row(window), view.get(Family.EXPIRES, STATE, ReadOptions.DISK_ONCE));
+        assertEquals(1, RowStoreContract.count(view, Family.SYSTEM));
+        for (Family family : LARGE) {
+            for (int i = 0; i < ROWS; i++) {
+                assertArrayEquals(i == window ? null : row(window), view.get(family, key(i), ReadOptions.DISK_ONCE));
+            }
+            assertEquals(ROWS - 1, RowStoreContract.count(view, family));
+        }
+    }
+
+    private void failAt(String file) throws IOException {
+        Path inside = Files.createDirectories(rows.resolve(file).resolve("in the way"));
+        StorageException failure = assertThrows(StorageException.class, store::flush);
+        assertTrue(String.valueOf(failure.getMessage()).contains(file), failure::toString);
+        assertSame(failure, store.failure());
+        Files.delete(inside);
+    }
+
+    private static List<String> leftovers(Path where) throws IOException {
+        try (Stream<Path> files = Files.list(where)) {
+            return files.map(file -> file.getFileName().toString())
+                    .filter(name -> name.startsWith("window-") || name.startsWith("run-"))
+                    .toList();
+        }
+    }
+
+    /** The first file, the second; then none is taken in, or one. */
+    @ParameterizedTest
+    @CsvSource({"window-rows.sst, 1", "window-scores.sst, 1", "run-3.sst, 2", "run-4.sst, 2"})
+    void aStartAndACopyFindAWholeWindow(String file, int window) throws IOException {
+        failAt(file);
+        requireWindow(2, store);
+        Path copy = directory.resolve("copy");
+        store.linkPersisted(copy);
+        store.close();
+        for (Path where : List.of(copy, rows, rows)) {
+            store = open(where);
+            requireWindow(window, store);
+            assertEquals(List.of(), leftovers(where));
+            store.close();
+        }
+        store = open(rows);
+        write(3);
+        store.flush();
+        store.close();
+        store = open(rows);
+        requireWindow(3, store);
+    }
+
+    @Test
+    void aStoreThatHasLostAFileOfItsNoteIsRefused() throws IOException {
+        failAt("run-3.sst");
+        store.close();
+        Path aside = Files.move(rows.resolve("window-scores.sst"), directory.resolve("aside"));
+        CorruptStoreException refusal = assertThrows(CorruptStoreException.class, () -> open(rows));
+        assertTrue(String.valueOf(refusal.getMessage()).contains("window-scores.sst"), refusal::toString);
+        Files.move(aside, rows.resolve("window-scores.sst"));
+        store = open(rows);
+        requireWindow(2, store);
+    }
+
+    @Test
+    void checkpointsHaveWholeWindowsWhileOthersAreFlushed() throws InterruptedException {
+        AtomicBoolean ends = new AtomicBoolean();
+        Thread writer = new Thread(() -> {
+            for (int window = 3; !ends.get(); window++) {
+                write(window % 100);
+                store.flush();
+            }
+        });
+        writer.start();
+        try {
+            for (int i = 0; i < 10; i++) {
+                try (RowView frozen = store.checkpoint(directory.resolve("checkpoint"))) {
+                    requireWindow(frozen.get(Family.SYSTEM, STATE, ReadOptions.DISK)[0], frozen);
+                }
+            }
+        } finally {
+            ends.set(true);
+            writer.join();
+        }
+    }
+
+    /** Such a file lies in the oldest level at once, where nothing would take its deletions out. */
+    @Test
+    void aFileOfKeysThatAreAllNewIsCompressedAndHasNoDeletions() {
+        List<LiveFileMetaData> files = store.db().getLiveFilesMetaData().stream()
+                .filter(file -> file.numEntries() > 10)
+                .toList();
+        assertEquals(2, files.size());
+        for (LiveFileMetaData file : files) {
+            assertEquals(ROWS - 1, file.numEntries());
+            assertTrue(file.size() < ROWS * 30, file.size() + " bytes");
+        }
+    }
+
+    @Test
+    void theLogIsAskedToBeDurableBeforeRowsAre() {
+        List<byte[]> durable = new ArrayList<>();
+        store.beforeFlush(() -> durable.add(store.persisted(Family.SYSTEM, STATE)));
+        store.flush();
+        assertArrayEquals(new byte[][] {row(1)}, durable.toArray());
+    }
+}
