@@ -15,7 +15,7 @@ import org.slf4j.LoggerFactory;
  * <ol>
  *   <li>Read the identity file; if there is none and no segment either, write one with status <i>creating</i>.
  *   <li>Examine the segments ({@link Recovery}); refuse, with nothing changed, what no crash explains.
- *   <li>Cut the torn tail off, remove leftovers, sync the directory, seal all segments but the last.
+ *   <li>Sync the directory; cut the torn tail off, remove leftovers, sync the directory, seal all segments but the last.
  *   <li>Write what nothing proves to be durable once more, and sync files and directory: everything found is durable now. The
  *       sync alone would not do: if an earlier one failed, the kernel takes for written what the disk does not have.
  *   <li>Write the identity with status <i>open</i> and this boot's id.
@@ -49,6 +49,8 @@ final class LogOpener {
             state = begin(state, basePosition);
         }
         Recovery recovery = Recovery.examine(directory, state, bootId, basePosition);
+        directory.sync(); // what is deleted goes by the identity file, which a killed process may have left in the page
+        // cache alone
         recovery.apply();
         List<Segment> segments = segments(recovery, baseDb, created ? nowMillis : 0);
         LogIdentity identity = state.identity().reachingTo(recovery.start());

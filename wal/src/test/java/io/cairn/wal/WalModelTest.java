@@ -368,6 +368,34 @@ class WalModelTest {
         }
     }
 
+    /** The killed process may have left the log's new start in the page cache alone: the next one must not delete by it before it is durable. */
+    @Seeded(runs = 10, longRuns = 200)
+    void opensAfterAKillInRetentionAndAPowerCutInTheNextStart(long seed) throws IOException {
+        for (int inRetention = 1; inRetention <= 8; inRetention++) {
+            for (int inStart = 1; inStart <= 12; inStart++) {
+                Life life = new Life(seed + 100L * inRetention + inStart);
+                for (int i = 0; i < 40; i++) {
+                    life.append();
+                }
+                life.sync();
+                life.directory.crashAt(inRetention);
+                try {
+                    life.wal.floor(life.model.end());
+                    life.wal.retain(0);
+                } catch (SimulatedCrash | IOException e) {
+                    assertTrue(life.directory.isDead(), e::toString);
+                }
+                life.directory.kill();
+                life.directory.crashAt(inStart);
+                life.reopen();
+                life.directory.losePower();
+                life.boot = "next boot";
+                assertTrue(life.reopen());
+                life.check(true, life.model.durable);
+            }
+        }
+    }
+
     @Seeded(runs = 100, longRuns = 20_000)
     void recoversAPrefixThatHoldsAllThatIsDurable(long seed) throws IOException {
         Life life = new Life(seed);
