@@ -127,7 +127,7 @@ final class CairnMetrics {
         add("cairn_clients_waiting", figures.number("clients_waiting_for_thread"), "for", "disk");
         add("cairn_clients_waiting", figures.number("clients_waiting_for_heap"), "for", "heap");
         add("cairn_clients_waiting", figures.number("blocked_clients"), "for", "clients");
-        for (String part : new String[] {"heap", "row_cache", "block_cache", "network"}) {
+        for (String part : new String[] {"heap", "row_cache", "block_cache", "write_buffer", "network"}) {
             add("cairn_memory_used_bytes", figures.number("memory_" + part + "_used"), "part", part);
             add("cairn_memory_target_bytes", figures.number("memory_" + part + "_target"), "part", part);
         }

@@ -27,7 +27,7 @@ final class Pace {
     private volatile boolean isFull;
     private volatile boolean isLimited;
     private volatile long notBeforeNanos;
-    private volatile long stalledNanos;
+    private long stalledNanos; // read without the lock, for figures
 
     boolean isBehind() {
         return isFull || isLimited && System.nanoTime() - notBeforeNanos < 0;
@@ -43,7 +43,7 @@ final class Pace {
         fill = now;
         if (isFull != fill > allowed) {
             long nanos = System.nanoTime();
-            stalledNanos = stalledNanos + (isFull ? nanos - fullNanos : 0);
+            stalledNanos += isFull ? nanos - fullNanos : 0;
             fullNanos = nanos;
             isFull = fill > allowed;
         }
@@ -69,7 +69,7 @@ final class Pace {
             long now = System.nanoTime();
             long before = Math.max(-CREDIT_NANOS, notBeforeNanos - now);
             long after = Math.min(WAIT_NANOS_MAX, before + (long) (1e9 * bytes / bytesPerSecond));
-            stalledNanos = stalledNanos + Math.max(0, after) - Math.max(0, before);
+            stalledNanos += Math.max(0, after) - Math.max(0, before);
             notBeforeNanos = now + after;
         }
     }

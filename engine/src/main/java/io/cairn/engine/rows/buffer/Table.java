@@ -11,6 +11,7 @@ import java.lang.invoke.VarHandle;
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
@@ -218,7 +219,7 @@ public final class Table {
     }
 
     private int[][] runs(boolean mayWait) {
-        int[][] known = runs.get();
+        int[][] known = Objects.requireNonNull(runs.get());
         int wanted = size;
         int unsorted = wanted - entries(known, known.length);
         if (unsorted == 0) {
@@ -237,7 +238,7 @@ public final class Table {
 
     /** Sorts what is in no run, with all runs of up to so many entries; one thread at a time, so that others find it done. */
     private synchronized int[][] sort(int absorbed) {
-        int[][] known = runs.get();
+        int[][] known = Objects.requireNonNull(runs.get());
         int[][] more = extended(known, size, absorbed, Integer.MAX_VALUE);
         runs.set(more);
         return more;

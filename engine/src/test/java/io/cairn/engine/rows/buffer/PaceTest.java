@@ -33,7 +33,7 @@ class PaceTest {
         assertEquals(0, pace.stalledMicros());
         pace.limit(1000);
         pace.added(500);
-        assertEquals(500_000, pace.stalledMicros(), 10_000);
+        assertTrue(pace.stalledMicros() >= 490_000 && pace.stalledMicros() <= 500_000);
         pace.limit(0);
         assertFalse(pace.isBehind());
     }
