@@ -18,6 +18,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Random;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -64,7 +65,7 @@ class TableTest {
         records.retire();
     }
 
-    private static void requireRange(TreeMap<byte[], byte[]> model, Table table, byte[] from) {
+    private static void requireRange(NavigableMap<byte[], byte[]> model, Table table, byte[] from) {
         List<byte[]> expected = model.tailMap(from).keySet().stream().limit(6).toList();
         byte[] to = expected.size() == 6 ? expected.get(5) : null;
         List<RowCursor> cursors = new ArrayList<>();
