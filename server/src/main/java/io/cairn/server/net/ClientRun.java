@@ -201,7 +201,8 @@ final class ClientRun {
         }
         try {
             for (int ran = 0; !isHeldUp(); ran++) {
-                if ((ran >= RUN_AT_ONCE || loop.isTurnOver()) && isMoreDecoded()) {
+                // One at least: what this client has sent may be the very reason why the turn goes on.
+                if ((ran >= RUN_AT_ONCE || ran > 0 && loop.isTurnOver()) && isMoreDecoded()) {
                     beReady();
                     loop.readyLater(connection);
                     return;

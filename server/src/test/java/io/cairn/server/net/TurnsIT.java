@@ -5,13 +5,18 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.server.support.RawClient;
 import io.cairn.server.support.RunningServer;
+import io.cairn.snapshot.peer.Await;
 import io.cairn.wal.Wal;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 
 /** An event loop looks at its other sockets before it has run all that one client, or a crowd, has sent. */
 final class TurnsIT {
@@ -32,6 +37,29 @@ final class TurnsIT {
                 assertEquals(":" + i + "\r\n", wire.reply());
             }
             assertTrue(commits.get() >= MANY / 1024, "turns: " + commits);
+        }
+    }
+
+    /** With that much waiting a turn does not end, and without it it is over: the client must get on all the same. */
+    @Test
+    @Timeout(value = 5, unit = TimeUnit.MINUTES, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+    void aPipelineOfMoreBytesThanATurnMayKeepIsRun() throws IOException {
+        try (RunningServer server = RunningServer.start("--io-threads", "1");
+                RawClient wire = server.connect();
+                RawClient other = server.connect()) {
+            wire.send(RawClient.request("BLPOP", "gate", "0"));
+            other.await("clients", "blocked_clients:1");
+            String request = RawClient.request("SET", "key", "x".repeat(Loop.MAX_REPLY_BYTES / 1024));
+            wire.send(request.repeat(MANY));
+            Await.await("all of it is read", () -> {
+                Matcher waiting = Pattern.compile("qbuf=([0-9]+).*cmd=blpop").matcher(other.call("CLIENT", "LIST"));
+                return waiting.find() && Long.parseLong(waiting.group(1)) >= (long) MANY * request.length();
+            });
+            assertEquals(":1\r\n", other.call("RPUSH", "gate", "open"));
+            assertTrue(wire.reply().endsWith("open\r\n"));
+            for (int i = 0; i < MANY; i++) {
+                assertEquals("+OK\r\n", wire.reply());
+            }
         }
     }
 
