@@ -126,7 +126,8 @@ class WaitIT {
             long end = follow(replica) + 100_000;
             assertEquals("+OK\r\n", client.call("SET", "key", "value"));
             untilHeard(replica, end, client);
-            assertEquals("*2\r\n:0\r\n:0\r\n", client.call("WAITAOF", "0", "1", "20"));
+            // This node may have it: the checkpoint for the replica syncs the log.
+            assertTrue(client.call("WAITAOF", "0", "1", "20").matches("\\*2\r\n:[01]\r\n:0\r\n"));
             assertEquals("*2\r\n:1\r\n:0\r\n", client.call("WAITAOF", "1", "0", "0"), "whatever the policy");
             client.send(RawClient.request("WAITAOF", "1", "1", "0"));
             replica.send(RawClient.request("REPLCONF", "ACK", Long.toString(end), "FACK", Long.toString(end)));
