@@ -128,6 +128,14 @@ public final class MetaRow {
         return (long) LONG.get(row, payloadStart(row));
     }
 
+    /** The same of a set, a hash or a sorted set in rows; -1 of any other value. */
+    public static long versionOfElements(byte[] row) {
+        return switch (type(row)) {
+            case SET, HASH, ZSET -> inRows(row) ? version(row) : -1;
+            default -> -1;
+        };
+    }
+
     /** Reads a big-endian long of the payload, {@code at} bytes behind its start. */
     public static long payloadLong(byte[] row, int at) {
         return (long) LONG.get(row, payloadStart(row) + at);

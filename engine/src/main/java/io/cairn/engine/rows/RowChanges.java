@@ -18,11 +18,6 @@ public final class RowChanges {
     public interface Visitor {
         void put(int hash, int namespace, byte[] key, byte[] row);
 
-        /** The row was not there before. */
-        default void putNew(int hash, int namespace, byte[] key, byte[] row) {
-            put(hash, namespace, key, row);
-        }
-
         /** The key had a row before. */
         default void replace(int hash, int namespace, byte[] key, byte[] row) {
             put(hash, namespace, key, row);
@@ -118,8 +113,7 @@ public final class RowChanges {
                 continue;
             }
             switch (before[i]) {
-                case UNKNOWN -> visitor.put(hashes[i], spaces[i], keys[i], rows[i]);
-                case NO_ROW -> visitor.putNew(hashes[i], spaces[i], keys[i], rows[i]);
+                case UNKNOWN, NO_ROW -> visitor.put(hashes[i], spaces[i], keys[i], rows[i]);
                 case A_ROW -> visitor.replace(hashes[i], spaces[i], keys[i], rows[i]);
             }
         }

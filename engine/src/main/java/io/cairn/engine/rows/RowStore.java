@@ -3,6 +3,7 @@ package io.cairn.engine.rows;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.function.ToLongFunction;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
@@ -40,8 +41,12 @@ public interface RowStore extends RowView, RowSink {
         return false;
     }
 
-    /** Begins to bring into memory what is likely to be asked for, where the store has just been opened. */
-    default void refillCaches() {}
+    /**
+     * Begins to bring into memory what is likely to be asked for, where the store has just been opened.
+     *
+     * @param versionOfElements of a row of META the version whose rows are looked for one by one, or -1
+     */
+    default void refillCaches(ToLongFunction<byte[]> versionOfElements) {}
 
     /**
      * Deletes all rows of ranges that are never written or read again: what a read there finds before the next {@link #flush} is left open. Beside

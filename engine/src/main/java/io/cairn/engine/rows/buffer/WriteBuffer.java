@@ -149,6 +149,11 @@ public final class WriteBuffer {
         return cursors;
     }
 
+    /** Grows with each flush, before the rows of that are not found here any more. */
+    public long flushedFrame() {
+        return flushedFrame;
+    }
+
     /** Whether it has rows of a family. */
     public boolean hasRows(Family family) {
         Windows now = windows;
@@ -386,13 +391,13 @@ public final class WriteBuffer {
 
     /** RocksDB has the frozen window's rows: no reader has to look there any more. */
     private void leave(Window frozen) {
+        flushedFrame = frozen.lastFrame;
         whileAdding(() -> {
             windows = new Windows(windows.active, null);
             pace.flushed(1);
             look();
         });
         frozen.records.retire();
-        flushedFrame = frozen.lastFrame;
         LockSupport.unpark(copier);
         if (fullDisk != null) {
             fullDisk = null;

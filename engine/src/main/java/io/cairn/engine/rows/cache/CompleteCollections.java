@@ -7,7 +7,7 @@ import java.util.concurrent.ConcurrentHashMap;
  * The versions of which a row cache has every row, but for a few that are noted, so that any other row which it lacks is known
  * not to be there.
  *
- * <p>A version begins without rows, and all that are put under it pass by the cache. It counts from then on. When the cache lets
+ * <p>A version begins without rows, and all that are put under it pass by the cache. It counts from then on, an older one once all its rows were added. When the cache lets
  * go of one of its rows, or does not take one, the row's hash is noted: that is to be done before a reader can miss the row.
  * It stays noted even if the row comes back, and costs no more than a look behind the cache. A version that lacks too many
  * rows does not count any more.
@@ -32,6 +32,8 @@ final class CompleteCollections {
     private final ConcurrentHashMap<Long, int[]> lacking = new ConcurrentHashMap<>();
 
     private volatile boolean any;
+    private volatile long learning = -1;
+    private volatile int learnedCount;
     private int lackingOfAll;
     private boolean givenUp;
 
@@ -40,8 +42,9 @@ final class CompleteCollections {
         if (!any || key.length < VERSION_BYTES) {
             return false;
         }
-        int[] hashes = lacking.get(version(key));
-        return hashes != null && (hashes.length == 0 || Arrays.binarySearch(hashes, hash) < 0);
+        long version = version(key);
+        int[] hashes = lacking.get(version);
+        return hashes != null && version != learning && (hashes.length == 0 || Arrays.binarySearch(hashes, hash) < 0);
     }
 
     /** Whether the key's version counts. */
@@ -52,7 +55,7 @@ final class CompleteCollections {
     /** Whether the cache has all rows of a version. */
     boolean lacksNone(long version) {
         int[] hashes = any ? lacking.get(version) : null;
-        return hashes != null && hashes.length == 0;
+        return hashes != null && hashes.length == 0 && version != learning;
     }
 
     /** Whether there are any. */
@@ -66,6 +69,25 @@ final class CompleteCollections {
             lacking.putIfAbsent(version, NONE);
             any = true;
         }
+    }
+
+    /** The rows that a version has are about to be added: it counts when they are {@link #learned}. */
+    void learns(long version) {
+        if (lacking.size() < VERSIONS_MAX / 2 && !lacking.containsKey(version)) { // the rest is for new ones
+            learning = version;
+            begins(version);
+        }
+    }
+
+    @SuppressWarnings("NonAtomicVolatileUpdate") // there is one writer
+    void learned() {
+        learnedCount++;
+        learning = -1;
+    }
+
+    /** A reader has to ask this first and last: a row that it has missed may have come in between. */
+    int learnedCount() {
+        return learnedCount;
     }
 
     /** The row of a key is not in the cache, or soon will not be. */

@@ -42,7 +42,7 @@ public final class KeyFilter implements CommitListener, RowChanges.Visitor {
         isComplete = true;
     }
 
-    /** Not all of them will be added: it is of no use. */
+    /** No more of them will be added: unless that were all, it is of no use. */
     public void giveUp() {
         if (!isComplete) {
             layers = NOTHING_PROVED;

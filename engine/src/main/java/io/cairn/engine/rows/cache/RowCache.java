@@ -17,6 +17,7 @@ import java.util.SplittableRandom;
 import java.util.concurrent.atomic.AtomicIntegerArray;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.BooleanSupplier;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
@@ -25,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Reads take no lock; commits, and readers that add what they found, do. Each key has a stamp, as {@link CommitListener} explains.
  *
- * <p>Of a version that began while the cache was there it may have every row, but for a few that it knows of ({@link
+ * <p>Of a version that began while the cache was there, or was read as a whole, it may have every row, but for a few that it knows of ({@link
  * CompleteCollections}). What else it lacks of such a version is not there: RocksDB need not be asked, which takes longest to find out
  * what it does not have.
  *
@@ -64,7 +65,7 @@ public final class RowCache implements CommitListener {
         /** META: every row that is written is kept, since the next write to its key needs it. */
         METAS(Family.META, MetaKey.NAMESPACE_BYTES, true, RowLog.RECORD_MAX, RowIndex.WAYS, 60),
         /**
-         * ROWS: what was read is kept, and what was new when it was written, since it had been looked for; many other rows are
+         * ROWS: what was read is kept, and what is written under a version of which all rows are here; many other rows are
          * written once and read in long walks, if at all.
          */
         ELEMENTS(Family.ROWS, 8, false, 9 << 10, RowIndex.WAYS_TO_KEEP_ALL, 44),
@@ -185,6 +186,7 @@ public final class RowCache implements CommitListener {
         Contents now = contents;
         RowIndex.Table table = now.index.table(hash);
         boolean seenAll = true;
+        int learned = whole.learnedCount();
         for (int slot = table.bucket(hash), end = table.bucketEnd(hash); slot < end; slot++) {
             long position = table.position(slot, hash);
             if (position == 0) {
@@ -203,7 +205,10 @@ public final class RowCache implements CommitListener {
             return row;
         }
         // Asked last: a row that was there when this began is found.
-        if (seenAll && now.index.isStillIn(table, hash) && whole.provesAbsent(hash, key)) {
+        if (seenAll
+                && now.index.isStillIn(table, hash)
+                && whole.provesAbsent(hash, key)
+                && whole.learnedCount() == learned) {
             hits.increment();
             return RowChanges.DELETED;
         }
@@ -234,9 +239,13 @@ public final class RowCache implements CommitListener {
         int draws = (int) Math.max(wanted, wanted * places / count / together);
         long[] positions = new long[draws * together];
         for (int rounds = 0; drawn.isEmpty() && rounds < ROUNDS_MAX; rounds++) {
-            int found = 0;
             for (int i = 0; i < draws; i++) {
-                found = now.index.positions(quick.nextLong() & places - 1, positions, found);
+                now.index.positions(quick.nextLong() & places - 1, positions, i * together);
+            }
+            int found = 0;
+            for (long position : positions) {
+                positions[found] = position; // mostly 0: a branch would be guessed wrong
+                found += position == 0 ? 0 : 1;
             }
             unused = now.log.touch(positions, found);
             for (int i = 0; i < found; i++) {
@@ -311,36 +320,53 @@ public final class RowCache implements CommitListener {
         }
     }
 
-    /** All stamps, to be noted before many rows are read behind the cache for {@link #refill}. */
-    public int[] stamps() {
-        int[] noted = new int[STAMPS];
-        Arrays.setAll(noted, stamps::get);
-        return noted;
-    }
-
     /**
-     * Adds rows for which nobody has asked yet, but for those that may have been written since the stamps were noted.
+     * Adds rows for which nobody has asked yet. They are the newest, and no commit is under way.
      *
      * @return false if the cache is full
      */
-    public boolean refill(List<Row> rows, int[] noted) {
-        int[] hashes = rows.stream().mapToInt(Row::hash).toArray();
+    public boolean refill(List<Row> rows) {
+        int[] hashes = new int[rows.size()];
+        Arrays.setAll(hashes, i -> rows.get(i).hash);
         changing.lock();
         try {
             unused += touch(hashes, hashes.length);
             for (Row row : rows) {
                 int size = RowLog.recordBytes(row.key, row.row);
-                if (!contents.log.hasRoom(size) && contents.log.segments() >= share()) {
+                if (size > kind.recordMax) {
+                    whole.lacks(row.hash, row.key);
+                } else if (!contents.log.hasRoom(size) && contents.log.segments() >= share()) {
                     return false;
-                }
-                if (kind.holds(row.key)
-                        && size <= kind.recordMax
-                        && stamp(row.hash) == noted[row.hash & (STAMPS - 1)]
-                        && locate(row.hash, row.namespace, row.key) < 0) {
+                } else if (row.row != null && locate(row.hash, row.namespace, row.key) < 0) {
                     insert(row.hash, row.namespace, row.key, row.row, false);
                 }
             }
             return true;
+        } finally {
+            changing.unlock();
+        }
+    }
+
+    /**
+     * Makes a version that is older than the cache one of which it has every row.
+     *
+     * @param refill {@linkplain #refill adds} all rows that the version has when it is called, and says whether it could
+     */
+    public boolean complete(long version, BooleanSupplier refill) {
+        boolean isComplete = false;
+        change(() -> whole.learns(version));
+        try {
+            isComplete = refill.getAsBoolean();
+        } finally {
+            change(isComplete ? whole::learned : () -> whole.ends(version));
+        }
+        return isComplete;
+    }
+
+    private void change(Runnable change) {
+        changing.lock();
+        try {
+            change.run();
         } finally {
             changing.unlock();
         }
@@ -390,15 +416,6 @@ public final class RowCache implements CommitListener {
     private final class Applier implements RowChanges.Visitor {
         @Override
         public void put(int hash, int namespace, byte[] key, byte[] row) {
-            put(hash, namespace, key, row, kind.keepsWritten);
-        }
-
-        @Override
-        public void putNew(int hash, int namespace, byte[] key, byte[] row) {
-            put(hash, namespace, key, row, kind.keepsWritten || whole.has(key));
-        }
-
-        private void put(int hash, int namespace, byte[] key, byte[] row, boolean keeps) {
             if (!kind.holds(key)) {
                 return;
             }
@@ -407,7 +424,7 @@ public final class RowCache implements CommitListener {
                 return;
             }
             advance(hash);
-            if ((slot >= 0 || keeps) && RowLog.recordBytes(key, row) <= kind.recordMax) {
+            if ((slot >= 0 || kind.keepsWritten || whole.has(key)) && RowLog.recordBytes(key, row) <= kind.recordMax) {
                 insert(hash, namespace, key, row, slot >= 0);
                 return;
             }

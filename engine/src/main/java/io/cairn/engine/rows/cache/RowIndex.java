@@ -278,22 +278,16 @@ final class RowIndex {
      * Positions of the records at every fourth place of a bucket, among them one of all {@link #places}: together they come from main memory as
      * fast as one. Rows stand in the first places of a bucket as a rule, so there is seldom more than one.
      *
-     * @return behind the last one that was put into the list
+     * <p>Each goes to a place of its own in the list, 0 if there is none: the processor must not have to wait for one to know where the next belongs.
      */
-    int positions(long place, long[] into, int from) {
+    void positions(long place, long[] into, int from) {
         Table[] now = tables;
         int at = (int) (place / SLOTS);
-        if (at > 0 && now[at - 1] == now[at]) {
-            return from; // counted as often as it is repeated else
+        boolean isRepeated = at > 0 && now[at - 1] == now[at]; // and must not count as often
+        int first = ((int) (place % SLOTS) & -ways) + ((int) place & STRIDE - 1);
+        for (int i = 0; i < ways / STRIDE; i++) {
+            into[from + i] = isRepeated ? 0 : now[at].position(first + i * STRIDE);
         }
-        int bucket = (int) (place % SLOTS) & -ways;
-        int to = from;
-        for (int slot = (int) place & STRIDE - 1; slot < ways; slot += STRIDE) {
-            long position = now[at].position(bucket + slot);
-            into[to] = position; // mostly 0: a branch would be guessed wrong
-            to += position == 0 ? 0 : 1;
-        }
-        return to;
     }
 
     /** Slots that lead to records. */

@@ -3,34 +3,39 @@ package io.cairn.engine.rows.disk;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.MetaKey;
 import io.cairn.engine.rows.ReadOptions;
+import io.cairn.engine.rows.RowChanges;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowHash;
 import io.cairn.engine.rows.RowView;
+import io.cairn.engine.rows.buffer.WriteBuffer;
+import io.cairn.engine.rows.cache.KeyFilter;
 import io.cairn.engine.rows.cache.RowCache;
-import io.cairn.wal.ThreadEnd;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.LockSupport;
-import java.util.function.Consumer;
+import java.util.function.Predicate;
+import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
- * Brings the rows of a family back into their cache when the store has been opened, if all are likely to fit: a thread reads them in the order of
- * their keys, which takes a tenth of what it costs to look for each one when somebody asks for it. At first nearly everybody waits for rows, so it
- * goes as fast as it can; later it leaves the processors to others for most of the time.
+ * Brings rows back into their caches when the store has been opened: those of all keys, then those of each set, hash and sorted set. To read them in
+ * the order of their keys takes a tenth of what it costs to look for each one when somebody asks for it, and afterwards memory also knows what is not
+ * there. At first nearly everybody waits for rows, so it goes as fast as it can; later it leaves the processors to others for most of the time.
  *
- * <p>Nothing depends on it.
+ * <p>Rows are added between two commits, with what the write buffer has of them by then. Nothing depends on it.
  *
- * <p><i>Thread-safe.</i>
+ * <p><i>Confined to the {@code cache-refill} thread.</i>
  */
 final class Refill {
-    private static final Logger LOG = LoggerFactory.getLogger(Refill.class);
-
     /** Commits wait while so many are put into the cache. */
     private static final int ROWS_AT_ONCE = 256;
+
+    private static final int COLLECTIONS_MAX = 1 << 16;
 
     /** Stands for a row that no cache takes: together such rows could take more than the heap. */
     private static final byte[] TOO_LONG = new byte[RowCache.TOO_LONG];
@@ -39,74 +44,78 @@ final class Refill {
     private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
 
     private final RowView store;
-    private final long bytes;
-    private final Family family;
-    private final RowCache cache;
-    private final Consumer<List<RowCache.Row>> reader;
-    private final Consumer<Boolean> ended;
-    private final Thread thread = new Thread(this::run, "cache-refill");
-    private volatile boolean closed;
+    private final WriteBuffer buffer;
+    private final Lock writing;
+    private final Set<Long> versions = new TreeSet<>();
+    private final long begunNanos = System.nanoTime();
 
-    /**
-     * Begins.
-     *
-     * @param bytes of the family's files
-     * @param reader is shown all rows
-     * @param ended is told at the end whether those were all of the family
-     */
-    Refill(
-            RowView store,
-            long bytes,
-            Family family,
-            RowCache cache,
-            Consumer<List<RowCache.Row>> reader,
-            Consumer<Boolean> ended) {
+    /** @param writing is held by each commit */
+    Refill(RowView store, WriteBuffer buffer, Lock writing) {
         this.store = store;
-        this.bytes = bytes;
-        this.family = family;
-        this.cache = cache;
-        this.reader = reader;
-        this.ended = ended;
-        thread.setDaemon(true);
-        thread.start();
+        this.buffer = buffer;
+        this.writing = writing;
     }
 
-    private void run() {
-        boolean isWhole = false;
-        try {
-            isWhole = bytes <= cache.capacityBytes() && fill();
-        } catch (RuntimeException | Error e) { // whoever reads the rows meets the error, too, and says so
-            LOG.debug("a cache is filled by what is asked for alone family={}", family, e);
+    /** Fills the cache of keys, and tells the filter of them; returns whether that were all. */
+    boolean keys(RowCache cache, KeyFilter filter, ToLongFunction<byte[]> versionOfElements) {
+        return fill(Family.META, new byte[0], null, rows -> {
+            for (RowCache.Row each : rows) {
+                filter.add(each.hash());
+                byte[] row = each.row();
+                long version = row == null || row == TOO_LONG ? -1 : versionOfElements.applyAsLong(row);
+                if (version >= 0 && versions.size() < COLLECTIONS_MAX) {
+                    versions.add(version);
+                }
+            }
+            return cache.refill(rows);
+        });
+    }
+
+    /** Fills the cache of elements with the collections of those keys, as far as it has room. */
+    void elements(RowCache cache) {
+        for (long version : versions) {
+            if (!cache.complete(version, () -> fill(Family.ROWS, start(version), start(version + 1), cache::refill))) {
+                return;
+            }
         }
-        ended.accept(isWhole);
     }
 
-    /** Returns whether all rows were read. */
-    private boolean fill() {
-        long begunNanos = System.nanoTime();
-        byte[] next = {};
+    private static byte[] start(long version) {
+        return ByteBuffer.allocate(Long.BYTES).putLong(version).array();
+    }
+
+    /** Returns whether all rows of a range were taken. */
+    private boolean fill(Family family, byte[] from, byte @Nullable [] to, Predicate<List<RowCache.Row>> cache) {
         List<RowCache.Row> rows = new ArrayList<>(ROWS_AT_ONCE);
-        while (next != null) {
-            rows.clear();
-            int[] stamps = cache.stamps();
-            next = read(next, rows);
-            reader.accept(rows);
-            if (closed || !cache.refill(rows, stamps)) {
-                return false;
+        for (byte[] next = from; next != null; rows.clear()) {
+            long flushed = buffer.flushedFrame();
+            byte[] behind = read(family, next, to, rows);
+            writing.lock();
+            try {
+                rows.replaceAll(row -> newest(family, row));
+                if (buffer.flushedFrame() == flushed) { // else newer rows may have left the buffer
+                    if (!cache.test(rows)) {
+                        return false;
+                    }
+                    next = behind;
+                }
+            } finally {
+                writing.unlock();
             }
             if (System.nanoTime() - begunNanos > HURRY_NANOS) {
-                LockSupport.parkNanos(this, PAUSE_NANOS);
+                LockSupport.parkNanos(this, PAUSE_NANOS * rows.size() / ROWS_AT_ONCE);
             }
         }
         return true;
     }
 
     /** Reads some rows; returns where the next ones begin, or null if there are none. */
-    private byte @Nullable [] read(byte[] from, List<RowCache.Row> into) {
-        try (RowCursor rows = store.cursor(family, from, null, ReadOptions.DISK_ONCE)) {
+    private byte @Nullable [] read(Family family, byte[] from, byte @Nullable [] to, List<RowCache.Row> into) {
+        try (RowCursor rows = store.cursor(family, from, to, ReadOptions.DISK_ONCE)) {
             for (rows.seekToFirst(); rows.valid() && into.size() < ROWS_AT_ONCE; rows.next()) {
-                int namespace = family == Family.META ? MetaKey.namespace(rows.key()) : 0;
-                byte[] key = family == Family.META ? MetaKey.name(rows.key()) : rows.key();
+                byte[] full = rows.key();
+                int namespace = family == Family.META ? MetaKey.namespace(full) : 0;
+                byte[] key = family == Family.META ? MetaKey.name(full) : full;
                 byte[] row = rows.valueBytes() < TOO_LONG.length ? rows.value() : TOO_LONG;
                 into.add(new RowCache.Row(RowHash.of(namespace, key), namespace, key, row));
             }
@@ -114,9 +123,14 @@ final class Refill {
         }
     }
 
-    /** Waits until nothing is under way. */
-    void close() {
-        closed = true;
-        ThreadEnd.await(thread);
+    private RowCache.Row newest(Family family, RowCache.Row read) {
+        byte[] row = buffer.find(family, read.hash(), read.namespace(), read.key());
+        return row == null
+                ? read
+                : new RowCache.Row(
+                        read.hash(),
+                        read.namespace(),
+                        read.key(),
+                        row == RowChanges.DELETED ? null : row.length < TOO_LONG.length ? row : TOO_LONG);
     }
 }

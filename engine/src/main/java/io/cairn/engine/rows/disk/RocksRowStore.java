@@ -36,6 +36,7 @@ import io.cairn.engine.rows.rocks.RocksOptions;
 import io.cairn.engine.rows.rocks.RocksWriter;
 import io.cairn.engine.rows.rocks.SortedFiles;
 import io.cairn.wal.BootId;
+import io.cairn.wal.ThreadEnd;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -43,11 +44,14 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.DoubleConsumer;
+import java.util.function.ToLongFunction;
 import java.util.random.RandomGenerator;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.RocksDB;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The row store on disk: RocksDB behind a write buffer and caches. This class says which is asked when.
@@ -66,6 +70,8 @@ import org.rocksdb.RocksDB;
  * <p><i>Thread-safe.</i>
  */
 public final class RocksRowStore implements RowStore {
+    private static final Logger LOG = LoggerFactory.getLogger(RocksRowStore.class);
+
     /** Of the row cache's memory, one part in so many is for elements of large collections. */
     private static final int ELEMENTS_SHARE = 2;
 
@@ -115,7 +121,7 @@ public final class RocksRowStore implements RowStore {
     private final CommitListener[] listeners;
 
     private final ReadAhead ahead;
-    private List<Refill> refills = List.of(); // guarded by writing
+    private volatile @Nullable Thread refill;
 
     private RocksRowStore(RocksDatabase database, RocksWriter writer, Path directory, RocksOptions options) {
         this.database = database;
@@ -360,37 +366,38 @@ public final class RocksRowStore implements RowStore {
     }
 
     @Override
-    public void refillCaches() {
+    public void refillCaches(ToLongFunction<byte[]> versionOfElements) {
         writing.lock();
         try {
-            if (metas != null && elements != null && refills.isEmpty() && !database.isClosed()) {
-                refills = List.of(
-                        new Refill(this, database.bytes(Family.META), Family.META, metas, this::learn, this::learned),
-                        new Refill(
-                                this, database.bytes(Family.ROWS), Family.ROWS, elements, rows -> {}, isWhole -> {}));
+            RowCache ofKeys = metas;
+            RowCache ofElements = elements;
+            if (ofKeys != null && ofElements != null && refill == null && !database.isClosed()) {
+                Thread thread = new Thread(() -> refill(ofKeys, ofElements, versionOfElements), "cache-refill");
+                thread.setDaemon(true);
+                thread.start();
+                refill = thread;
             }
         } finally {
             writing.unlock();
         }
     }
 
-    private void learn(List<RowCache.Row> ofKeys) {
-        writing.lock();
+    /** Of each family, if all of its rows are likely to fit. */
+    private void refill(RowCache ofKeys, RowCache ofElements, ToLongFunction<byte[]> versionOfElements) {
         try {
-            ofKeys.forEach(row -> keys.add(row.hash()));
-        } finally {
-            writing.unlock();
-        }
-    }
-
-    private void learned(boolean isWhole) {
-        writing.lock();
-        try {
-            if (isWhole) {
+            Refill rows = new Refill(this, buffer, writing);
+            if (database.bytes(Family.META) <= ofKeys.capacityBytes() && rows.keys(ofKeys, keys, versionOfElements)) {
                 keys.complete();
-            } else {
-                keys.giveUp();
             }
+            if (database.bytes(Family.ROWS) <= ofElements.capacityBytes()) {
+                rows.elements(ofElements);
+            }
+        } catch (RuntimeException | Error e) { // closed; or whoever reads the rows meets the error, too, and says so
+            LOG.debug("caches are filled by what is asked for alone", e);
+        }
+        writing.lock();
+        try {
+            keys.giveUp();
         } finally {
             writing.unlock();
         }
@@ -574,26 +581,20 @@ public final class RocksRowStore implements RowStore {
         return stats;
     }
 
-    private List<Refill> refills() {
-        writing.lock();
-        try {
-            return refills;
-        } finally {
-            writing.unlock();
-        }
-    }
-
     @Override
     public void close() {
         buffer.close();
         ahead.close();
         memory.close();
-        refills().forEach(Refill::close);
         writing.lock();
         try {
             writer.close();
         } finally {
             writing.unlock();
+        }
+        Thread refilling = refill;
+        if (refilling != null) {
+            ThreadEnd.await(refilling);
         }
     }
 }

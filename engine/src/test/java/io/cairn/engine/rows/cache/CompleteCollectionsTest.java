@@ -2,6 +2,7 @@ package io.cairn.engine.rows.cache;
 
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotSame;
 import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -29,6 +30,7 @@ import org.junit.jupiter.api.Test;
 
 /** What the cache of elements knows of versions whose rows it has seen from the first on. */
 class CompleteCollectionsTest {
+    private static final byte[] TOO_LONG = new byte[RowCache.TOO_LONG];
     private static final byte[] NOTHING = new byte[0];
 
     private final RowCache cache = new RowCache(RowCache.Kind.ELEMENTS, 4 << 20);
@@ -58,7 +60,7 @@ class CompleteCollectionsTest {
     @Test
     void aRowThatIsNotTakenMayBeThere() {
         begins(cache, 7);
-        put(key(7, 1), bytes("written without being looked for"), false);
+        put(key(7, 1), TOO_LONG, false);
         assertSame(RowCache.MISS, find(key(7, 1)));
         assertSame(RowChanges.DELETED, find(key(7, 2)));
 
@@ -69,8 +71,8 @@ class CompleteCollectionsTest {
         assertSame(RowCache.MISS, find(key(7, 4)));
         assertSame(RowChanges.DELETED, find(key(7, 2)));
 
-        fill(key(7, 1), bytes("written without being looked for"));
-        assertArrayEquals(bytes("written without being looked for"), find(key(7, 1)));
+        fill(key(7, 1), bytes("row"));
+        assertArrayEquals(bytes("row"), find(key(7, 1)));
         put(key(7, 1), RowChanges.DELETED, false);
         assertSame(RowChanges.DELETED, find(key(7, 1)));
     }
@@ -80,17 +82,34 @@ class CompleteCollectionsTest {
         begins(cache, 7);
         begins(cache, 8);
         for (int i = 0; i < CompleteCollections.LACKING_MAX; i++) {
-            put(key(7, i), NOTHING, false);
-            put(key(7, i), NOTHING, false); // the same once more is not one more
+            put(key(7, i), TOO_LONG, false);
+            put(key(7, i), TOO_LONG, false); // the same once more is not one more
         }
         for (int i = 0; i < CompleteCollections.LACKING_MAX; i++) {
             assertSame(RowCache.MISS, find(key(7, i)));
         }
         assertSame(RowChanges.DELETED, find(key(7, -1)));
-        put(key(7, CompleteCollections.LACKING_MAX), NOTHING, false);
+        put(key(7, CompleteCollections.LACKING_MAX), TOO_LONG, false);
         assertSame(RowCache.MISS, find(key(7, -1)));
         assertSame(RowChanges.DELETED, find(key(8, -1)));
         assertEquals(1, figure("whole_versions"));
+    }
+
+    @Test
+    void anOlderVersionCountsOnceAllItsRowsWereAdded() {
+        assertTrue(cache.complete(7, () -> {
+            assertSame(RowCache.MISS, find(key(7, 1)));
+            put(key(7, 2), bytes("written meanwhile"), false);
+            return cache.refill(List.of(
+                    new RowCache.Row(RowHash.of(key(7, 1)), 0, key(7, 1), bytes("old")),
+                    new RowCache.Row(RowHash.of(key(7, 3)), 0, key(7, 3), TOO_LONG)));
+        }));
+        assertArrayEquals(bytes("old"), find(key(7, 1)));
+        assertArrayEquals(bytes("written meanwhile"), find(key(7, 2)));
+        assertSame(RowCache.MISS, find(key(7, 3)));
+        assertSame(RowChanges.DELETED, find(key(7, 4)));
+        assertFalse(cache.complete(8, () -> false));
+        assertSame(RowCache.MISS, find(key(8, 4)));
     }
 
     /** Each lacks what one may; what all of them may lack is less. */
@@ -100,7 +119,7 @@ class CompleteCollectionsTest {
         for (int version = 1; version <= versions; version++) {
             begins(cache, version);
             for (int i = 0; i < CompleteCollections.LACKING_MAX; i++) {
-                put(key(version, i), NOTHING, false);
+                put(key(version, i), TOO_LONG, false);
             }
         }
         assertEquals(64, figure("whole_versions"));
@@ -111,7 +130,7 @@ class CompleteCollectionsTest {
             ends(cache, version);
         }
         begins(cache, versions + 1);
-        put(key(versions + 1, 1), NOTHING, false);
+        put(key(versions + 1, 1), TOO_LONG, false);
         assertSame(RowChanges.DELETED, find(key(versions + 1, 2)));
     }
 

@@ -2,6 +2,7 @@ package io.cairn.engine.rows.cache;
 
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -25,7 +26,6 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicIntegerArray;
 import java.util.concurrent.atomic.AtomicReferenceArray;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 class RowCacheTest {
@@ -75,27 +75,21 @@ class RowCacheTest {
     }
 
     @Test
-    void isRefilledWithWhatWasNotWrittenMeanwhile() {
-        put(1, "known", "new");
-        int[] stamps = cache.stamps();
-        put(1, "written", "new");
-        delete(1, "deleted");
+    void isRefilledWithWhatItLacks() {
+        put(1, "known", "row");
         assertTrue(cache.refill(
-                Stream.of("known", "written", "deleted", "other")
-                        .map(key -> new RowCache.Row(hash(1, key), 1, bytes(key), bytes("old")))
-                        .toList(),
-                stamps));
-        assertEquals("new", find(1, "known"));
-        assertEquals("new", find(1, "written"));
-        assertSame(RowCache.MISS, raw(1, "deleted"));
-        assertEquals("old", find(1, "other"));
+                List.of(row("known"), row("other"), new RowCache.Row(hash(1, "gone"), 1, bytes("gone"), null))));
+        assertEquals(2, figure("row_cache_rows"));
+        assertEquals("row", find(1, "known"));
+        assertNotNull(find(1, "other"));
+        assertSame(RowCache.MISS, raw(1, "gone"));
     }
 
     @Test
     void isRefilledUntilItIsFull() {
         put(1, "first", "row");
         int refilled = 0;
-        while (cache.refill(List.of(row("key" + refilled)), cache.stamps())) {
+        while (cache.refill(List.of(row("key" + refilled)))) {
             refilled++;
         }
         assertTrue(refilled > 1000, "refilled " + refilled);

@@ -59,9 +59,17 @@ class RocksRowStoreTest extends RowStoreContract {
             write(batch -> batch.put(Family.ROWS, row(7, member), bytes("old")));
         }
         store = reopened(store);
-        store.refillCaches();
+        store.refillCaches(any -> 7);
         Random random = new Random(seed);
-        while (store.stats().get("element_cache_rows") < count / 2) {
+        List<Thread> refills = Thread.getAllStackTraces().keySet().stream()
+                .filter(thread -> thread.getName().equals("cache-refill"))
+                .toList();
+        for (int step = 1; refills.stream().anyMatch(Thread::isAlive); step++) {
+            if (step % 500 == 0) {
+                store.flush();
+            }
+            int asked = random.nextInt(count);
+            assertEquals(rows[asked], text(store.get(Family.ROWS, row(7, asked), ReadOptions.DISK_ONCE)));
             int at = random.nextInt(count);
             String next = random.nextInt(3) == 0 ? null : "new " + random.nextInt(100);
             write(batch -> {
@@ -82,15 +90,40 @@ class RocksRowStoreTest extends RowStoreContract {
         assertNull(meta(1, "unknown"));
     }
 
+    @Test
+    void knowsWhatIsNotThereOnceItsCachesAreRefilled() {
+        put(1, "k", "of version 7");
+        write(batch -> {
+            for (int i = 0; i < 2_000; i += 2) {
+                batch.put(Family.ROWS, row(7, i), bytes("element"));
+                batch.put(Family.ROWS, row(8, i), bytes("of a list"));
+            }
+        });
+        store = reopened(store);
+        store.refillCaches(any -> 7);
+        long misses;
+        do {
+            misses = store.stats().get("element_cache_misses");
+            assertNull(store.get(Family.ROWS, row(7, 1), ReadOptions.DISK_ONCE));
+        } while (store.stats().get("element_cache_misses") > misses);
+        for (int i = 0; i < 2_000; i++) {
+            assertEquals(i % 2 == 0 ? "element" : null, text(store.get(Family.ROWS, row(7, i), ReadOptions.MEMORY)));
+        }
+        assertEquals(misses, store.stats().get("element_cache_misses"));
+        assertEquals(1_000, store.stats().get("element_cache_rows"));
+        assertNull(store.meta(hash(1, "unknown"), 1, bytes("unknown"), ReadOptions.MEMORY));
+    }
+
     /** Caches take none of these, and the heap may have no place for many of them. */
     @Test
     void refillsItsCachesBesideLongRows() {
         String row = "long ".repeat(100_000);
         put(1, "k", row);
+        put(1, "of version 7", "short");
         write(batch -> batch.put(Family.ROWS, row(7, 1), bytes(row)));
         write(batch -> batch.put(Family.ROWS, row(7, 2), bytes("short")));
         store = reopened(store);
-        store.refillCaches();
+        store.refillCaches(any -> 7);
         while (store.stats().get("element_cache_rows") == 0) {
             Thread.onSpinWait();
         }
