@@ -1,5 +1,6 @@
 package io.cairn.engine.keyspace;
 
+import io.cairn.engine.rows.RowChanges;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -83,7 +84,7 @@ final class BatchEffects {
         if (count > 1) {
             bytes.appendExec();
         }
-        if (count > RowOverlay.KEPT) {
+        if (count > RowChanges.KEPT) {
             effects = new ArrayList<>();
         } else {
             effects.clear();

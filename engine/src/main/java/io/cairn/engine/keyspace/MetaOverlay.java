@@ -121,7 +121,7 @@ final class MetaOverlay {
     /** Random keys that the batch itself has deleted before it gives up. */
     private static final int DRAWS_MAX = 100;
 
-    private static final int KEPT = 2 * RowOverlay.KEPT;
+    private static final int KEPT = 2 * RowChanges.KEPT;
 
     private @Nullable Entry[] table = new Entry[INITIAL];
     private Entry[] ordered = new Entry[INITIAL / 2];

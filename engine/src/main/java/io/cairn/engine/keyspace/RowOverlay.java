@@ -1,7 +1,6 @@
 package io.cairn.engine.keyspace;
 
 import io.cairn.engine.rows.Family;
-import io.cairn.engine.rows.LargeRows;
 import io.cairn.engine.rows.MergedCursor;
 import io.cairn.engine.rows.RowBatch;
 import io.cairn.engine.rows.RowChanges;
@@ -32,18 +31,9 @@ final class RowOverlay {
     /** So many cursors a batch cost less than the order of all rows. */
     private static final int CURSORS_WITHOUT_ORDER = 8;
 
-    /** Rows for which there is place from one batch to the next: there are dozens of batches, and a small heap has no place for all to be large. */
-    static final int KEPT = LargeRows.LEAST_BYTES / 128;
-
-    private static final byte[] NO_KEY = new byte[0];
-
     private final Family family;
+    private RowChanges changes = new RowChanges(INITIAL);
     private int[] slots = new int[2 * INITIAL];
-    private int[] hashes = new int[INITIAL];
-    private byte[][] keys = new byte[INITIAL][];
-    private byte[][] values = new byte[INITIAL][];
-    private boolean[] fresh = new boolean[INITIAL];
-    private int size;
     private int puts;
     private int cursors;
     private @Nullable TreeMap<byte[], byte[]> ordered;
@@ -56,7 +46,7 @@ final class RowOverlay {
     }
 
     boolean isEmpty() {
-        return size == 0;
+        return changes.isEmpty();
     }
 
     /**
@@ -74,11 +64,11 @@ final class RowOverlay {
     }
 
     byte @Nullable [] find(byte[] key) {
-        if (size == 0) {
+        if (changes.isEmpty()) {
             return null;
         }
         int entry = slots[slot(RowHash.of(key), key)] - 1;
-        return entry < 0 ? null : values[entry];
+        return entry < 0 ? null : changes.row(entry);
     }
 
     /** The slot of a key, or the free one where it belongs. */
@@ -86,7 +76,7 @@ final class RowOverlay {
         int mask = slots.length - 1;
         int slot = hash & mask;
         for (int entry = slots[slot] - 1; entry >= 0; entry = slots[slot] - 1) {
-            if (hashes[entry] == hash && Arrays.equals(keys[entry], key)) {
+            if (changes.hash(entry) == hash && Arrays.equals(changes.key(entry), key)) {
                 break;
             }
             slot = slot + 1 & mask;
@@ -105,21 +95,22 @@ final class RowOverlay {
         int entry = slots[slot] - 1;
         byte[] before = null;
         if (entry >= 0) {
-            before = values[entry];
+            before = changes.row(entry);
             puts -= before == RowChanges.DELETED ? 0 : 1;
+            changes.set(entry, value);
         } else {
             RowLimits.requireKey(key);
-            if (size == keys.length) {
+            entry = changes.size();
+            if (2 * entry == slots.length) {
                 grow();
                 slot = slot(hash, key);
             }
-            entry = size++;
-            slots[slot] = size;
-            hashes[entry] = hash;
-            keys[entry] = key;
-            fresh[entry] = isNew;
+            changes.add(hash, 0, key, value);
+            slots[slot] = entry + 1;
+            if (isNew) {
+                changes.lastIsNew();
+            }
         }
-        values[entry] = value;
         puts += value == RowChanges.DELETED ? 0 : 1;
         TreeMap<byte[], byte[]> map = ordered;
         if (map != null && entry < inOrder) {
@@ -129,15 +120,10 @@ final class RowOverlay {
     }
 
     private void grow() {
-        int length = 2 * keys.length;
-        hashes = Arrays.copyOf(hashes, length);
-        keys = Arrays.copyOf(keys, length);
-        values = Arrays.copyOf(values, length);
-        fresh = Arrays.copyOf(fresh, length);
-        slots = new int[2 * length];
+        slots = new int[2 * slots.length];
         int mask = slots.length - 1;
-        for (int entry = 0; entry < size; entry++) {
-            int slot = hashes[entry] & mask;
+        for (int entry = 0; entry < changes.size(); entry++) {
+            int slot = changes.hash(entry) & mask;
             while (slots[slot] != 0) {
                 slot = slot + 1 & mask;
             }
@@ -148,24 +134,23 @@ final class RowOverlay {
     /** Forgets the key that came last of all. */
     void forget(byte[] key) {
         int slot = slot(RowHash.of(key), key);
-        if (size == 0 || slots[slot] != size) {
+        int last = changes.size() - 1;
+        if (last < 0 || slots[slot] != last + 1) {
             throw new IllegalStateException("rows are forgotten in the order against which they came");
         }
         slots[slot] = 0;
-        size--;
-        puts -= values[size] == RowChanges.DELETED ? 0 : 1;
-        keys[size] = NO_KEY;
-        values[size] = NO_KEY;
+        puts -= changes.row(last) == RowChanges.DELETED ? 0 : 1;
+        changes.removeLast();
         TreeMap<byte[], byte[]> map = ordered;
-        if (map != null && size < inOrder) {
+        if (map != null && last < inOrder) {
             map.remove(key);
-            inOrder = size;
+            inOrder = last;
         }
     }
 
     /** A cursor over the store's rows with these laid over them. */
     RowCursor over(RowCursor stored, byte[] from, byte @Nullable [] to) {
-        return size == 0 ? stored : new MergedCursor(List.of(new MapCursor(range(from, to))), stored);
+        return changes.isEmpty() ? stored : new MergedCursor(List.of(new MapCursor(range(from, to))), stored);
     }
 
     private NavigableMap<byte[], byte[]> range(byte[] from, byte @Nullable [] to) {
@@ -178,35 +163,36 @@ final class RowOverlay {
             }
             ordered = map;
         }
-        for (; inOrder < size; inOrder++) {
-            map.put(keys[inOrder], values[inOrder]);
+        for (; inOrder < changes.size(); inOrder++) {
+            map.put(changes.key(inOrder), changes.row(inOrder));
         }
         return to == null ? map.tailMap(from, true) : map.subMap(from, true, to, false);
     }
 
     void tell(Watches.Listener listener) {
-        for (int i = 0; i < size; i++) {
-            listener.written(family, keys[i]);
+        for (int i = 0; i < changes.size(); i++) {
+            listener.written(family, changes.key(i));
         }
     }
 
     private void putWithin(Map<byte[], byte[]> map, byte[] from, byte @Nullable [] to) {
-        for (int i = 0; i < size; i++) {
-            if (Arrays.compareUnsigned(keys[i], from) >= 0 && (to == null || Arrays.compareUnsigned(keys[i], to) < 0)) {
-                map.put(keys[i], values[i]);
+        for (int i = 0; i < changes.size(); i++) {
+            if (Arrays.compareUnsigned(changes.key(i), from) >= 0
+                    && (to == null || Arrays.compareUnsigned(changes.key(i), to) < 0)) {
+                map.put(changes.key(i), changes.row(i));
             }
         }
     }
 
     void drainTo(RowBatch batch) {
-        for (int i = 0; i < size; i++) {
-            boolean gone = values[i] == RowChanges.DELETED;
-            if (fresh[i] && !gone) {
-                batch.putNew(family, keys[i], values[i]);
+        for (int i = 0; i < changes.size(); i++) {
+            boolean gone = changes.row(i) == RowChanges.DELETED;
+            if (changes.isNew(i) && !gone) {
+                batch.putNew(family, changes.key(i), changes.row(i));
             } else if (!gone) {
-                batch.put(family, keys[i], values[i]);
-            } else if (!fresh[i]) {
-                batch.delete(family, keys[i]);
+                batch.put(family, changes.key(i), changes.row(i));
+            } else if (!changes.isNew(i)) {
+                batch.delete(family, changes.key(i));
             }
         }
     }
@@ -215,18 +201,12 @@ final class RowOverlay {
         ordered = null;
         inOrder = 0;
         cursors = 0;
-        if (keys.length > KEPT) { // also if all was taken back
+        if (slots.length > 2 * RowChanges.KEPT) { // also if all was taken back
             slots = new int[2 * INITIAL];
-            hashes = new int[INITIAL];
-            keys = new byte[INITIAL][];
-            values = new byte[INITIAL][];
-            fresh = new boolean[INITIAL];
-        } else if (size > 0) {
+        } else if (!changes.isEmpty()) {
             Arrays.fill(slots, 0);
-            Arrays.fill(keys, 0, size, NO_KEY);
-            Arrays.fill(values, 0, size, NO_KEY);
         }
-        size = 0;
+        changes = changes.cleared(INITIAL);
         puts = 0;
     }
 }

@@ -1,6 +1,7 @@
 package io.cairn.engine.keyspace;
 
 import io.cairn.engine.entry.ValueType;
+import io.cairn.engine.rows.RowChanges;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.IdentityHashMap;
@@ -34,7 +35,7 @@ final class UndoLog {
     /** In the place of an entry whose change is no modification. */
     private record Amended(MetaOverlay.Entry entry) {}
 
-    private static final int KEPT = 4 * RowOverlay.KEPT;
+    private static final int KEPT = 4 * RowChanges.KEPT;
 
     private List<Object> steps = new ArrayList<>();
 

@@ -3,7 +3,7 @@ package io.cairn.engine.rows;
 import java.util.Arrays;
 
 /**
- * The changes that a batch makes to one family, in their order, as references.
+ * The changes that a batch makes to one family, in their order, as references: while its commands run, and when it is written.
  *
  * <p><i>Confined to the owning batch's thread.</i>
  */
@@ -11,7 +11,9 @@ public final class RowChanges {
     /** In place of a row, everywhere: the key has none. By identity. */
     public static final byte[] DELETED = new byte[0];
 
-    private static final int KEPT = LargeRows.LEAST_BYTES / 64;
+    /** Changes for which there is place from one batch to the next: there are dozens of batches, and a small heap has no place for all to be large. */
+    public static final int KEPT = LargeRows.LEAST_BYTES / 128;
+
     private static final byte[] NOTHING = new byte[0];
 
     /** Takes the changes in their order. */
@@ -75,6 +77,17 @@ public final class RowChanges {
         before[size - 1] = Before.A_ROW;
     }
 
+    /** Gives a change another row. */
+    public void set(int change, byte[] row) {
+        rows[change] = row;
+    }
+
+    public void removeLast() {
+        size--;
+        keys[size] = NOTHING;
+        rows[size] = NOTHING;
+    }
+
     public int size() {
         return size;
     }
@@ -131,7 +144,8 @@ public final class RowChanges {
         return Arrays.copyOf(deleted, count);
     }
 
-    RowChanges cleared(int capacity) {
+    /** An empty list: this one, unless it has grown large. */
+    public RowChanges cleared(int capacity) {
         if (hashes.length > KEPT) {
             return new RowChanges(capacity);
         }
