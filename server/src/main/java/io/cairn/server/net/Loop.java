@@ -78,6 +78,7 @@ final class Loop {
     private final Set<Connection> connections = new HashSet<>();
     private final Queue<Connection> dismissed = new ConcurrentLinkedQueue<>();
     private final Deque<Connection> ready = new ArrayDeque<>();
+    private final Deque<Connection> unfinished = new ArrayDeque<>(); // have had a turn, and more to run
     private final List<ClientRun> leaving = new ArrayList<>(); // their next commands go to the pool
     private final AtomicInteger fullPushQueues;
     private final ReplyGate gate;
@@ -85,6 +86,7 @@ final class Loop {
     private final ReusableArrays arrays = new ReusableArrays();
     private final Traffic traffic = new Traffic();
     private boolean endScheduled;
+    private boolean isUnfinishedDue; // none of those came to run in the last turn
     private int closings;
     private long toldMillis;
     private int uncommittedCommands;
@@ -222,7 +224,7 @@ final class Loop {
 
     /** A connection has requests: they run when all sockets that are ready have been read, in the order of these calls. */
     void ready(Connection connection) {
-        readyLater(connection);
+        add(ready, connection);
         if (readyBytes > MAX_TURN_BYTES) {
             endTurn(); // or a crowd of clients would have the heap full of requests before the first of them runs
         }
@@ -230,7 +232,11 @@ final class Loop {
 
     /** A connection has requests left for which this turn is too short. */
     void readyLater(Connection connection) {
-        ready.add(connection);
+        add(unfinished, connection);
+    }
+
+    private void add(Deque<Connection> waiting, Connection connection) {
+        waiting.add(connection);
         readyBytes += connection.readyBytes();
         scheduleEnd();
     }
@@ -381,24 +387,28 @@ final class Loop {
         } finally {
             endScheduled = false;
             finishBatch();
-            if (!ready.isEmpty()) {
+            if (!ready.isEmpty() || !unfinished.isEmpty()) {
                 eventLoop.executeAfterEventLoopIteration(nextTurn); // which begins with the sockets
             }
         }
     }
 
-    /** Runs what clients have sent, as far as a turn goes; who is left comes first in the next one. */
+    /** Runs what clients have sent, as far as a turn goes: first what has just come, then the rest of long pipelines, at least in every other turn. */
     private void runReady() {
         turnCommands = 0;
         busyNanos = worker.busyNanos();
         try {
             fetching.run(ready);
         } finally { // a hint that fails must not keep the loop from its work for ever
-            while (!ready.isEmpty() && !isTurnOver()) {
-                Connection next = ready.remove();
+            boolean ranUnfinished = false;
+            while (!(ready.isEmpty() && unfinished.isEmpty()) && !isTurnOver()) {
+                boolean goesOn = !unfinished.isEmpty() && (ready.isEmpty() || isUnfinishedDue && !ranUnfinished);
+                Connection next = (goesOn ? unfinished : ready).remove();
+                ranUnfinished |= goesOn;
                 readyBytes -= next.readyBytes();
                 next.runReady();
             }
+            isUnfinishedDue = !ranUnfinished;
         }
     }
 

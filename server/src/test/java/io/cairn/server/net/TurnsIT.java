@@ -11,6 +11,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.regex.Matcher;
@@ -59,6 +60,39 @@ final class TurnsIT {
             assertTrue(wire.reply().endsWith("open\r\n"));
             for (int i = 0; i < MANY; i++) {
                 assertEquals("+OK\r\n", wire.reply());
+            }
+        }
+    }
+
+    /** It is sent while the event loop is held in a commit of the crowd, and runs before each of those has had another turn. */
+    @Test
+    void aShortRequestDoesNotWaitForAllLongPipelines() throws Exception {
+        try (RunningServer server = RunningServer.start("--io-threads", "1");
+                RawClient wire = server.connect()) {
+            List<RawClient> crowd = new ArrayList<>();
+            for (int i = 0; i < 100; i++) {
+                crowd.add(server.connect());
+                crowd.get(i).send("BLPOP gate 0\r\n" + "INCR a\r\n".repeat(MANY / 8));
+            }
+            wire.await("clients", "blocked_clients:100");
+            AtomicInteger commits = new AtomicInteger();
+            CompletableFuture<Void> held = new CompletableFuture<>();
+            CompletableFuture<Void> sent = new CompletableFuture<>();
+            Objects.requireNonNull(server.handle().keyspace().wal()).onAppend(() -> {
+                if (commits.incrementAndGet() == 20) {
+                    held.complete(null);
+                    sent.join();
+                }
+            });
+            assertEquals(":100\r\n", wire.call(("RPUSH gate" + " open".repeat(100)).split(" ", -1)));
+            held.join();
+            int before = commits.get();
+            wire.send("INCR a\r\n");
+            sent.complete(null);
+            long count = Long.parseLong(wire.reply().substring(1).strip());
+            assertTrue(count < (before + 4) * 1024L, "it ran as number " + count);
+            for (RawClient each : crowd) {
+                each.close();
             }
         }
     }
