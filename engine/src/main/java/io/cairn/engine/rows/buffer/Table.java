@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * <ul>
  *   <li>Rows that were {@linkplain #put put} are found by their hashes. Those of a load are only {@linkplain #add added}: nobody looks for them.
  *   <li>Their order is made as far as cursors ask for it, as sorted <i>runs</i> of entries. What came since the last cursor is sorted together with
- *       the runs before it that are not twice as long. So there are few runs, and a table that no cursor asks is sorted once, at its end.
+ *       the runs before it that are not twice as long; long runs only when there are many. So there are few runs, and a table that no cursor asks is sorted once, at its end.
  * </ul>
  *
  * <p><i>Thread-safe</i> for one writer and any readers: a row that was put before a reader began is found.
@@ -226,7 +226,7 @@ public final class Table {
             return known;
         }
         if (unsorted <= SORTED_AT_ONCE && known.length < RUNS_MAX) {
-            int[][] more = extended(known, wanted, 0, SORTED_AT_ONCE);
+            int[][] more = extended(known, wanted, 0, 2, SORTED_AT_ONCE);
             runs.compareAndSet(known, more);
             return more;
         }
@@ -239,17 +239,18 @@ public final class Table {
     /** Sorts what is in no run, with all runs of up to so many entries; one thread at a time, so that others find it done. */
     private synchronized int[][] sort(int absorbed) {
         int[][] known = Objects.requireNonNull(runs.get());
-        int[][] more = extended(known, size, absorbed, Integer.MAX_VALUE);
+        int[][] more = extended(known, size, absorbed, known.length < RUNS_MAX ? 0 : 2, Integer.MAX_VALUE);
         runs.set(more);
         return more;
     }
 
-    private int[][] extended(int[][] known, int to, int absorbed, int longest) {
+    /** With a last run up to an entry. It takes in those before it that are short, or at most so many times as long, while it stays short enough. */
+    private int[][] extended(int[][] known, int to, int absorbed, long times, int longest) {
         int kept = known.length;
         int from = entries(known, kept);
         while (kept > 0) {
             int length = known[kept - 1].length;
-            if (length > Math.max(absorbed, 2L * (to - from)) || to - from + length > longest) {
+            if (length > Math.max(absorbed, times * (to - from)) || to - from + length > longest) {
                 break;
             }
             from -= length;
