@@ -5,7 +5,6 @@ import io.cairn.engine.keyspace.AppliedState;
 import io.cairn.engine.keyspace.CommandBatch;
 import io.cairn.engine.keyspace.EngineContext;
 import io.cairn.engine.keyspace.Keyspace;
-import io.cairn.engine.keyspace.MetaRow;
 import io.cairn.engine.keyspace.SlotImports;
 import io.cairn.engine.keyspace.Step;
 import io.cairn.engine.keyspace.StepObserver;
@@ -141,7 +140,7 @@ public final class Engine implements Closeable {
         janitor.start();
         applier.start();
         renewal.start();
-        keyspace().store().refillCaches(MetaRow::versionOfElements);
+        keyspace().refillCaches();
     }
 
     private Generation generation() {
@@ -526,7 +525,7 @@ public final class Engine implements Closeable {
         } catch (StorageException e) {
             LOG.info("replaced keyspace not closed cleanly reason=\"{}\"", e.getMessage());
         }
-        next.keyspace().store().refillCaches(MetaRow::versionOfElements);
+        next.keyspace().refillCaches();
         handle.steps().at(Step.BEFORE_DELETE);
         data.delete(old[0].name());
         return true;

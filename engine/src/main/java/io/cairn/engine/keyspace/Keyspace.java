@@ -162,6 +162,11 @@ public final class Keyspace implements AutoCloseable {
         return store;
     }
 
+    /** Has the store bring rows back into its caches, in the background. */
+    public void refillCaches() {
+        store.refillCaches(MetaRow::versionOfElements);
+    }
+
     /** The log, or null where memory mode runs without one. */
     public @Nullable Wal wal() {
         return wal;

@@ -31,7 +31,7 @@ import org.slf4j.LoggerFactory;
  * A start reads the frames behind the last one that was flushed, up to the first that is missing or damaged. A frame is left out if it is too
  * long or cannot be written; those of the next window count again once this one is flushed.
  *
- * <p><i>Confined to one thread at a time</i>: the opening one, then {@code rows-journal}.
+ * <p><i>Confined to the opening thread, then to the rows-journal thread.</i>
  */
 public final class Journal {
     private static final Logger LOG = LoggerFactory.getLogger(Journal.class);

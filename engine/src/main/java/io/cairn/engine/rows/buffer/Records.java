@@ -29,7 +29,7 @@ import java.util.concurrent.atomic.AtomicInteger;
  *   <li>Chunks go back when the records are {@linkplain #retire retired} and the last reader has left.
  * </ul>
  *
- * <p><i>Thread-safe</i> for one writer and any readers.
+ * <p>One thread writes at a time, any number read. <i>Thread-safe.</i>
  */
 public final class Records {
     /** So many bytes in the heap are enough for a flush: they survive collections of garbage, and everybody waits while they are copied. */

@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  *       the runs before it that are not twice as long; long runs only when there are many. So there are few runs, and a table that no cursor asks is sorted once, at its end.
  * </ul>
  *
- * <p><i>Thread-safe</i> for one writer and any readers: a row that was put before a reader began is found.
+ * <p>One thread writes at a time, any number read: a row that was put before a reader began is found. <i>Thread-safe.</i>
  */
 public final class Table {
     private static final VarHandle INTS = MethodHandles.arrayElementVarHandle(int[].class);

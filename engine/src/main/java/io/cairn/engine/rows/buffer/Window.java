@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Batches that were written one after the other and are flushed as one: each key's newest row, and the ranges that were dropped.
  *
- * <p><i>Thread-safe</i> for one writer and any readers.
+ * <p>One thread writes at a time, any number read. <i>Thread-safe.</i>
  */
 public final class Window {
     private static final Family[] FAMILIES = Family.values();

@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  * longer than that: one in ten million.) How long stretches were when they were last walked is remembered, so most numbers
  * that are too high cost nothing.
  *
- * <p>Landmarks of keys that were there before the first draw are learned by walking over all keys once, a piece with each
+ * <p>Keys that were there before the first draw are learned by walking over all keys once, a piece with each
  * draw ({@link #learn}).
  *
  * <p>(Rejected: keys in rows by their hash, which each new key would pay for.)

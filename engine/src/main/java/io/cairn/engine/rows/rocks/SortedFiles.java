@@ -51,7 +51,7 @@ import org.rocksdb.WriteBatch;
  *
  * Versions that know no note refuse a store that has one: they expect two such keys, or none.
  *
- * <p><i>Thread-safe</i>, for one window at a time.
+ * <p>One window is flushed at a time. <i>Thread-safe.</i>
  */
 public final class SortedFiles {
     private static final byte[] NOTE = {-1, 'n', 0, 0, 0, 0, 0, 0, 0};
