@@ -181,7 +181,7 @@ public final class ClusterCommand implements Callable<Integer> {
     /** Slots go there and back, by turns between two Cairns and between two Valkeys. */
     private Table slots(Scratch scratch) throws IOException, InterruptedException {
         Table table = new Table(
-                SlotMoves.SLOTS + " slots that move in one piece",
+                "Slots that move in one piece",
                 "",
                 "seconds",
                 "lowest",
@@ -194,20 +194,28 @@ public final class ClusterCommand implements Callable<Integer> {
             progress.status("writing " + keys + " keys to each");
             cairn.fill(keys);
             valkey.fill(keys);
-            for (int first : new int[] {0, SlotMoves.SLOTS}) {
-                List<SlotMoves.Outcome> ours = new ArrayList<>();
-                List<SlotMoves.Outcome> theirs = new ArrayList<>();
-                for (int i = 0; i < moves; i++) {
-                    ours.add(cairn.move(i % 2 == 1, first, first + SlotMoves.SLOTS - 1));
-                    theirs.add(valkey.move(i % 2 == 1, first, first + SlotMoves.SLOTS - 1));
-                    progress.line(text("move %d/%d  cairn %s, valkey %s", i + 1, moves, ours.get(i), theirs.get(i)));
-                }
-                String what = first == 0 ? text(", %,d keys", keys) : ", empty";
-                row(table, "cairn" + what, ours);
-                row(table, "valkey" + what, theirs);
-            }
+            int slots = SlotMoves.SLOTS;
+            inTurns(table, text("%,d keys in %,d slots", keys, slots), cairn, valkey, 0, slots - 1, moves);
+            inTurns(table, text("%,d empty slots", slots), cairn, valkey, slots, 2 * slots - 1, moves);
+            progress.status("writing a hash of " + megabytes + " MB to each");
+            cairn.fill(2 * slots, megabytes);
+            valkey.fill(2 * slots, megabytes);
+            inTurns(table, text("a hash of %,d MB", megabytes), cairn, valkey, 2 * slots, 2 * slots, 2);
         }
         return table;
+    }
+
+    private void inTurns(Table table, String what, SlotMoves cairn, SlotMoves valkey, int first, int last, int count)
+            throws IOException, InterruptedException {
+        List<SlotMoves.Outcome> ours = new ArrayList<>();
+        List<SlotMoves.Outcome> theirs = new ArrayList<>();
+        for (int i = 0; i < count; i++) {
+            ours.add(cairn.move(i % 2 == 1, first, last));
+            theirs.add(valkey.move(i % 2 == 1, first, last));
+            progress.line(text("move %d/%d  cairn %s, valkey %s", i + 1, count, ours.get(i), theirs.get(i)));
+        }
+        row(table, "cairn, " + what, ours);
+        row(table, "valkey, " + what, theirs);
     }
 
     private static void row(Table table, String name, List<SlotMoves.Outcome> moves) {
