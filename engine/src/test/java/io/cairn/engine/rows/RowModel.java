@@ -67,9 +67,10 @@ public final class RowModel {
         if (what < 30) {
             batch.delete(family, key);
             rows.remove(key);
+        } else if (rows.put(key, value) == null && what % 2 == 0) {
+            batch.putNew(family, key, value);
         } else {
             batch.put(family, key, value);
-            rows.put(key, value);
         }
     }
 

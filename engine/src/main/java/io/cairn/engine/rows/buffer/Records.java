@@ -63,8 +63,8 @@ public final class Records {
     /** Is shown the records of a seal. */
     @FunctionalInterface
     interface Visitor {
-        /** The kind has {@link #NEW} and {@link #RANGE}; the namespace counts for META alone. */
-        void record(Family family, int kind, int namespace, byte[] key, byte[] row);
+        /** The namespace counts for META alone. */
+        void record(Family family, boolean isRange, int namespace, byte[] key, byte[] row);
     }
 
     private final long directBytesMax;
@@ -226,7 +226,7 @@ public final class Records {
             int rowAt = rowAt(sealed, at);
             visitor.record(
                     family,
-                    kind & (NEW | RANGE),
+                    (kind & RANGE) != 0,
                     family == Family.META ? sealed.getInt(at + KEY_AT) : 0,
                     copy(sealed, nameAt, rowAt - nameAt),
                     (kind & HELD) != 0

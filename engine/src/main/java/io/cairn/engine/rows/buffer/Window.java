@@ -66,14 +66,17 @@ public final class Window {
         }
     }
 
-    /** Adds what another window's records gave when they were sealed. */
+    /**
+     * Adds what another window's records gave when they were sealed. No row counts as new: a start may cut windows elsewhere, and then the window before
+     * this one has the row that a deletion here is meant for.
+     */
     void add(ByteBuffer sealed) {
-        Records.visit(sealed, (family, kind, namespace, key, row) -> {
-            if ((kind & Records.RANGE) != 0) {
+        Records.visit(sealed, (family, isRange, namespace, key, row) -> {
+            if (isRange) {
                 byte[] from = MetaKey.name(key);
                 drop(new RowRange(FAMILIES[MetaKey.namespace(key)], from, row));
             } else {
-                table(family).put(RowHash.of(namespace, key), namespace, key, row, (kind & Records.NEW) != 0);
+                table(family).put(RowHash.of(namespace, key), namespace, key, row, false);
             }
         });
         Arrays.stream(tables).forEach(Table::publish);

@@ -127,19 +127,24 @@ public record RocksOptions(
 
     /** These options with another row cache. */
     public RocksOptions withRowCacheBytes(long bytes) {
-        return with(bytes, directReads);
+        return with(bytes, writeBufferBytes, directReads);
+    }
+
+    /** These options with windows of another size. */
+    public RocksOptions withWriteBufferBytes(long bytes) {
+        return with(rowCacheBytes, bytes, directReads);
     }
 
     /** These options with direct reads or without. */
     public RocksOptions withDirectReads(DirectReads use) {
-        return with(rowCacheBytes, use);
+        return with(rowCacheBytes, writeBufferBytes, use);
     }
 
-    private RocksOptions with(long cacheBytes, DirectReads direct) {
+    private RocksOptions with(long cacheBytes, long windowBytes, DirectReads direct) {
         return new RocksOptions(
                 blockCacheBytes,
                 cacheBytes,
-                writeBufferBytes,
+                windowBytes,
                 backgroundJobs,
                 backgroundBytesPerSecond,
                 blockBytes,

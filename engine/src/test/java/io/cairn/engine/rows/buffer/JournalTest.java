@@ -125,6 +125,27 @@ class JournalTest {
         }
     }
 
+    /** A row that is new and deleted in one window needs no deletion in a file; but a start may put the two into different windows. */
+    @Test
+    void hasTheDeletionOfANewRowWhereverWindowsAreCut() {
+        try (RocksRowStore store = open("boot")) {
+            store.flush();
+            RowBatch batch = store.newBatch();
+            batch.putNew(Family.SYSTEM, key(7), new byte[FRAME_BYTES]);
+            store.write(batch);
+            batch.clear();
+            batch.delete(Family.SYSTEM, key(7));
+            store.write(batch);
+            put(store, key(8), FRAME_BYTES);
+        }
+        RocksOptions smaller = RocksOptions.small().withWriteBufferBytes(FRAME_BYTES);
+        try (RocksRowStore store = RocksRowStore.open(rows, smaller, "boot")) {
+            store.flush();
+            assertNotNull(store.get(Family.SYSTEM, key(8), ReadOptions.DISK));
+            assertNull(store.get(Family.SYSTEM, key(7), ReadOptions.DISK));
+        }
+    }
+
     @Test
     void hasTheFlushedRowsAfterAnotherBoot() throws IOException {
         assertEquals(0, found("next boot"));

@@ -23,17 +23,18 @@ import org.junit.jupiter.api.io.TempDir;
 class RocksCrashIT {
     private static final byte[] LAST = {(byte) 0xFF, 'l'};
     private static final int LIVES = 8;
+    private static final int WINDOW_BYTES = 128 << 10;
 
     @TempDir
     Path directory;
 
     /** Windows are so small that one is on its way nearly all the time. */
-    private static RocksOptions options(long seed) {
+    private static RocksOptions options(long seed, long windowBytes) {
         RocksOptions small = RocksOptions.small();
         return new RocksOptions(
                 small.blockCacheBytes(),
                 small.rowCacheBytes(),
-                64 << 10,
+                windowBytes,
                 small.backgroundJobs(),
                 0,
                 small.blockBytes(),
@@ -51,22 +52,30 @@ class RocksCrashIT {
         long modelled = 0;
         for (int life = 0; life < LIVES; life++) {
             long flushed = live(seed, "boot " + (life - 1) / 2, random);
-            try (RocksRowStore opened = RocksRowStore.open(directory, options(seed), "boot " + life / 2)) {
+            RocksOptions others =
+                    options(seed, WINDOW_BYTES / 2 << random.nextInt(3)); // which cut the journal elsewhere
+            try (RocksRowStore opened = RocksRowStore.open(directory, others, "boot " + life / 2)) {
                 long last = number(opened.get(Family.EXPIRES, LAST, ReadOptions.DISK));
                 assertTrue(last >= flushed, last + " of " + flushed + " that were flushed");
                 while (modelled < last) {
                     change(model, opened.newBatch(), seed, ++modelled);
                 }
-                RowBatch batch = opened.newBatch();
-                batch.delete(Family.EXPIRES, LAST);
-                opened.write(batch);
-                model.check(random, opened, true);
-                batch.clear();
-                batch.put(Family.EXPIRES, LAST, longBytes(last));
-                opened.write(batch);
-                opened.flush();
+                check(model, random, opened, last); // as the journal has them
+                check(model, random, opened, last); // and as files have
             }
         }
+    }
+
+    /** Compares all rows, and flushes. */
+    private static void check(RowModel model, Random random, RocksRowStore store, long last) {
+        RowBatch batch = store.newBatch();
+        batch.delete(Family.EXPIRES, LAST);
+        store.write(batch);
+        model.check(random, store, true);
+        batch.clear();
+        batch.put(Family.EXPIRES, LAST, longBytes(last));
+        store.write(batch);
+        store.flush();
     }
 
     /** Kills a process that writes; returns a batch that it has said to be durable. */
@@ -101,13 +110,18 @@ class RocksCrashIT {
 
         public static void main(String[] arguments) throws IOException {
             long seed = Long.parseLong(arguments[1]);
-            try (RocksRowStore store = RocksRowStore.open(Path.of(arguments[0]), options(seed), arguments[2]);
+            try (RocksRowStore store =
+                            RocksRowStore.open(Path.of(arguments[0]), options(seed, WINDOW_BYTES), arguments[2]);
                     OutputStream out = new FileOutputStream(FileDescriptor.out)) {
                 long number = number(store.get(Family.EXPIRES, LAST, ReadOptions.DISK));
                 long told = number;
+                RowModel model = new RowModel(); // knows which rows are new
+                for (long before = 1; before <= number; before++) {
+                    change(model, store.newBatch(), seed, before);
+                }
                 while (true) {
                     RowBatch batch = store.newBatch();
-                    change(new RowModel(), batch, seed, ++number);
+                    change(model, batch, seed, ++number);
                     batch.put(Family.EXPIRES, LAST, longBytes(number));
                     store.write(batch);
                     while (store.isBehind()) {
