@@ -2,11 +2,9 @@ package io.cairn.engine.rows.disk;
 
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.MetaKey;
-import io.cairn.engine.rows.ReadOptions;
 import io.cairn.engine.rows.RowChanges;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowHash;
-import io.cairn.engine.rows.RowView;
 import io.cairn.engine.rows.buffer.WriteBuffer;
 import io.cairn.engine.rows.cache.KeyFilter;
 import io.cairn.engine.rows.cache.RowCache;
@@ -43,14 +41,23 @@ final class Refill {
     private static final long HURRY_NANOS = TimeUnit.SECONDS.toNanos(5);
     private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
 
-    private final RowView store;
+    /**
+     * Rows of write buffer and RocksDB, behind all caches: those hear of a commit one after the other, so one may still lack a row that the cache
+     * which is filled has passed over.
+     */
+    @FunctionalInterface
+    interface Stored {
+        RowCursor cursor(Family family, byte[] from, byte @Nullable [] to);
+    }
+
+    private final Stored store;
     private final WriteBuffer buffer;
     private final Lock writing;
     private final Set<Long> versions = new TreeSet<>();
     private final long begunNanos = System.nanoTime();
 
     /** @param writing is held by each commit */
-    Refill(RowView store, WriteBuffer buffer, Lock writing) {
+    Refill(Stored store, WriteBuffer buffer, Lock writing) {
         this.store = store;
         this.buffer = buffer;
         this.writing = writing;
@@ -111,7 +118,7 @@ final class Refill {
 
     /** Reads some rows; returns where the next ones begin, or null if there are none. */
     private byte @Nullable [] read(Family family, byte[] from, byte @Nullable [] to, List<RowCache.Row> into) {
-        try (RowCursor rows = store.cursor(family, from, to, ReadOptions.DISK_ONCE)) {
+        try (RowCursor rows = store.cursor(family, from, to)) {
             for (rows.seekToFirst(); rows.valid() && into.size() < ROWS_AT_ONCE; rows.next()) {
                 byte[] full = rows.key();
                 int namespace = family == Family.META ? MetaKey.namespace(full) : 0;

@@ -385,7 +385,8 @@ public final class RocksRowStore implements RowStore {
     /** Of each family, if all of its rows are likely to fit. */
     private void refill(RowCache ofKeys, RowCache ofElements, ToLongFunction<byte[]> versionOfElements) {
         try {
-            Refill rows = new Refill(this, buffer, writing);
+            Refill rows = new Refill(
+                    (family, from, to) -> stored(family, from, to, ReadOptions.DISK_ONCE, true), buffer, writing);
             if (database.bytes(Family.META) <= ofKeys.capacityBytes() && rows.keys(ofKeys, keys, versionOfElements)) {
                 keys.complete();
             }
