@@ -168,10 +168,11 @@ public final class RocksWriter implements AutoCloseable {
 
     /**
      * Deletes the files that have rows of a deleted range alone, and merges those that have others too. What deleted the rows may be in these files,
-     * while a file that goes on beyond the range keeps some of the rows: so the range is deleted once more, above all files.
+     * while a file that goes on beyond the range keeps some of the rows: so the range is deleted once more, above all files and durably.
      */
     public void deleteFiles(RowRange range) {
         delete(range);
+        flush();
         database.work("delete files", db -> {
             db.deleteFilesInRanges(database.handle(range.family()), List.of(range.from(), range.to()), false);
             merge(db, range.family(), range.from(), range.to());
