@@ -355,8 +355,8 @@ public final class WriteBuffer {
                 active.lastFrame = lastFrame;
                 windows = new Windows(next, active);
                 isDue = false;
-                pace.flushed(0);
                 look();
+                pace.flushed(0); // not before: by the old window's fill, writers would be behind for a moment
             }
         });
     }
