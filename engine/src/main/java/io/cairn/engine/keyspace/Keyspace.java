@@ -226,9 +226,9 @@ public final class Keyspace implements AutoCloseable {
         return store.isBehind() || log != null && log.isBehind();
     }
 
-    /** Waits until the row store keeps up again; for threads that hold nothing. */
+    /** Waits until the row store keeps up again and has some room for clients; for threads that hold nothing. */
     public void awaitRows() {
-        while (store.isBehind()) {
+        while (store.isNearlyBehind()) {
             LockSupport.parkNanos(this, BEHIND_NANOS);
         }
     }

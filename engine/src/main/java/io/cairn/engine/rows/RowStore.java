@@ -41,6 +41,11 @@ public interface RowStore extends RowView, RowSink {
         return false;
     }
 
+    /** Whether it is behind or about to be: a writer that waits from here on leaves room for those that wait only when it is. */
+    default boolean isNearlyBehind() {
+        return isBehind();
+    }
+
     /**
      * Begins to bring into memory what is likely to be asked for, where the store has just been opened.
      *

@@ -5,6 +5,7 @@ package io.cairn.engine.rows.buffer;
  *
  * <ul>
  *   <li>While a window is flushed the next one may fill as that goes on, and is half a window ahead.
+ *   <li>Work that no client waits for stops a little earlier, so that it alone holds up no client.
  *   <li>While merges are behind, rows come at the rate that RocksDB names.
  * </ul>
  *
@@ -13,6 +14,7 @@ package io.cairn.engine.rows.buffer;
 final class Pace {
     private static final double AHEAD = 0.5;
     private static final double FILL_MAX = 1.25;
+    private static final double FOR_CLIENTS = 0.125;
 
     /** One large batch holds up others for no longer. */
     private static final long WAIT_NANOS_MAX = 1_000_000_000;
@@ -25,12 +27,17 @@ final class Pace {
     private long bytesPerSecond;
     private long fullNanos;
     private volatile boolean isFull;
+    private volatile boolean isNearlyFull;
     private volatile boolean isLimited;
     private volatile long notBeforeNanos;
     private long stalledNanos; // read without the lock, for figures
 
     boolean isBehind() {
         return isFull || isLimited && System.nanoTime() - notBeforeNanos < 0;
+    }
+
+    boolean isNearlyBehind() {
+        return isNearlyFull || isBehind();
     }
 
     /** For how long writers had to wait so far. */
@@ -41,6 +48,9 @@ final class Pace {
     /** The active window is so full, see {@link Window#fill}. */
     void filled(double now) {
         fill = now;
+        if (isNearlyFull != fill > allowed - FOR_CLIENTS) {
+            isNearlyFull = fill > allowed - FOR_CLIENTS;
+        }
         if (isFull != fill > allowed) {
             long nanos = System.nanoTime();
             stalledNanos += isFull ? nanos - fullNanos : 0;

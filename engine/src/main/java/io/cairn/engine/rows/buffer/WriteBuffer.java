@@ -259,7 +259,16 @@ public final class WriteBuffer {
 
     /** Whether rows come faster than they leave: a writer that holds no lock yet waits until this is over. */
     public boolean isBehind() {
-        return pace.isBehind() && failure == null && fullDisk == null && !closed;
+        return pace.isBehind() && canCatchUp();
+    }
+
+    /** The same a little earlier, for writers that give way to clients. */
+    public boolean isNearlyBehind() {
+        return pace.isNearlyBehind() && canCatchUp();
+    }
+
+    private boolean canCatchUp() {
+        return failure == null && fullDisk == null && !closed;
     }
 
     // ---- the journal

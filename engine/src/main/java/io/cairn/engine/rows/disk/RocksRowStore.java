@@ -449,6 +449,11 @@ public final class RocksRowStore implements RowStore {
     }
 
     @Override
+    public boolean isNearlyBehind() {
+        return buffer.isNearlyBehind();
+    }
+
+    @Override
     public void drop(List<RowRange> ranges) {
         buffer.drop(ranges);
         for (RowRange range : ranges) {

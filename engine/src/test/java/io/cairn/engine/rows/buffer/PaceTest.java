@@ -28,6 +28,22 @@ class PaceTest {
     }
 
     @Test
+    void aWriterThatGivesWayNeverHoldsUpClients() {
+        pace.flushed(0);
+        double fill = 0;
+        for (int step = 1; step <= 10; step++) {
+            while (!pace.isNearlyBehind()) {
+                fill += 0.01;
+                pace.filled(fill);
+            }
+            assertFalse(pace.isBehind(), "fill " + fill);
+            pace.flushed(step / 10.0);
+        }
+        pace.filled(1);
+        assertFalse(pace.isNearlyBehind(), "a window must become full enough to be flushed");
+    }
+
+    @Test
     void writersWaitForWhatTheyAddedBeyondTheRate() {
         pace.added(1L << 40);
         assertEquals(0, pace.stalledMicros());
