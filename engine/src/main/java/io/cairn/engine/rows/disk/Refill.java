@@ -38,7 +38,7 @@ final class Refill {
     /** Stands for a row that no cache takes: together such rows could take more than the heap. */
     private static final byte[] TOO_LONG = new byte[RowCache.TOO_LONG];
 
-    private static final long HURRY_NANOS = TimeUnit.SECONDS.toNanos(5);
+    private static final long HURRY_NANOS = TimeUnit.SECONDS.toNanos(20);
     private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
 
     /**
