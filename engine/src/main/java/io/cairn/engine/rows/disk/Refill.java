@@ -94,39 +94,42 @@ final class Refill {
     /** Returns whether all rows of a range were taken. */
     private boolean fill(Family family, byte[] from, byte @Nullable [] to, Predicate<List<RowCache.Row>> cache) {
         List<RowCache.Row> rows = new ArrayList<>(ROWS_AT_ONCE);
-        for (byte[] next = from; next != null; rows.clear()) {
+        for (byte[] next = from; next != null; ) {
             long flushed = buffer.flushedFrame();
-            byte[] behind = read(family, next, to, rows);
-            writing.lock();
-            try {
-                rows.replaceAll(row -> newest(family, row));
-                if (buffer.flushedFrame() == flushed) { // else newer rows may have left the buffer
-                    if (!cache.test(rows)) {
-                        return false;
+            try (RowCursor stored = store.cursor(family, next, to)) {
+                stored.seekToFirst();
+                while (next != null) {
+                    read(family, stored, rows);
+                    writing.lock();
+                    try {
+                        rows.replaceAll(row -> newest(family, row));
+                        if (buffer.flushedFrame() != flushed) {
+                            break; // rows that are newer than the cursor's may have left the buffer
+                        }
+                        if (!cache.test(rows)) {
+                            return false;
+                        }
+                    } finally {
+                        writing.unlock();
                     }
-                    next = behind;
+                    next = stored.valid() ? stored.key() : null;
+                    if (System.nanoTime() - begunNanos > HURRY_NANOS) {
+                        LockSupport.parkNanos(this, PAUSE_NANOS * rows.size() / ROWS_AT_ONCE);
+                    }
                 }
-            } finally {
-                writing.unlock();
-            }
-            if (System.nanoTime() - begunNanos > HURRY_NANOS) {
-                LockSupport.parkNanos(this, PAUSE_NANOS * rows.size() / ROWS_AT_ONCE);
             }
         }
         return true;
     }
 
-    /** Reads some rows; returns where the next ones begin, or null if there are none. */
-    private byte @Nullable [] read(Family family, byte[] from, byte @Nullable [] to, List<RowCache.Row> into) {
-        try (RowCursor rows = store.cursor(family, from, to)) {
-            for (rows.seekToFirst(); rows.valid() && into.size() < ROWS_AT_ONCE; rows.next()) {
-                byte[] full = rows.key();
-                int namespace = family == Family.META ? MetaKey.namespace(full) : 0;
-                byte[] key = family == Family.META ? MetaKey.name(full) : full;
-                byte[] row = rows.valueBytes() < TOO_LONG.length ? rows.value() : TOO_LONG;
-                into.add(new RowCache.Row(RowHash.of(namespace, key), namespace, key, row));
-            }
-            return rows.valid() ? rows.key() : null;
+    /** Reads the next few rows. */
+    private static void read(Family family, RowCursor rows, List<RowCache.Row> into) {
+        for (into.clear(); rows.valid() && into.size() < ROWS_AT_ONCE; rows.next()) {
+            byte[] full = rows.key();
+            int namespace = family == Family.META ? MetaKey.namespace(full) : 0;
+            byte[] key = family == Family.META ? MetaKey.name(full) : full;
+            byte[] row = rows.valueBytes() < TOO_LONG.length ? rows.value() : TOO_LONG;
+            into.add(new RowCache.Row(RowHash.of(namespace, key), namespace, key, row));
         }
     }
 
