@@ -152,6 +152,9 @@ java_flags() {
         -XX:+ExitOnOutOfMemoryError
         # A small heap that is nearly full is collected again and again, and passes. Java would take that for its end.
         -XX:-UseGCOverheadLimit
+        # Java compiles smaller pieces, in half the time. Until it has, everything is slow; afterwards nothing is slower for it.
+        -XX:InlineSmallCode=500
+        -XX:FreqInlineSize=100
     )
     [ "$JAVA_MAJOR" -ge 23 ] && FLAGS+=(--sun-misc-unsafe-memory-access=allow)
     return 0
