@@ -21,6 +21,9 @@ import java.util.Random;
 public record Loader(int valueBytes, long seed) {
     private static final int BATCH = 1000;
 
+    /** Values are cut from one text, at so many places: with few, those of a block would overlap, and take a third of their size on disk. */
+    private static final int PLACES = 4 << 20;
+
     /** SETs the keys numbered from {@code from} up to, but without, {@code to}; returns the bytes of the requests. */
     public long load(String host, int port, long from, long to) throws IOException {
         return load(host, port, "key:", from, to);
@@ -33,7 +36,7 @@ public record Loader(int valueBytes, long seed) {
             OutputStream out = socket.getOutputStream();
             InputStream in = new BufferedInputStream(socket.getInputStream(), 1 << 16);
             Random random = new Random(seed);
-            byte[] text = letters(random, valueBytes + 4096);
+            byte[] text = letters(random, valueBytes + PLACES);
             ByteArrayOutputStream batch = new ByteArrayOutputStream(BATCH * (valueBytes + 64));
             long sent = 0;
             long awaited = 0;
@@ -41,7 +44,7 @@ public record Loader(int valueBytes, long seed) {
                 batch.reset();
                 int count = 0;
                 for (; count < BATCH && next < to; count++, next++) {
-                    append(batch, name(prefix, next), text, random.nextInt(4096));
+                    append(batch, name(prefix, next), text, random.nextInt(PLACES));
                 }
                 batch.writeTo(out);
                 sent += batch.size();
@@ -86,9 +89,10 @@ public record Loader(int valueBytes, long seed) {
 
     private static byte[] letters(Random random, int count) {
         byte[] text = new byte[count];
+        random.nextBytes(text);
         for (int i = 0; i < count; i++) {
             text[i] = (byte)
-                    "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_".charAt(random.nextInt(64));
+                    "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_".charAt(text[i] & 63);
         }
         return text;
     }
