@@ -166,6 +166,19 @@ class RocksRowStoreTest extends RowStoreContract {
         assertEquals("last", text(store.get(Family.ROWS, row(7, 3), ReadOptions.DISK)));
     }
 
+    /** The files that go may be those with the first deletion, and a crash may come before the others are merged. */
+    @Test
+    void deletesAReclaimedRangeDurablyBeforeAnyMerge() {
+        write(batch -> batch.put(Family.ROWS, row(7, 1), bytes("reclaimed")));
+        write(batch -> batch.put(Family.ROWS, row(8, 1), bytes("in the same file")));
+        store.endMerges();
+        store.reclaim(Family.ROWS, row(7), row(8), 1L << 30);
+        store.close();
+        store = open(directory.resolve("rows"));
+        assertNull(store.get(Family.ROWS, row(7, 1), ReadOptions.DISK));
+        assertEquals("in the same file", text(store.get(Family.ROWS, row(8, 1), ReadOptions.DISK)));
+    }
+
     @Test
     void keepsNoRangesOfAVersionThatHasEnded() {
         write(batch -> {
