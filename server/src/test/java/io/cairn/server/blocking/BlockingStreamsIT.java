@@ -19,6 +19,8 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Random commands of a few clients, of which some wait, at a real server and at ours in step: one client sends something, and
@@ -338,6 +340,24 @@ final class BlockingStreamsIT {
         try (Peer peer = Peer.start(PeerServer.REDIS_8_6);
                 RunningServer server = RunningServer.inMemory()) {
             play(peer, server, seed);
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"XREAD BLOCK 0 STREAMS s1 s2 $ $", "XREADGROUP GROUP g c BLOCK 0 STREAMS s1 s2 > >"})
+    void aReaderGetsAllStreamsThatOneTransactionAddsTo(String read) throws IOException {
+        try (Peer peer = Peer.start(PeerServer.REDIS_8_6);
+                RunningServer server = RunningServer.inMemory();
+                Side theirs = new Side(peer.port());
+                Side ours = new Side(server.port())) {
+            for (Side side : List.of(theirs, ours)) {
+                side.send(1, List.of("XGROUP CREATE s1 g $ MKSTREAM", "XGROUP CREATE s2 g $ MKSTREAM"));
+                side.replies(1, 2);
+                side.send(0, List.of(read));
+                assertFalse(side.settle(0));
+                side.send(1, List.of("MULTI", "XADD s2 1-1 f v", "XADD s1 2-1 f v", "EXEC"));
+            }
+            assertEquals(theirs.replies(0, 1), ours.replies(0, 1));
         }
     }
 

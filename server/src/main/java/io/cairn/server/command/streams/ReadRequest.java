@@ -2,6 +2,7 @@ package io.cairn.server.command.streams;
 
 import io.cairn.engine.entry.StreamId;
 import java.util.List;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -32,8 +33,15 @@ record ReadRequest(
      */
     record Wanted(byte[] key, @Nullable StreamId after) {}
 
-    /** The same of one stream. */
-    ReadRequest only(Wanted one) {
-        return new ReadRequest(group, consumer, count, blockMillis, claimMillis, noAck, List.of(one));
+    /** The same of some streams. */
+    ReadRequest only(Predicate<Wanted> some) {
+        return new ReadRequest(
+                group,
+                consumer,
+                count,
+                blockMillis,
+                claimMillis,
+                noAck,
+                wanted.stream().filter(some).toList());
     }
 }

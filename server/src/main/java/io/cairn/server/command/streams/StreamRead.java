@@ -76,23 +76,27 @@ final class StreamRead {
                 Reply.NULL_ARRAY);
     }
 
-    /** Of several streams only the one that has changed is served. */
+    /** Of several streams only those are served that have changed together: another batch may have the others. */
     private @Nullable Reply serveLater(Call call, byte[] key) {
         byte[] of = request.group();
         if (of != null) {
             requireStill(call, key, of);
         }
-        for (ReadRequest.Wanted one : request.wanted()) {
-            if (Arrays.equals(one.key(), key)) {
-                StreamRead alone = new StreamRead(request.only(one));
-                Reply served = alone.serve(call);
-                if (served == null) {
-                    alone.lookAgain(call);
-                }
-                return served;
-            }
+        StreamRead changed =
+                new StreamRead(request.only(one -> Arrays.equals(one.key(), key) || hasChangedToo(call, one.key())));
+        Reply served = changed.serve(call);
+        if (served == null) {
+            changed.lookAgain(call);
         }
-        return null;
+        return served;
+    }
+
+    private boolean hasChangedToo(Call call, byte[] key) {
+        byte[] row = call.batch().isTouched(call.db(), key) ? call.batch().peek(call.db(), key) : null;
+        byte[] group = request.group();
+        return row != null
+                && MetaRow.type(row) == ValueType.STREAM
+                && (group == null || StoredStream.of(call.batch(), row).group(group) != null);
     }
 
     /** No key changes when an entry has been pending for long enough: the one that is first, or one that is delivered from now on. */
