@@ -79,7 +79,7 @@ class RedisDirectivesIT {
             "-1kb",
             "yes",
             "No",
-            "nonsense");
+            "rubbish"); // not "nonsense", whose letters are classes of events since Redis 8.2
 
     private static final List<String> IN_LISTS = List.of(
             "normal", "replica", "pubsub", "Master", "1000000", "2000000", "900", "0", "-3", "-2000", "30000", "50.0",

@@ -33,6 +33,9 @@ public final class Answers {
             "$iids-added",
             "$iids-duplicates");
 
+    /** What Redis makes the first id of an empty stream that it loads from RDB 9, which has no such field; else that is 0-0. */
+    private static final String NO_FIRST_ID = "$18446744073709551615-18446744073709551615";
+
     private Answers() {}
 
     /** What a RESP2 client sees of a reply. */
@@ -87,7 +90,10 @@ public final class Answers {
                 continue;
             }
             boolean hidden = pending && i == 2 || i % 2 == 1 && HIDDEN.contains(items.get(i - 1));
-            timeless.add(hidden ? "hidden" : timeless(items.get(i)));
+            boolean isFirstOfNone = i % 2 == 1
+                    && "$recorded-first-entry-id".equals(items.get(i - 1))
+                    && NO_FIRST_ID.equals(items.get(i));
+            timeless.add(hidden ? "hidden" : isFirstOfNone ? "$0-0" : timeless(items.get(i)));
         }
         return timeless;
     }
