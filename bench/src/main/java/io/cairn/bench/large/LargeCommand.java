@@ -8,14 +8,11 @@ import io.cairn.bench.report.Progress;
 import io.cairn.bench.report.Report;
 import io.cairn.bench.report.Table;
 import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.Locale;
 import java.util.Random;
 import java.util.concurrent.Callable;
-import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
@@ -268,20 +265,6 @@ public final class LargeCommand implements Callable<Integer> {
 
     /** Bytes of all tables below the server's directory. */
     private static long rowBytes(ServerProcess server) throws IOException {
-        try (Stream<Path> files = Files.walk(server.directory())) {
-            return files.filter(file -> file.toString().endsWith(".sst"))
-                    .mapToLong(LargeCommand::size)
-                    .sum();
-        }
-    }
-
-    private static long size(Path file) {
-        try {
-            return Files.size(file);
-        } catch (NoSuchFileException e) {
-            return 0; // compacted away meanwhile
-        } catch (IOException e) {
-            throw new java.io.UncheckedIOException(e);
-        }
+        return Scratch.bytes(server.directory(), ".sst");
     }
 }

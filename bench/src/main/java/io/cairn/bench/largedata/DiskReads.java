@@ -1,17 +1,18 @@
 package io.cairn.bench.largedata;
 
+import io.cairn.bench.process.Scratch;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
-import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.OpenOption;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.SplittableRandom;
-import java.util.stream.Stream;
 
 /**
  * What the disk itself gives: reads of 4 KiB at random places of the largest files of a directory, past the page cache.
@@ -26,23 +27,18 @@ final class DiskReads {
 
     /** Reads a second with so many under way at once. */
     static double perSecond(Path directory, int atOnce, int seconds) throws IOException, InterruptedException {
-        List<Path> files;
-        try (Stream<Path> all = Files.walk(directory)) {
-            files = all.filter(Files::isRegularFile)
-                    .sorted(Comparator.comparingLong(DiskReads::size).reversed())
-                    .limit(FILES)
-                    .filter(file -> size(file) >= 1 << 20)
-                    .toList();
-        }
-        if (files.isEmpty()) {
-            return Double.NaN;
-        }
+        List<Path> files = Scratch.sizes(directory).entrySet().stream()
+                .filter(file -> file.getValue() >= 1 << 20)
+                .sorted(Map.Entry.<Path, Long>comparingByValue().reversed())
+                .limit(FILES)
+                .map(Map.Entry::getKey)
+                .toList();
         List<FileChannel> channels = new ArrayList<>();
         try {
             for (Path file : files) {
-                channels.add(FileChannel.open(file, StandardOpenOption.READ, direct()));
+                open(file).ifPresent(channels::add);
             }
-            return read(channels, atOnce, seconds);
+            return channels.isEmpty() ? Double.NaN : read(channels, atOnce, seconds);
         } finally {
             for (FileChannel channel : channels) {
                 channel.close();
@@ -61,8 +57,13 @@ final class DiskReads {
         }
     }
 
-    private static long size(Path file) {
-        return file.toFile().length();
+    /** Nothing if the server has deleted it meanwhile. */
+    private static Optional<FileChannel> open(Path file) throws IOException {
+        try {
+            return Optional.of(FileChannel.open(file, StandardOpenOption.READ, direct()));
+        } catch (NoSuchFileException e) {
+            return Optional.empty();
+        }
     }
 
     private static double read(List<FileChannel> channels, int atOnce, int seconds)

@@ -235,9 +235,9 @@ public final class LargeDataCommand implements Callable<Integer> {
             if (areLoaded && contender.process() == null) {
                 continue;
             }
+            Loader loader = new Loader(size, 1);
             long started = System.nanoTime();
             long step = Math.max(1, keys / 100);
-            Loader loader = new Loader(size, 1);
             for (long from = 0; from < keys; from += step) {
                 progress.status("loading " + contender.name() + ": " + 100 * from / keys + " %");
                 loader.load(contender.host(), contender.port(), from, Math.min(keys, from + step));

@@ -1,13 +1,12 @@
 package io.cairn.bench.largedata;
 
 import io.cairn.bench.process.Contender;
+import io.cairn.bench.process.Scratch;
 import io.cairn.bench.process.ServerProcess;
 import java.io.IOException;
 import java.nio.file.Files;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.Locale;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import redis.clients.jedis.Jedis;
 
@@ -66,19 +65,6 @@ record Usage(long readBytes, long writtenBytes) {
     /** Space that the files of a server of ours take, or -1. */
     static long diskBytes(Contender contender) throws IOException {
         ServerProcess child = contender.process();
-        if (child == null) {
-            return -1;
-        }
-        long bytes = 0;
-        try (Stream<Path> files = Files.walk(child.directory())) {
-            for (Path file : files.toList()) {
-                try {
-                    bytes += Files.isRegularFile(file) ? Files.size(file) : 0;
-                } catch (NoSuchFileException e) {
-                    // It was deleted meanwhile.
-                }
-            }
-        }
-        return bytes;
+        return child == null ? -1 : Scratch.bytes(child.directory(), "");
     }
 }

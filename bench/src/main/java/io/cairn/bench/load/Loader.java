@@ -18,11 +18,21 @@ import java.util.Random;
  *
  * <p><i>Immutable.</i>
  */
-public record Loader(int valueBytes, long seed) {
+public final class Loader {
     private static final int BATCH = 1000;
 
     /** Values are cut from one text, at so many places: with few, those of a block would overlap, and take a third of their size on disk. */
     private static final int PLACES = 4 << 20;
+
+    private final int valueBytes;
+    private final long seed;
+    private final byte[] text;
+
+    public Loader(int valueBytes, long seed) {
+        this.valueBytes = valueBytes;
+        this.seed = seed;
+        this.text = letters(new Random(seed), valueBytes + PLACES);
+    }
 
     /** SETs the keys numbered from {@code from} up to, but without, {@code to}; returns the bytes of the requests. */
     public long load(String host, int port, long from, long to) throws IOException {
@@ -36,7 +46,6 @@ public record Loader(int valueBytes, long seed) {
             OutputStream out = socket.getOutputStream();
             InputStream in = new BufferedInputStream(socket.getInputStream(), 1 << 16);
             Random random = new Random(seed);
-            byte[] text = letters(random, valueBytes + PLACES);
             ByteArrayOutputStream batch = new ByteArrayOutputStream(BATCH * (valueBytes + 64));
             long sent = 0;
             long awaited = 0;
@@ -44,7 +53,7 @@ public record Loader(int valueBytes, long seed) {
                 batch.reset();
                 int count = 0;
                 for (; count < BATCH && next < to; count++, next++) {
-                    append(batch, name(prefix, next), text, random.nextInt(PLACES));
+                    append(batch, name(prefix, next), random.nextInt(PLACES));
                 }
                 batch.writeTo(out);
                 sent += batch.size();
@@ -63,7 +72,7 @@ public record Loader(int valueBytes, long seed) {
         return prefix + "0".repeat(12 - digits.length()) + digits;
     }
 
-    private void append(ByteArrayOutputStream batch, String key, byte[] text, int from) {
+    private void append(ByteArrayOutputStream batch, String key, int from) {
         batch.writeBytes(("*3\r\n$3\r\nSET\r\n$" + key.length() + "\r\n" + key + "\r\n$" + valueBytes + "\r\n")
                 .getBytes(StandardCharsets.ISO_8859_1));
         batch.write(text, from, valueBytes);
@@ -91,8 +100,7 @@ public record Loader(int valueBytes, long seed) {
         byte[] text = new byte[count];
         random.nextBytes(text);
         for (int i = 0; i < count; i++) {
-            text[i] = (byte)
-                    "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_".charAt(text[i] & 63);
+            text[i] = (byte) "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_".charAt(text[i] & 63);
         }
         return text;
     }

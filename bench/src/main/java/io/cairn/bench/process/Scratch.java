@@ -3,9 +3,12 @@ package io.cairn.bench.process;
 import java.io.IOException;
 import java.nio.file.FileVisitResult;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.SimpleFileVisitor;
 import java.nio.file.attribute.BasicFileAttributes;
+import java.util.HashMap;
+import java.util.Map;
 
 /**
  * A temporary folder for the data of a run's servers, deleted at the end.
@@ -38,6 +41,34 @@ public record Scratch(Path path) implements AutoCloseable {
     @Override
     public void close() throws IOException {
         delete(path);
+    }
+
+    /** Bytes of the files below a folder whose names end so. */
+    public static long bytes(Path folder, String ending) throws IOException {
+        return sizes(folder).entrySet().stream()
+                .filter(file -> file.getKey().toString().endsWith(ending))
+                .mapToLong(Map.Entry::getValue)
+                .sum();
+    }
+
+    /** The files below a folder, and their bytes; a server may delete some meanwhile. */
+    public static Map<Path, Long> sizes(Path folder) throws IOException {
+        Map<Path, Long> sizes = new HashMap<>();
+        Files.walkFileTree(folder, new SimpleFileVisitor<>() {
+            @Override
+            public FileVisitResult visitFile(Path file, BasicFileAttributes attributes) {
+                sizes.put(file, attributes.size());
+                return FileVisitResult.CONTINUE;
+            }
+
+            @Override
+            public FileVisitResult visitFileFailed(Path file, IOException failure) throws IOException {
+                return failure instanceof NoSuchFileException
+                        ? FileVisitResult.CONTINUE
+                        : super.visitFileFailed(file, failure);
+            }
+        });
+        return sizes;
     }
 
     /** Deletes a folder with all that is in it. */
