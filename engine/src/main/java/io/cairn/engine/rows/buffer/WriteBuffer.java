@@ -470,6 +470,10 @@ public final class WriteBuffer {
         }
     }
 
+    public boolean isClosed() {
+        return closed;
+    }
+
     /** Ends the threads; what waits is not flushed, and the last of it is not in the journal. */
     public void close() {
         closed = true;

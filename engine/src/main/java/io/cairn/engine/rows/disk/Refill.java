@@ -106,7 +106,7 @@ final class Refill {
                         if (buffer.flushedFrame() != flushed) {
                             break; // rows that are newer than the cursor's may have left the buffer
                         }
-                        if (!cache.test(rows)) {
+                        if (buffer.isClosed() || !cache.test(rows)) {
                             return false;
                         }
                     } finally {
