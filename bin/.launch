@@ -152,7 +152,7 @@ java_flags() {
         -XX:+ExitOnOutOfMemoryError
         # A small heap that is nearly full is collected again and again, and passes. Java would take that for its end.
         -XX:-UseGCOverheadLimit
-        # Java compiles smaller pieces, in half the time. Until it has, everything is slow; afterwards nothing is slower for it.
+        # Java compiles smaller pieces, in half the time. Until it has, everything is slow; a warm server gains or loses up to a tenth by it.
         -XX:InlineSmallCode=500
         -XX:FreqInlineSize=100
     )
