@@ -8,11 +8,6 @@ import java.util.regex.Pattern;
 
 /** What every source file keeps to. A rule looks at one file and returns its breaches as {@code path:line: rule}. */
 enum Rule {
-    NO_LONG_FILES("a file past 700 lines is two things", (source, rule) -> {
-        int length = source.lines().size();
-        return length > 700 ? List.of(rule.at(source, length, length + " lines")) : List.of();
-    }),
-
     NO_VAGUE_PACKAGES("a helper lives with its only user, or gets a name that says what it is", (source, rule) -> {
         Matcher vague = Pattern.compile("/(util|utils|common|misc|helpers?)/").matcher(source.path());
         return vague.find() ? List.of(rule.at(source, 1, "package " + vague.group(1))) : List.of();

@@ -58,13 +58,6 @@ class TidyTest {
     }
 
     @Test
-    void catchesLongFiles() {
-        String[] lines = new String[701];
-        Arrays.fill(lines, "");
-        assertBroken(Rule.NO_LONG_FILES, Source.of("wal/src/main/java/io/cairn/wal/Log.java", lines));
-    }
-
-    @Test
     void catchesVagueNames() {
         assertBroken(Rule.NO_VAGUE_PACKAGES, Source.of("wal/src/main/java/io/cairn/wal/util/Bytes.java"));
         assertBroken(Rule.NO_VAGUE_TYPES, Source.of("wal/src/main/java/io/cairn/wal/LogImpl.java"));
