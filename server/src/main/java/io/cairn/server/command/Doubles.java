@@ -1,26 +1,21 @@
 package io.cairn.server.command;
 
-import java.math.BigDecimal;
-import java.math.MathContext;
-import java.math.RoundingMode;
 import java.nio.charset.StandardCharsets;
 
 /**
- * Doubles in arguments and replies, as C's strtod reads them and printf's {@code %.17g} writes them.
+ * Doubles in arguments and replies, as C's strtod reads them and Redis 8.6 prints them.
  *
  * <p>Read: decimal and hexadecimal numbers, {@code inf} and {@code infinity} in any case, a sign in front.
  *
  * <p><i>Immutable.</i>
  */
 public final class Doubles {
-    private static final int DIGITS = 17;
     private static final int EXACT_DIGITS = 15;
-    private static final double FIXED_BELOW = 1e17;
-    private static final MathContext ROUNDED = new MathContext(DIGITS, RoundingMode.HALF_EVEN);
+    private static final double MAX_PRINTED_AS_LONG = 0x1p62;
 
     private Doubles() {}
 
-    /** The double as Redis prints it: 17 significant digits at most, no trailing zeroes; inf, -inf, nan. */
+    /** The double in its {@linkplain ShortDecimal short form}, or {@code inf}, {@code -inf} or {@code nan}. */
     public static byte[] format(double value) {
         return text(value).getBytes(StandardCharsets.US_ASCII);
     }
@@ -32,29 +27,28 @@ public final class Doubles {
         if (Double.isInfinite(value)) {
             return value > 0 ? "inf" : "-inf";
         }
-        if (value == Math.rint(value) && Math.abs(value) < FIXED_BELOW) {
+        if (value == Math.rint(value) && Math.abs(value) <= MAX_PRINTED_AS_LONG) {
             return value == 0 && 1 / value < 0 ? "-0" : Long.toString((long) value);
         }
-        BigDecimal rounded = new BigDecimal(Math.abs(value)).round(ROUNDED).stripTrailingZeros();
-        String digits = rounded.unscaledValue().toString();
-        int exponent = rounded.precision() - rounded.scale() - 1;
-        StringBuilder text = new StringBuilder(DIGITS + 8);
-        if (value < 0) {
-            text.append('-');
+        String magnitude = text(ShortDecimal.of(Math.abs(value)));
+        return value < 0 ? "-" + magnitude : magnitude;
+    }
+
+    /** Chooses between plain and scientific notation by the thresholds of Redis. */
+    private static String text(ShortDecimal decimal) {
+        String digits = Long.toString(decimal.digits());
+        int exponent = decimal.exponent();
+        int point = digits.length() + exponent;
+        if (exponent >= 0 && exponent <= 7) {
+            return digits + "0".repeat(exponent);
         }
-        if (exponent >= -4 && exponent < DIGITS) {
-            text.append(rounded.toPlainString());
-            return text.toString();
+        if (exponent < 0 && (exponent > -7 || Math.abs(point - 1) < 4)) {
+            return point > 0
+                    ? digits.substring(0, point) + "." + digits.substring(point)
+                    : "0." + "0".repeat(-point) + digits;
         }
-        text.append(digits.charAt(0));
-        if (digits.length() > 1) {
-            text.append('.').append(digits, 1, digits.length());
-        }
-        text.append('e').append(exponent < 0 ? '-' : '+');
-        if (Math.abs(exponent) < 10) {
-            text.append('0');
-        }
-        return text.append(Math.abs(exponent)).toString();
+        String fraction = digits.length() > 1 ? "." + digits.substring(1) : "";
+        return digits.charAt(0) + fraction + (point > 0 ? "e+" : "e") + (point - 1);
     }
 
     /**

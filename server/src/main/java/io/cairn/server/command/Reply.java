@@ -63,7 +63,7 @@ public sealed interface Reply {
     /** A set; in RESP2 an array. */
     record Members(List<? extends Reply> items) implements Reply {}
 
-    /** A double; in RESP2 a string with 17 significant digits at most, as Redis prints it. */
+    /** A double; in RESP2 a string, as {@link Doubles#format} prints it. */
     record Real(double value) implements Reply {}
 
     /** A double whose digits are given; in RESP2 a string. */

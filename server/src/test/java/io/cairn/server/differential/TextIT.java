@@ -6,11 +6,15 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import io.cairn.server.command.CommandException;
 import io.cairn.server.command.Glob;
 import io.cairn.server.command.LongDouble;
+import io.cairn.server.command.Reply;
+import io.cairn.snapshot.peer.PeerServer;
 import io.cairn.wal.simulation.Seeded;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
+import java.util.stream.DoubleStream;
 
 /** Patterns and sums of floating point numbers, many of them, against a real server. */
 final class TextIT {
@@ -60,6 +64,41 @@ final class TextIT {
                 assertEquals(theirs, sum(value, increment), Answers.text(value, increment));
             }
         }
+    }
+
+    @Seeded(runs = 1, longRuns = 20)
+    void printsDoublesAsARealServerDoes(long seed) throws IOException {
+        Random random = new Random(seed);
+        try (Peer peer = Peer.start(PeerServer.REDIS_8_6)) {
+            for (int round = 0; round < 20; round++) {
+                double[] scores = DoubleStream.generate(() -> score(random))
+                        .filter(score -> !Double.isNaN(score) && score != 0)
+                        .limit(2000)
+                        .toArray();
+                List<String> add = new ArrayList<>(List.of("ZADD", "z"));
+                List<String> read = new ArrayList<>(List.of("ZMSCORE", "z"));
+                for (int i = 0; i < scores.length; i++) {
+                    add.addAll(List.of(Double.toString(scores[i]), "m" + i));
+                    read.add("m" + i);
+                }
+                peer.call(add.toArray(String[]::new));
+                List<?> printed = (List<?>) peer.call(read.toArray(String[]::new));
+                for (int i = 0; i < scores.length; i++) {
+                    assertEquals(printed.get(i), Answers.of(new Reply.Real(scores[i])), Double.toHexString(scores[i]));
+                }
+            }
+        }
+    }
+
+    private static double score(Random random) {
+        return switch (random.nextInt(6)) {
+            case 0 -> Math.scalb(1.0, random.nextInt(2098) - 1074);
+            case 1 -> Double.longBitsToDouble(random.nextLong() >>> random.nextInt(64));
+            case 2 -> Double.parseDouble(random.nextInt(1000) + "e" + (random.nextInt(60) - 30));
+            case 3 -> random.nextGaussian() * Math.pow(10, random.nextInt(40) - 15);
+            case 4 -> random.nextInt() / Math.pow(10, random.nextInt(12));
+            default -> Double.longBitsToDouble(random.nextLong());
+        };
     }
 
     private static Object sum(byte[] value, byte[] increment) {

@@ -3,26 +3,17 @@ package io.cairn.server.command.geo;
 import io.cairn.server.command.Reply;
 import java.math.BigDecimal;
 import java.math.RoundingMode;
-import java.nio.charset.StandardCharsets;
 import java.util.List;
 
 /**
- * Coordinates and distances as text, to the digit as printf of C rounds them.
+ * Coordinates and distances in replies and error messages.
  *
  * <p><i>Immutable.</i>
  */
 final class Numerals {
-    private static final int COORDINATE_DIGITS = 17;
     private static final int DISTANCE_DIGITS = 4;
 
     private Numerals() {}
-
-    /** A coordinate: 17 digits behind the point, without zeroes at the end. */
-    static Reply coordinate(double degrees) {
-        BigDecimal rounded = new BigDecimal(degrees).setScale(COORDINATE_DIGITS, RoundingMode.HALF_EVEN);
-        String text = rounded.stripTrailingZeros().toPlainString();
-        return new Reply.Digits(text.getBytes(StandardCharsets.US_ASCII));
-    }
 
     /** A distance: always 4 digits behind the point. */
     static Reply distance(double distance) {
@@ -42,6 +33,6 @@ final class Numerals {
 
     /** Longitude and latitude. */
     static Reply coordinates(Point point) {
-        return Reply.array(List.of(coordinate(point.longitude()), coordinate(point.latitude())));
+        return Reply.array(List.of(new Reply.Real(point.longitude()), new Reply.Real(point.latitude())));
     }
 }

@@ -4,8 +4,6 @@ import static io.cairn.server.command.KeySpec.Access.ACCESS;
 import static io.cairn.server.command.KeySpec.Access.RO;
 
 import io.cairn.engine.entry.ValueType;
-import io.cairn.engine.keyspace.Encoding;
-import io.cairn.engine.keyspace.MetaRow;
 import io.cairn.engine.types.Element;
 import io.cairn.engine.types.LexRange;
 import io.cairn.engine.types.RandomElements;
@@ -20,7 +18,6 @@ import io.cairn.server.command.ElementScan;
 import io.cairn.server.command.ElementSpec;
 import io.cairn.server.command.Flag;
 import io.cairn.server.command.KeySpec;
-import io.cairn.server.command.Numbers;
 import io.cairn.server.command.Parts;
 import io.cairn.server.command.Reply;
 import java.util.ArrayList;
@@ -162,21 +159,14 @@ final class ScoreLookups {
         }
         ElementScan scan = ElementScan.options(call, 3, "noscores");
         Parts found = call.parts(0);
-        boolean packed = MetaRow.encoding(row) == Encoding.LISTPACK;
         long next = SortedSets.scan(call.batch(), row, cursor, scan.count(), scored -> {
             if (scan.matchesAll() || scan.matches(scored.member())) {
                 found.add(SortedSetCalls.bulk(scored));
                 if (!scan.namesOnly()) {
-                    found.add(Reply.bulk(packed ? packedScore(scored.score()) : Doubles.format(scored.score())));
+                    found.add(Reply.bulk(Doubles.format(scored.score())));
                 }
             }
         });
         return ElementScan.reply(next, found);
-    }
-
-    /** As Redis has it in a listpack, which is what its ZSCAN shows: whole numbers with all their digits. */
-    private static byte[] packedScore(double score) {
-        boolean whole = score == (long) score && Math.abs(score) <= Long.MAX_VALUE / 2.0;
-        return whole ? Numbers.bytes((long) score) : Doubles.format(score);
     }
 }
