@@ -8,8 +8,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The kernel's id of its current boot: while it stays the same the page cache has survived, whatever became of
- * processes.
+ * Reads the kernel's boot id. An unchanged boot id means that the page cache is intact, even if the process crashed.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -20,14 +19,14 @@ public final class BootId {
     private BootId() {}
 
     /**
-     * The id of this boot, or a random one if it cannot be read: then every restart counts as a possible loss of the
-     * page cache.
+     * Returns the current boot id, or a random id if it cannot be read. In that case every restart is treated as a
+     * possible loss of the page cache.
      */
     public static String current() {
         try {
             return Files.readString(FILE).strip();
         } catch (IOException e) {
-            log.warn("boot id unreadable, file={} reason={}", FILE, e.toString());
+            log.warn("cannot read the boot id, file={} reason={}", FILE, e.toString());
             return UUID.randomUUID().toString();
         }
     }

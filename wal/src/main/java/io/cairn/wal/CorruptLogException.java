@@ -3,7 +3,7 @@ package io.cairn.wal;
 import java.io.IOException;
 
 /**
- * A log on disk that is damaged in a way no crash explains; it was left as it is.
+ * Thrown when the WAL on disk is corrupt in a way that a crash cannot explain. The files are left unchanged.
  *
  * <p><i>Immutable.</i>
  */
@@ -14,26 +14,26 @@ public final class CorruptLogException extends IOException {
     private final long position;
 
     /**
-     * Says where the damage is and what to do.
+     * Creates an exception whose message locates the corruption and tells the operator what to do.
      *
-     * @param file name of the damaged file
-     * @param position log position up to which the log is good, or -1 if that is not known
+     * @param file name of the corrupt file
+     * @param position WAL position up to which the data is valid, or -1 if unknown
      * @param reason what was found and what was expected
      */
     public CorruptLogException(String file, long position, String reason) {
-        super("Log is corrupt: " + reason + " (file=" + file + " position=" + position
-                + "). Nothing was changed. Restore the file from a copy, or start with an empty directory and take the"
-                + " data from another node");
+        super("WAL is corrupt: " + reason + " (file=" + file + " position=" + position
+                + "). Nothing was changed. Restore the file from a backup, or start with an empty directory and replicate"
+                + " the data from another node");
         this.file = file;
         this.position = position;
     }
 
-    /** Name of the damaged file. */
+    /** The name of the corrupt file. */
     public String file() {
         return file;
     }
 
-    /** Log position up to which the log is good, or -1 if that is not known. */
+    /** The WAL position up to which the data is valid, or -1 if unknown. */
     public long position() {
         return position;
     }

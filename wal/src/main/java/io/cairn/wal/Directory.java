@@ -5,12 +5,12 @@ import java.io.IOException;
 import java.util.List;
 
 /**
- * The flat directory that holds one log: the only way this package reaches storage.
+ * The flat directory that holds one WAL. This package accesses storage only through this interface.
  *
  * <ul>
- *   <li>Names are plain file names; there are no sub-directories.
- *   <li>A file's content is durable after {@link LogFile#sync()}; its existence, name or absence only after
- *       {@link #sync()}.
+ *   <li>Names are plain file names; there are no subdirectories.
+ *   <li>A file's content is durable after {@link LogFile#sync()}. Its creation, renaming or deletion is durable only
+ *       after {@link #sync()}.
  *   <li>{@link #rename} replaces its target atomically.
  * </ul>
  *
@@ -20,10 +20,10 @@ public interface Directory {
     /** The names of all files, in no particular order. */
     List<String> list() throws IOException;
 
-    /** Length of a file in bytes. */
+    /** The length of a file in bytes. */
     long size(String name) throws IOException;
 
-    /** Creates a file, or empties the one that bears the name, and opens it for reading and writing. */
+    /** Creates a file, or truncates an existing one, and opens it for reading and writing. */
     LogFile create(String name) throws IOException;
 
     /** Opens an existing file for reading and writing. */
@@ -32,22 +32,24 @@ public interface Directory {
     /** Opens an existing file for reading. */
     LogFile openRead(String name) throws IOException;
 
-    /** Deletes a file if it is still there; readers that have it open go on reading it. */
+    /** Deletes a file if it exists. Readers that have it open can continue to read it. */
     void delete(String name) throws IOException;
 
-    /** Gives a file a new name, atomically replacing the file that bore it. */
+    /** Renames a file, atomically replacing any file with the new name. */
     void rename(String from, String to) throws IOException;
 
-    /** Gives a file a second name, in another directory of the same kind and file system: a hard link. */
+    /**
+     * Creates a hard link to a file in another directory, which must be of the same class and on the same file system.
+     */
     void link(String name, Directory other) throws IOException;
 
-    /** Makes creations, deletions, links and renames done so far durable. */
+    /** Makes all previous creations, deletions, links and renames durable. */
     void sync() throws IOException;
 
     /**
-     * Takes the exclusive lock of that name, which ends with the process or when the result is closed.
+     * Acquires the named exclusive lock. It is released when the result is closed or the process exits.
      *
-     * @throws IOException if somebody else holds it
+     * @throws IOException if the lock is already held
      */
     Closeable lock(String name) throws IOException;
 }

@@ -3,21 +3,22 @@ package io.cairn.wal;
 import java.io.IOException;
 
 /**
- * What a log is found to be that is not opened.
+ * The result of inspecting a WAL read-only, without opening it.
  *
  * <p><i>Immutable.</i>
  *
- * @param identity its ids
- * @param start oldest position held
- * @param end position after the last good record
- * @param version format of its identity file: 1 until logs had more than one former id
+ * @param identity the replication ids
+ * @param start oldest retained position
+ * @param end position after the last valid record
+ * @param version format version of the identity file; version 1 holds only one former id
  */
 public record ExaminedLog(LogIdentity identity, long start, long end, int version) {
     /**
-     * Examines a log as {@link Wal#open} does, and changes nothing.
+     * Runs the checks of {@link Wal#open} without modifying any file.
      *
-     * @param neededFrom position behind which all must be there
-     * @throws CorruptLogException if it is damaged in a way no crash explains, or is no log at all
+     * @param neededFrom position from which all data must be present
+     * @throws CorruptLogException if the WAL is corrupt in a way that a crash cannot explain, or the directory holds no
+     *     WAL
      * @throws LogTooNewException if a later release wrote it
      */
     public static ExaminedLog of(Directory directory, WalOptions options, long neededFrom) throws IOException {

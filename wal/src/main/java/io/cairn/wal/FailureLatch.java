@@ -7,7 +7,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Remembers the first storage failure, which stops a log for good.
+ * Records the first storage failure, after which the WAL permanently rejects writes.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -17,18 +17,18 @@ final class FailureLatch {
     private final Listeners<Consumer<IOException>> listeners = new Listeners<>();
     private volatile @Nullable IOException first;
 
-    /** Latches a failure, tells the listeners if it is the first, and returns what to throw. */
+    /** Latches a failure, notifies the listeners if it is the first, and returns the exception to throw. */
     LogFailedException fail(IOException cause, long end, long durable) {
         LogFailedException latched = new LogFailedException(cause);
-        boolean news;
+        boolean isFirst;
         synchronized (this) {
-            news = first == null;
-            if (news) {
+            isFirst = first == null;
+            if (isFirst) {
                 first = cause;
             }
         }
-        if (news) {
-            logger.error("log failed, end={} durable={}", end, durable, cause);
+        if (isFirst) {
+            logger.error("WAL stopped after a storage failure, end={} durable={}", end, durable, cause);
             listeners.each(listener -> listener.accept(latched));
         }
         return latched;

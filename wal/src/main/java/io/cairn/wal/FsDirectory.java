@@ -24,13 +24,13 @@ public final class FsDirectory implements Directory {
         this.path = path;
     }
 
-    /** Opens the directory at {@code path}, creating it and its parents where they are missing. */
+    /** Opens the directory at {@code path}, creating it and any missing parents. */
     public static FsDirectory open(Path path) throws IOException {
         Files.createDirectories(path);
         return new FsDirectory(path);
     }
 
-    /** Where it is. */
+    /** The directory's path. */
     public Path path() {
         return path;
     }
@@ -69,8 +69,8 @@ public final class FsDirectory implements Directory {
         return open(name, StandardOpenOption.READ);
     }
 
-    private LogFile open(String name, StandardOpenOption... how) throws IOException {
-        return new FsFile(name, FileChannel.open(path.resolve(name), how));
+    private LogFile open(String name, StandardOpenOption... options) throws IOException {
+        return new FsFile(name, FileChannel.open(path.resolve(name), options));
     }
 
     @Override
@@ -105,13 +105,13 @@ public final class FsDirectory implements Directory {
             }
         } catch (OverlappingFileLockException e) {
             channel.close();
-            throw new IOException("The log in " + path + " is already open in this process", e);
+            throw new IOException("The WAL in " + path + " is already open in this process", e);
         } catch (IOException e) {
             channel.close();
             throw e;
         }
         channel.close();
-        throw new IOException("The log in " + path + " is open in another process");
+        throw new IOException("The WAL in " + path + " is open in another process");
     }
 
     @Override

@@ -5,20 +5,22 @@ import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 
 /**
- * A {@link LogFile} over a {@link FileChannel}.
+ * A {@link LogFile} backed by a {@link FileChannel}.
  *
- * <p>Like every file channel it is closed when a thread that uses it is interrupted; threads of a log are stopped by a
+ * <p>A file channel is closed when a thread that uses it is interrupted, so threads that use the WAL are stopped by a
  * flag, never by an interrupt.
  *
  * <p><i>Thread-safe.</i>
  */
 final class FsFile implements LogFile {
-    /** Bytes that pass at once: a thread keeps a buffer outside the heap as large as what ever passed at once. */
+    /**
+     * Maximum bytes per I/O call. The JDK caches a direct buffer per thread that is as large as its largest transfer.
+     */
     private static final int SLICE_BYTES = 1 << 20;
 
     private final String name;
     private final FileChannel channel;
-    private final ByteBuffer[] gather = new ByteBuffer[2]; // used by the one writer only
+    private final ByteBuffer[] gather = new ByteBuffer[2]; // used only by the single writer
 
     FsFile(String name, FileChannel channel) {
         this.name = name;

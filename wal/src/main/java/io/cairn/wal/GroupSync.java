@@ -10,18 +10,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Syncs a log when its policy asks for it, on a thread of its own, so that no appender waits for the disk.
+ * Syncs the WAL according to its {@link SyncPolicy} on a dedicated thread, so that appenders never wait for the disk.
  *
  * <ul>
- *   <li>{@link SyncPolicy#ALWAYS}: as soon as something was appended and {@link #requestSync} or {@link #appended} called; all that was
- *       appended meanwhile shares the next sync. Waiting threads are told through {@link Wal#onDurable}.
- *   <li>{@link SyncPolicy#EVERYSEC}: a second after the last sync, if something was appended.
- *   <li>{@link SyncPolicy#NO}: never for its own sake.
- *   <li>Under each policy: when a segment is full, and when a position was requested.
+ *   <li>{@link SyncPolicy#ALWAYS}: syncs as soon as {@link #requestSync} or {@link #appended} is called after an
+ *       append. Everything appended during one sync shares the next (group commit). Waiters are notified through
+ *       {@link Wal#onDurable}.
+ *   <li>{@link SyncPolicy#EVERYSEC}: syncs one second after the last sync, if anything was appended.
+ *   <li>{@link SyncPolicy#NO}: does not sync periodically.
+ *   <li>Every policy also syncs when a segment is full and when a position is requested.
  * </ul>
  *
- * <p>Life: {@link #start} runs it on a thread named {@code wal-sync} until {@link #close}; a simulation calls
- * {@link #runOnce} instead. It ends by itself when the log fails, which {@link Wal#onFailure} tells.
+ * <p>Life cycle: {@link #start} runs the {@code wal-sync} thread until {@link #close}; simulations call
+ * {@link #runOnce} instead. The thread exits when the WAL fails, which is reported through {@link Wal#onFailure}.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -38,9 +39,9 @@ public final class GroupSync implements AutoCloseable {
     private long lastSyncNanos; // confined to the thread that calls runOnce
 
     /**
-     * Syncs that log.
+     * Creates the syncer without starting its thread.
      *
-     * @param nanoTime monotonic time, as {@link System#nanoTime}
+     * @param nanoTime monotonic clock, such as {@link System#nanoTime}
      */
     public GroupSync(Wal wal, LongSupplier nanoTime) {
         this.wal = wal;
@@ -48,20 +49,23 @@ public final class GroupSync implements AutoCloseable {
         this.lastSyncNanos = nanoTime.getAsLong();
     }
 
-    /** Asks for everything up to {@code position} to be synced soon, whatever the policy; what is beyond the end is of another log. */
+    /**
+     * Requests a sync up to {@code position}, regardless of the policy. A position beyond the end refers to another WAL
+     * and is clamped to the end.
+     */
     public void requestSync(long position) {
-        long sought = Math.min(position, wal.end());
-        if (sought <= wal.durable()) {
+        long target = Math.min(position, wal.end());
+        if (target <= wal.durable()) {
             return;
         }
         long before = requested.get();
-        while (before < sought && !requested.compareAndSet(before, sought)) {
+        while (before < target && !requested.compareAndSet(before, target)) {
             before = requested.get();
         }
         LockSupport.unpark(thread);
     }
 
-    /** Says that something was appended for which no position is requested: {@link SyncPolicy#ALWAYS} syncs it all the same. */
+    /** Signals an append for which no sync is requested. {@link SyncPolicy#ALWAYS} syncs it nevertheless. */
     public void appended() {
         if (wal.policy() == SyncPolicy.ALWAYS) {
             LockSupport.unpark(thread);
@@ -69,9 +73,9 @@ public final class GroupSync implements AutoCloseable {
     }
 
     /**
-     * Syncs if that is due; returns whether it was.
+     * Syncs if a sync is due, and returns whether it did.
      *
-     * @throws IOException if the log has failed or is closed
+     * @throws IOException if the WAL has failed or is closed
      */
     public boolean runOnce() throws IOException {
         if (!due(nanoTime.getAsLong())) {
@@ -94,10 +98,10 @@ public final class GroupSync implements AutoCloseable {
         };
     }
 
-    /** Starts the thread. */
+    /** Starts the sync thread. */
     public synchronized void start() {
         if (thread != null) {
-            throw new IllegalStateException("started already");
+            throw new IllegalStateException("already started");
         }
         Thread started = new Thread(this::run, "wal-sync");
         started.setDaemon(true);
@@ -105,7 +109,7 @@ public final class GroupSync implements AutoCloseable {
         started.start();
         appends = wal.onAppend(() -> {
             if (wal.isBehind()) {
-                LockSupport.unpark(started); // writers wait for it
+                LockSupport.unpark(started); // writers are stalled until it catches up
             }
         });
     }
@@ -114,19 +118,19 @@ public final class GroupSync implements AutoCloseable {
         while (!stopping) {
             try {
                 if (!runOnce()) {
-                    long rest = lastSyncNanos + PERIOD_NANOS - nanoTime.getAsLong();
-                    LockSupport.parkNanos(this, rest > 0 ? rest : PERIOD_NANOS);
+                    long remainingNanos = lastSyncNanos + PERIOD_NANOS - nanoTime.getAsLong();
+                    LockSupport.parkNanos(this, remainingNanos > 0 ? remainingNanos : PERIOD_NANOS);
                 }
             } catch (IOException e) {
                 if (!stopping) {
-                    logger.error("wal-sync ends, end={} durable={} reason={}", wal.end(), wal.durable(), e.toString());
+                    logger.error("WAL sync thread stopped, end={} durable={} reason={}", wal.end(), wal.durable(), e.toString());
                 }
                 return;
             }
         }
     }
 
-    /** Stops the thread and waits for it; what it did not sync is left to {@link Wal#close}. */
+    /** Stops the thread and waits for it to exit. {@link Wal#close} syncs whatever remains. */
     @Override
     public void close() {
         Thread running;

@@ -5,9 +5,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A list of listeners that is called without allocating.
+ * A copy-on-write list of listeners that can be notified without allocation.
  *
- * <p>What a listener throws is logged and goes no further: the event it is told of has happened.
+ * <p>An exception from a listener is logged and not propagated, because the event has already happened.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -42,7 +42,7 @@ final class Listeners<L> {
             try {
                 call.accept((L) listener);
             } catch (RuntimeException | Error e) {
-                logger.error("log listener failed, listener={}", listener, e);
+                logger.error("WAL listener failed, listener={}", listener, e);
             }
         }
     }

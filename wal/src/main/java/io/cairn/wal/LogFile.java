@@ -6,20 +6,21 @@ import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 
 /**
- * An open file of a {@link Directory}; every access names its position.
+ * An open file in a {@link Directory}, with positional reads and writes.
  *
- * <p>Reads may run beside one writer. After a failed write any prefix of the bytes may be in the file.
+ * <p>Reads may run concurrently with a single writer. After a failed write, the file may contain any prefix of the
+ * bytes.
  *
  * <p><i>Thread-safe.</i>
  */
 public interface LogFile extends Closeable {
-    /** The name it was opened under. */
+    /** The name under which the file was opened. */
     String name();
 
-    /** Its length in bytes. */
+    /** The file's length in bytes. */
     long size() throws IOException;
 
-    /** Reads up to {@code dst.remaining()} bytes; -1 at or past the end. */
+    /** Reads up to {@code dst.remaining()} bytes; returns -1 at or past the end of the file. */
     int read(ByteBuffer dst, long position) throws IOException;
 
     /** Writes all remaining bytes of {@code src}. */
@@ -30,20 +31,20 @@ public interface LogFile extends Closeable {
      */
     void write(ByteBuffer first, ByteBuffer second, long position) throws IOException;
 
-    /** Cuts the file to {@code size} bytes; no effect if it is not longer. */
+    /** Truncates the file to {@code size} bytes; has no effect if it is not longer than that. */
     void truncate(long size) throws IOException;
 
-    /** Makes the content, length included, durable. */
+    /** Makes the file's content and length durable. */
     void sync() throws IOException;
 
     /**
-     * The channel behind this file, for sendfile.
+     * The underlying channel, for sendfile.
      *
-     * @throws UnsupportedOperationException if the file is not a real one
+     * @throws UnsupportedOperationException if the file is simulated
      */
     FileChannel channel();
 
-    /** Reads until {@code dst} is full or the file ends; returns the bytes read. */
+    /** Reads until {@code dst} is full or the file ends; returns the number of bytes read. */
     default int readFully(ByteBuffer dst, long position) throws IOException {
         int total = 0;
         while (dst.hasRemaining()) {
@@ -56,15 +57,15 @@ public interface LogFile extends Closeable {
         return total;
     }
 
-    /** Writes the bytes [from, to) into another file, or once more into this one, where they stand here. */
+    /** Copies the bytes [from, to) to the same offsets in {@code target}, which may be this file. */
     default void copyTo(LogFile target, long from, long to) throws IOException {
-        ByteBuffer piece = ByteBuffer.allocate((int) Math.min(1 << 20, to - from));
-        for (long at = from; at < to; at += piece.limit()) {
-            piece.clear().limit((int) Math.min(piece.capacity(), to - at));
-            if (readFully(piece, at) < piece.limit()) {
-                throw new IOException(name() + " became shorter while it was read");
+        ByteBuffer chunk = ByteBuffer.allocate((int) Math.min(1 << 20, to - from));
+        for (long at = from; at < to; at += chunk.limit()) {
+            chunk.clear().limit((int) Math.min(chunk.capacity(), to - at));
+            if (readFully(chunk, at) < chunk.limit()) {
+                throw new IOException(name() + " was truncated while it was being read");
             }
-            target.write(piece.flip(), at);
+            target.write(chunk.flip(), at);
         }
     }
 }

@@ -6,25 +6,26 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which history the bytes of a log belong to, and which ones it continues.
+ * The replication id of a WAL, and the former ids of the histories that it continues.
  *
- * <p>All bytes are valid under {@code id}; those up to a former id's end are valid under that one too, since the history
- * goes through all of them. On a replica, whose bytes are still to come, such an end may lie behind the log's. In the protocol's words the latest former id is the second replication id, and its end the
- * second offset minus one.
+ * <p>Every byte is valid under {@code id}. The bytes up to a former id's end are also valid under that id, because both
+ * histories share them. On a replica that has not yet received all bytes, such an end may be greater than the end of
+ * its WAL. In Redis terms, the newest former id is the secondary replication id, and its end is
+ * {@code second_repl_offset} minus one.
  *
  * <p><i>Immutable.</i>
  *
  * @param id replication id
- * @param formers ids of the histories that this one continues, the latest first; their ends never rise
+ * @param formers ids of the histories that this one continues, newest first; their ends are non-increasing
  */
 public record LogIdentity(String id, List<Former> formers) {
     static final int MAX_ID_BYTES = 64;
 
     /**
-     * An id that the history had.
+     * A previous replication id.
      *
      * @param id replication id
-     * @param end last position that is valid under it
+     * @param end last position that is valid under this id
      */
     public record Former(String id, long end) {
         /** Checks that the id is short printable ASCII. */
@@ -36,7 +37,7 @@ public record LogIdentity(String id, List<Former> formers) {
         }
     }
 
-    /** Checks that ids are short printable ASCII and that ends do not rise. */
+    /** Checks that the ids are short printable ASCII and that the ends are non-increasing. */
     public LogIdentity {
         check(id);
         formers = List.copyOf(formers);
@@ -44,13 +45,13 @@ public record LogIdentity(String id, List<Former> formers) {
         for (Former former : formers) {
             if (former.end() > next) {
                 throw new IllegalArgumentException(
-                        "former id " + former.id() + " ends at " + former.end() + ", behind the next one's " + next);
+                        "former id " + former.id() + " ends at " + former.end() + ", but the next id ends at " + next);
             }
             next = former.end();
         }
     }
 
-    /** A history of its own. */
+    /** The identity of a new history without former ids. */
     public static LogIdentity of(String id) {
         return new LogIdentity(id, List.of());
     }
@@ -62,13 +63,14 @@ public record LogIdentity(String id, List<Former> formers) {
         for (Former former : formers) {
             all.add(new Former(former.id(), Math.min(former.end(), end)));
         }
-        all.removeIf(former -> former.id().equals(nextId)); // a replica that comes back to its primary
+        all.removeIf(former -> former.id().equals(nextId)); // happens when a replica returns to its former primary
         return new LogIdentity(nextId, all);
     }
 
     /**
-     * The identity of a log that ends at {@code end} and goes on with a primary's bytes: what that one says of its ids
-     * holds for what will come, too. Of others nobody knows how far they would have gone.
+     * The identity of a WAL that ends at {@code end} and continues with a primary's stream. The primary's former ids
+     * keep their ends, because they also cover the bytes still to be received. Ids that the primary does not know are
+     * capped at {@code end}, because it is unknown how far they would have matched.
      */
     public LogIdentity followedBy(LogIdentity primary, long end) {
         List<Former> all = new ArrayList<>(primary.formers());
@@ -81,7 +83,7 @@ public record LogIdentity(String id, List<Former> formers) {
         return new LogIdentity(primary.id(), all);
     }
 
-    /** The identity of a log that was cut off at {@code end}; bytes that follow must come under another id. */
+    /** The identity of a WAL that was truncated at {@code end}. Further bytes must be appended under a new id. */
     public LogIdentity cutAt(long end) {
         return new LogIdentity(
                 id,
@@ -90,13 +92,15 @@ public record LogIdentity(String id, List<Former> formers) {
                         .toList());
     }
 
-    /** The same without the former ids under which nothing behind {@code start} is valid. */
+    /** Returns a copy without the former ids that end before {@code start}. */
     public LogIdentity reachingTo(long start) {
         return new LogIdentity(
                 id, formers.stream().filter(former -> former.end() >= start).toList());
     }
 
-    /** Last position up to which this history and another have the same bytes, as far as their ids tell; -1 if nowhere. */
+    /**
+     * The last position up to which the ids prove this history and another to be identical, or -1 if they share no id.
+     */
     public long commonEnd(LogIdentity other) {
         long common = Math.min(endOf(id), other.endOf(id));
         for (Former former : formers) {
@@ -105,12 +109,14 @@ public record LogIdentity(String id, List<Former> formers) {
         return common;
     }
 
-    /** Whether the bytes up to {@code position} are those that the history {@code otherId} has there. */
+    /** Whether the bytes up to {@code position} are identical to those of the history {@code otherId}. */
     public boolean isValid(String otherId, long position) {
         return position <= endOf(otherId);
     }
 
-    /** Last position that is valid under an id: without bound for the present one, -1 for one that is unknown. */
+    /**
+     * The last position that is valid under an id: {@link Long#MAX_VALUE} for the current id, -1 for an unknown one.
+     */
     public long endOf(String otherId) {
         if (otherId.equalsIgnoreCase(id)) {
             return Long.MAX_VALUE;
@@ -123,7 +129,7 @@ public record LogIdentity(String id, List<Former> formers) {
         return -1;
     }
 
-    /** All ids under which the bytes up to {@code position} are valid, the present one first. */
+    /** All ids under which the bytes up to {@code position} are valid, starting with the current id. */
     public List<String> idsAt(long position) {
         List<String> ids = new ArrayList<>(List.of(id));
         for (Former former : formers) {
@@ -134,23 +140,23 @@ public record LogIdentity(String id, List<Former> formers) {
         return ids;
     }
 
-    /** The latest former id, or null. */
+    /** The newest former id, or null if there is none. */
     public @Nullable String previousId() {
         return formers.isEmpty() ? null : formers.get(0).id();
     }
 
-    /** Last position valid under {@link #previousId()}; -1 if there is none. */
+    /** The last position that is valid under {@link #previousId()}, or -1 if there is no former id. */
     public long previousEnd() {
         return formers.isEmpty() ? -1 : formers.get(0).end();
     }
 
     private static void check(String id) {
         if (id.isEmpty() || id.length() > MAX_ID_BYTES) {
-            throw new IllegalArgumentException("An id has 1 to " + MAX_ID_BYTES + " characters: '" + id + "'");
+            throw new IllegalArgumentException("An id must have 1 to " + MAX_ID_BYTES + " characters: '" + id + "'");
         }
         for (int i = 0; i < id.length(); i++) {
             if (id.charAt(i) <= ' ' || id.charAt(i) > '~') {
-                throw new IllegalArgumentException("An id is printable ASCII: '" + id + "'");
+                throw new IllegalArgumentException("An id must be printable ASCII: '" + id + "'");
             }
         }
     }

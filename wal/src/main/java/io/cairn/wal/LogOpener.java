@@ -10,18 +10,21 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The steps that open a log.
+ * Opens a WAL, creating or recovering it as necessary.
  *
  * <ol>
- *   <li>Read the identity file; if there is none and no segment either, write one with status <i>creating</i>.
- *   <li>Examine the segments ({@link Recovery}); refuse, with nothing changed, what no crash explains.
- *   <li>Sync the directory; cut the torn tail off, remove leftovers, sync the directory, seal all segments but the last.
- *   <li>Write what nothing proves to be durable once more, and sync files and directory: everything found is durable now. The
- *       sync alone would not do: if an earlier one failed, the kernel takes for written what the disk does not have.
- *   <li>Write the identity with status <i>open</i> and this boot's id.
+ *   <li>Read the identity file. If there is neither an identity file nor a segment, write one with status
+ *       <i>creating</i>.
+ *   <li>Examine the segments ({@link Recovery}). Fail without changing anything if a crash cannot explain their state.
+ *   <li>Sync the directory, truncate the torn tail, delete obsolete files, sync the directory again, and seal all
+ *       segments but the last.
+ *   <li>Rewrite all data that is not proven durable, then sync the files and the directory, so that everything
+ *       recovered is durable. A sync alone is not enough: after a failed sync the kernel marks pages as clean that
+ *       never reached the disk.
+ *   <li>Write the identity file with status <i>open</i> and the current boot id.
  * </ol>
  *
- * <p>A crash between any two of them is followed by the same steps with the same result.
+ * <p>The procedure is idempotent: after a crash at any step, running it again gives the same result.
  *
  * <p><i>Confined to the thread that opens the log.</i>
  */
@@ -49,8 +52,8 @@ final class LogOpener {
             state = begin(state, basePosition);
         }
         Recovery recovery = Recovery.examine(directory, state, bootId, basePosition);
-        directory.sync(); // what is deleted goes by the identity file, which a killed process may have left in the page
-        // cache alone
+        // Deletions are based on the identity file, which may be only in the page cache if the process was killed.
+        directory.sync();
         recovery.apply();
         List<Segment> segments = segments(recovery, baseDb, created ? nowMillis : 0);
         LogIdentity identity = state.identity().reachingTo(recovery.start());
@@ -59,7 +62,7 @@ final class LogOpener {
         RecoveryReport report =
                 new RecoveryReport(created, recovery.closedCleanly(), recovery.sameBoot(), recovery.end(), identity);
         logger.info(
-                "log opened, id={} previous={} previousEnd={} start={} end={} segments={} created={} closedCleanly={}"
+                "WAL opened, id={} previous={} previousEnd={} start={} end={} segments={} created={} closedCleanly={}"
                         + " sameBoot={}",
                 identity.id(),
                 identity.previousId(),
@@ -77,7 +80,7 @@ final class LogOpener {
         if (unfinished == null) {
             for (String name : directory.list()) {
                 if (SideFormat.baseOf(name) >= 0) {
-                    throw new CorruptLogException(LogState.FILE, -1, "identity file is missing beside segments");
+                    throw new CorruptLogException(LogState.FILE, -1, "segments exist but the identity file is missing");
                 }
             }
         }
@@ -89,7 +92,8 @@ final class LogOpener {
     }
 
     private List<Segment> segments(Recovery recovery, int baseDb, long createdMillis) throws IOException {
-        directory.sync(); // a footer proves that the next segment is there; a killed process may not have come to this
+        // A footer implies that the next segment exists, and a killed process may not have made its creation durable.
+        directory.sync();
         List<Segment> segments = new ArrayList<>();
         SegmentScan lastSealed = null;
         for (SegmentScan scan : recovery.kept()) {
@@ -102,7 +106,7 @@ final class LogOpener {
             }
         }
         if (lastSealed != null && !recovery.closedCleanly()) {
-            renewFooter(lastSealed);
+            rewriteFooter(lastSealed);
         }
         for (int i = 0; i < segments.size() - 1; i++) {
             Segment segment = segments.get(i);
@@ -125,10 +129,10 @@ final class LogOpener {
     }
 
     /**
-     * A process that died just after writing a footer leaves it in the page cache only. Those of earlier segments are durable: each was
-     * synced before the next one was written.
+     * Rewrites and syncs the newest footer, which is only in the page cache if the process died right after writing it.
+     * Earlier footers are durable, because each was synced before the next was written.
      */
-    private void renewFooter(SegmentScan scan) throws IOException {
+    private void rewriteFooter(SegmentScan scan) throws IOException {
         try (LogFile side = directory.openWrite(SideFormat.sideName(scan.base()))) {
             side.write(
                     SideFormat.footer(scan.base(), scan.end(), scan.entries()), SideFormat.SLOT * (scan.entries() + 1));

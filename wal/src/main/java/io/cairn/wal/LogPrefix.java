@@ -3,15 +3,15 @@ package io.cairn.wal;
 import java.io.IOException;
 
 /**
- * Copies the segments of a log up to a position. Sealed ones are never written again, so their files are shared; others are copied, the one that
- * holds the position as far, and stay open for more.
+ * Copies the segments of a WAL up to a position. Sealed segments are immutable, so they are hard-linked. The others are
+ * copied, the last one only up to the position, and the copies remain unsealed.
  *
  * <p><i>Immutable.</i>
  */
 final class LogPrefix {
     private LogPrefix() {}
 
-    /** Copies durably, but for the names in {@code to}. */
+    /** Copies and syncs the files. The caller must sync the directory {@code to}. */
     static void copy(Directory from, Segment[] segments, long end, int dbAtEnd, Directory to) throws IOException {
         for (Segment segment : segments) {
             if (segment.sealed() && segment.end() <= end) {
@@ -41,27 +41,27 @@ final class LogPrefix {
             throws IOException {
         long base = segment.base();
         long entries = segment.entries();
-        long whole;
-        long wholeEnd = base;
+        long completeRecords;
+        long completeEnd = base;
         long millis = segment.header().millis();
         try (SideReader search = SideReader.searching(from, base)) {
-            whole = search.search(end + 1, entries);
-            if (whole > 0) {
-                search.entry(whole - 1);
-                wholeEnd = search.end();
+            completeRecords = search.search(end + 1, entries);
+            if (completeRecords > 0) {
+                search.entry(completeRecords - 1);
+                completeEnd = search.end();
             }
-            if (whole < entries) {
-                search.entry(whole);
+            if (completeRecords < entries) {
+                search.entry(completeRecords);
                 millis = search.millis();
             }
         }
         try (LogFile side = from.openRead(SideFormat.sideName(base));
                 LogFile copy = to.create(SideFormat.sideName(base))) {
-            long length = SideFormat.SLOT * (whole + 1);
+            long length = SideFormat.SLOT * (completeRecords + 1);
             side.copyTo(copy, 0, length);
-            if (wholeEnd < end) { // the rest is the beginning of a record
-                int checksum = new RecordBuffer(bytes).checksum(wholeEnd - base, end - wholeEnd);
-                copy.write(new SideFormat.EntryWriter().entry(base, end, millis, checksum, dbAtEnd, wholeEnd), length);
+            if (completeEnd < end) { // the copy ends in the middle of a record
+                int checksum = new RecordBuffer(bytes).checksum(completeEnd - base, end - completeEnd);
+                copy.write(new SideFormat.EntryWriter().entry(base, end, millis, checksum, dbAtEnd, completeEnd), length);
             }
             copy.sync();
         }

@@ -12,9 +12,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What a log remembers beside its segments, in the file {@code identity}.
+ * The WAL's metadata, stored next to the segments in the file {@code identity}.
  *
- * <p>The file is replaced as a whole: written as {@code identity.tmp}, synced, renamed, directory synced. Big-endian:
+ * <p>The file is replaced atomically: write {@code identity.tmp}, sync it, rename it, sync the directory. Integers are
+ * big-endian:
  *
  * <pre>
  *    0  u32  magic 43 52 4E 49
@@ -22,18 +23,18 @@ import org.slf4j.LoggerFactory;
  *    5  u8   status: 0 creating, 1 open, 2 closed
  *    6  u8   sync policy: 0 always, 1 everysec, 2 no
  *    7  u8   zero
- *    8  u64  start: oldest position held; segments below it are leftovers
- *   16  u64  durable: position proven durable when this was written; the end of the log if closed
+ *    8  u64  start: oldest retained position; segments below it are obsolete
+ *   16  u64  durable: position proven durable when this was written; the end of the WAL if closed
  *   24  str  id            str = u8 length, then that many bytes of ASCII
- *    .  str  boot id of the kernel under which the log was open
- *    .  u32  number of former ids, the latest first; for each:
+ *    .  str  boot id of the kernel under which the WAL was open
+ *    .  u32  number of former ids, newest first; for each:
  *    .  u64  last position valid under it
  *    .  str  former id
- *    .  u32  crc32c of all bytes before
+ *    .  u32  crc32c of all preceding bytes
  * </pre>
  *
- * Version 1 knew one former id, and had behind {@code durable}: i64 its end, -1 if there was none; id, former id or an
- * empty string, boot id. It is read, and replaced when the log is opened.
+ * <p>Version 1 held only one former id. Its fields after {@code durable} were: the former id's end (i64, -1 if none),
+ * the id, the former id (empty if none) and the boot id. It is still read, and is upgraded when the WAL is opened.
  *
  * <p><i>Immutable.</i>
  */
@@ -50,7 +51,7 @@ record LogState(Status status, SyncPolicy policy, long start, long durable, LogI
     private static final int CHECKSUM = 4;
     private static final int STRING_MAX = 256;
 
-    /** How far the life of the log had come. */
+    /** The life-cycle state of the WAL. */
     enum Status {
         CREATING(0),
         OPEN(1),
@@ -89,7 +90,7 @@ record LogState(Status status, SyncPolicy policy, long start, long durable, LogI
         };
     }
 
-    /** Reads the file; null if there is none. */
+    /** Reads the file, or returns null if it does not exist. */
     static @Nullable LogState read(Directory directory) throws IOException {
         if (!directory.list().contains(FILE)) {
             return null;
@@ -105,27 +106,33 @@ record LogState(Status status, SyncPolicy policy, long start, long durable, LogI
         return bytes.flip();
     }
 
-    /** Format of the file, which {@link #read} has found to be whole: tells how old the version is that wrote it last. */
+    /**
+     * The format version of a file that {@link #read} has validated. It shows how old the release is that last wrote
+     * it.
+     */
     static int version(Directory directory) throws IOException {
         return content(directory).get(Integer.BYTES);
     }
 
-    /** What a failed sync should have written may be gone before the machine is restarted: so the next start must not rely on it. */
+    /**
+     * Clears the recorded boot id, so that the next start does not rely on the page cache. After a failed sync the
+     * kernel may drop the unwritten pages even without a reboot.
+     */
     static void distrustPageCache(Directory in, SyncPolicy policy, long start, long durable, LogIdentity identity) {
         try {
             new LogState(Status.OPEN, policy, start, durable, identity, NO_BOOT).write(in);
         } catch (IOException e) {
-            LOG.warn("failed log could not be marked as such, reason={}", e.toString());
+            LOG.warn("cannot mark the WAL as failed, reason={}", e.toString());
         }
     }
 
-    /** Replaces the file durably. */
+    /** Replaces the file atomically and durably. */
     void write(Directory directory) throws IOException {
         prepare(directory);
         publish(directory);
     }
 
-    /** The first half of {@link #write}: if it fails the old file is still the one that counts. */
+    /** The first phase of {@link #write}. If it fails, the old file remains in effect. */
     void prepare(Directory directory) throws IOException {
         try (LogFile file = directory.create(TEMPORARY)) {
             file.write(encode(), 0);
@@ -133,7 +140,7 @@ record LogState(Status status, SyncPolicy policy, long start, long durable, LogI
         }
     }
 
-    /** The second half: if it fails either file may be the one that counts. */
+    /** The second phase of {@link #write}. If it fails, either file may be in effect. */
     static void publish(Directory directory) throws IOException {
         directory.rename(TEMPORARY, FILE);
         directory.sync();
@@ -157,14 +164,14 @@ record LogState(Status status, SyncPolicy policy, long start, long durable, LogI
     static LogState parse(ByteBuffer bytes) throws IOException {
         int length = bytes.limit();
         if (length < FIXED + CHECKSUM || bytes.getInt() != MAGIC) {
-            throw corrupt("no header");
+            throw corrupt("header is missing or has a bad magic number");
         }
         int version = Byte.toUnsignedInt(bytes.get());
         if (version > VERSION) {
             throw new LogTooNewException(FILE, version, VERSION);
         }
         if (version < 1 || bytes.getInt(length - CHECKSUM) != checksum(bytes, length - CHECKSUM)) {
-            throw corrupt("version " + version + " or checksum does not fit the content");
+            throw corrupt("invalid version or checksum mismatch, version=" + version);
         }
         try {
             Status status = Status.of(bytes.get());
@@ -176,21 +183,21 @@ record LogState(Status status, SyncPolicy policy, long start, long durable, LogI
             String bootId;
             if (version == 1) {
                 long previousEnd = bytes.getLong();
-                String id = take(bytes);
-                String previous = take(bytes);
+                String id = readString(bytes);
+                String previous = readString(bytes);
                 identity = previous.isEmpty()
                         ? LogIdentity.of(id)
                         : LogIdentity.of(previous).continuedAs(id, previousEnd);
-                bootId = take(bytes);
+                bootId = readString(bytes);
             } else {
-                String id = take(bytes);
-                bootId = take(bytes);
+                String id = readString(bytes);
+                bootId = readString(bytes);
                 identity = new LogIdentity(id, formers(bytes));
             }
             if (bytes.position() != length - CHECKSUM || start < 0 || durable < 0) {
-                throw corrupt("fields do not fit each other");
+                throw corrupt("fields are inconsistent");
             }
-            // Nothing before the start is needed, so nothing has to prove it.
+            // Data before the start is not needed, so it can be treated as durable.
             return new LogState(status, policy, start, Math.max(start, durable), identity, bootId);
         } catch (IllegalArgumentException | BufferUnderflowException e) {
             throw corrupt("field out of range: " + e.getMessage());
@@ -201,7 +208,7 @@ record LogState(Status status, SyncPolicy policy, long start, long durable, LogI
         List<LogIdentity.Former> formers = new ArrayList<>();
         for (int left = bytes.getInt(); left > 0; left--) {
             long end = bytes.getLong();
-            formers.add(new LogIdentity.Former(take(bytes), end));
+            formers.add(new LogIdentity.Former(readString(bytes), end));
         }
         return formers;
     }
@@ -214,7 +221,7 @@ record LogState(Status status, SyncPolicy policy, long start, long durable, LogI
         bytes.put((byte) ascii.length).put(ascii);
     }
 
-    private static String take(ByteBuffer bytes) {
+    private static String readString(ByteBuffer bytes) {
         byte[] ascii = new byte[Byte.toUnsignedInt(bytes.get())];
         bytes.get(ascii);
         return new String(ascii, StandardCharsets.US_ASCII);

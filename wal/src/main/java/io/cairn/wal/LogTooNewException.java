@@ -3,7 +3,7 @@ package io.cairn.wal;
 import java.io.IOException;
 
 /**
- * A file written by a later release whose format this one does not know; it was left as it is.
+ * Thrown when a WAL file was written by a later release in an unsupported format. The file is left unchanged.
  *
  * <p><i>Immutable.</i>
  */
@@ -11,14 +11,14 @@ public final class LogTooNewException extends IOException {
     private static final long serialVersionUID = 1L;
 
     /**
-     * Says which versions clashed.
+     * Creates an exception that names both versions.
      *
      * @param file name of the file
-     * @param found its format version
-     * @param supported the newest version that is understood
+     * @param found the file's format version
+     * @param supported the newest supported version
      */
     public LogTooNewException(String file, long found, int supported) {
-        super("Log file " + file + " has format version " + found + ", the newest understood is " + supported
+        super("WAL file " + file + " has format version " + found + ", but the newest supported version is " + supported
                 + ". Nothing was changed. Start the release that wrote it, or a later one");
     }
 }

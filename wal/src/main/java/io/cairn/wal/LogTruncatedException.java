@@ -3,7 +3,7 @@ package io.cairn.wal;
 import java.io.IOException;
 
 /**
- * A position that the log no longer holds was asked for.
+ * Thrown when a requested position has already been deleted from the WAL.
  *
  * <p><i>Immutable.</i>
  */
@@ -14,23 +14,23 @@ public final class LogTruncatedException extends IOException {
     private final long start;
 
     /**
-     * Says what was asked for and what is left.
+     * Creates an exception that names both positions.
      *
-     * @param requested the position asked for
-     * @param start the oldest position held
+     * @param requested the requested position
+     * @param start the oldest retained position
      */
     public LogTruncatedException(long requested, long start) {
-        super("Position " + requested + " is no longer in the log, which starts at " + start);
+        super("Position " + requested + " is no longer in the WAL, which starts at " + start);
         this.requested = requested;
         this.start = start;
     }
 
-    /** The position asked for. */
+    /** The requested position. */
     public long requested() {
         return requested;
     }
 
-    /** The oldest position held when it was asked for. */
+    /** The oldest retained position at the time of the request. */
     public long start() {
         return start;
     }

@@ -9,7 +9,9 @@ import org.jspecify.annotations.Nullable;
  * <p><i>Thread-safe.</i>
  */
 final class Lookup {
-    /** The end of a record, or where a segment begins, and the database that the stream has selected there; -1 for none. */
+    /**
+     * A record boundary or segment base, and the database that is selected in the stream at that position (-1 if none).
+     */
     record Boundary(long position, int db) {}
 
     private final Wal wal;
@@ -29,12 +31,12 @@ final class Lookup {
         }
     }
 
-    /** The segment whose bytes follow {@code position}. */
-    Segment holder(long position) throws LogTruncatedException {
-        return held(wal.segmentList().holder(position), position);
+    /** The segment that contains the byte after {@code position}. */
+    Segment containing(long position) throws LogTruncatedException {
+        return held(wal.segmentList().containing(position), position);
     }
 
-    /** What a segment gives, unless retention has taken it. */
+    /** Returns a value obtained from a segment, or throws if it is null because retention has deleted the segment. */
     <T> T held(@Nullable T value, long position) throws LogTruncatedException {
         if (value == null) {
             throw new LogTruncatedException(position, wal.start());
@@ -42,10 +44,10 @@ final class Lookup {
         return value;
     }
 
-    /** Where the last record ends that ends at or before {@code position}. */
+    /** The last record boundary at or before {@code position}. */
     Boundary boundaryBefore(long position) throws IOException {
         check(position);
-        Segment segment = holder(position);
+        Segment segment = containing(position);
         if (position > segment.base()) {
             try (SideReader entries = held(segment.searchEntries(), position)) {
                 long index = entries.search(position + 1, segment.entries());
@@ -60,7 +62,7 @@ final class Lookup {
 
     long millisAt(long position) throws IOException {
         check(position);
-        Segment segment = holder(position);
+        Segment segment = containing(position);
         if (position == segment.base()) {
             return segment.header().millis();
         }

@@ -3,9 +3,10 @@ package io.cairn.wal;
 import java.util.List;
 
 /**
- * Somebody's claim on the log from a position on: retention deletes nothing at or after the lowest one.
+ * Protects the WAL from a position onwards, like a replication slot in PostgreSQL. Retention deletes nothing after the
+ * lowest pin.
  *
- * <p>Life: made by {@link Wal#pin}, moved forward by its holder, ended by {@link #close}.
+ * <p>Life cycle: created by {@link Wal#pin}, advanced by its owner, released by {@link #close}.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -20,7 +21,7 @@ public final class Pin implements AutoCloseable {
         this.pins = pins;
     }
 
-    /** Where the replica stands that is furthest behind; -1 if there is none. */
+    /** The position of the replica with the largest lag, or -1 if no pin belongs to a replica. */
     public static long lastReplica(List<Pin> pins) {
         return pins.stream()
                 .filter(Pin::isReplica)
@@ -29,22 +30,22 @@ public final class Pin implements AutoCloseable {
                 .orElse(-1);
     }
 
-    /** Whether a replica goes on from here, or will. */
+    /** Whether this pin belongs to a replica that is streaming, or will stream, from this position. */
     public boolean isReplica() {
         return isReplica;
     }
 
-    /** Everything after this position is kept. */
+    /** The position after which all data is retained. */
     public long position() {
         return position;
     }
 
-    /** Moves the claim forward; a lower position than the present one changes nothing. */
+    /** Moves the pin forward. A position lower than the current one is ignored. */
     public synchronized void advance(long next) {
         position = Math.max(position, next);
     }
 
-    /** Gives the claim up; doing so twice does nothing. */
+    /** Releases the pin. Idempotent. */
     @Override
     public void close() {
         pins.remove(this);

@@ -5,8 +5,8 @@ import java.util.List;
 import java.util.function.LongUnaryOperator;
 
 /**
- * The oldest position a log holds and the claims on it; they change together, so a pin is never taken on what is just
- * being deleted.
+ * The start position of a WAL, its recovery floor and its pins. One lock guards them all, so a pin can never be placed
+ * on data that is being deleted.
  *
  * <p><i>Guarded by this.</i>
  */
@@ -50,7 +50,8 @@ final class Pins {
     }
 
     /**
-     * Moves the start to what {@code choose} makes of the highest position it may be moved to; returns the start.
+     * Advances the start and returns it. {@code choose} receives the highest start that the floor and the pins allow,
+     * and returns the new start.
      */
     synchronized long raiseStart(LongUnaryOperator choose) {
         long limit = floor;
@@ -59,7 +60,7 @@ final class Pins {
         }
         long next = choose.applyAsLong(limit);
         if (next > limit) {
-            throw new IllegalStateException("start " + next + " would pass the lowest claim " + limit);
+            throw new IllegalStateException("start " + next + " exceeds the lowest pin or floor " + limit);
         }
         start = Math.max(start, next);
         return start;

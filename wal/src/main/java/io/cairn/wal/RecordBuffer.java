@@ -6,9 +6,9 @@ import java.nio.ByteBuffer;
 import java.util.zip.CRC32C;
 
 /**
- * Compares records of a segment with their checksums, in order, through a window over the file.
+ * Verifies the checksums of a segment's records in order, reading the file through a sliding buffer.
  *
- * <p><i>Confined to the thread that made it.</i>
+ * <p><i>Confined to the thread that created it.</i>
  */
 final class RecordBuffer {
     private static final int WINDOW_BYTES = 256 << 10;
@@ -23,27 +23,27 @@ final class RecordBuffer {
         this.file = file;
     }
 
-    /** Whether the file holds the bytes [start, start + length), of any length, with that checksum. */
+    /** Verifies the bytes [start, start + length) against a checksum. The range may be larger than the buffer. */
     Found find(long start, long length, int checksum) throws IOException {
         try {
-            return checksum(start, length) == checksum ? Found.GOOD : Found.DAMAGED;
+            return checksum(start, length) == checksum ? Found.VALID : Found.DAMAGED;
         } catch (EOFException e) {
-            return Found.CUT;
+            return Found.TRUNCATED;
         }
     }
 
     /**
-     * The checksum of the bytes [start, start + length), of any length.
+     * Computes the checksum of the bytes [start, start + length). The range may be larger than the buffer.
      *
-     * @throws EOFException if the file ends before
+     * @throws EOFException if the file ends within the range
      */
     int checksum(long start, long length) throws IOException {
         crc.reset();
         for (long at = start, left = length; left > 0; ) {
-            int piece = (int) Math.min(left, WINDOW_BYTES);
-            crc.update(bytes(at, piece));
-            at += piece;
-            left -= piece;
+            int chunk = (int) Math.min(left, WINDOW_BYTES);
+            crc.update(bytes(at, chunk));
+            at += chunk;
+            left -= chunk;
         }
         return (int) crc.getValue();
     }
@@ -59,11 +59,11 @@ final class RecordBuffer {
         return window.duplicate().limit((int) (start - windowStart) + length).position((int) (start - windowStart));
     }
 
-    /** What became of a record. */
+    /** The result of verifying a record. */
     enum Found {
-        GOOD,
-        /** The file ends within it. */
-        CUT,
+        VALID,
+        /** The file ends within the record. */
+        TRUNCATED,
         DAMAGED
     }
 }

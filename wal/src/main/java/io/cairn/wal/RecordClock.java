@@ -5,7 +5,7 @@ import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tells a reader of the log when records were appended: it goes along, and reads each entry once.
+ * Looks up the append times of records for a sequential WAL reader, reading each side file entry only once.
  *
  * <p><i>Confined to the reader's thread.</i>
  */
@@ -14,14 +14,16 @@ public final class RecordClock implements Closeable {
     private @Nullable Segment segment;
     private @Nullable SideReader entries;
     private long index;
-    private long end = -1; // of the record that it stands at
+    private long end = -1; // end of the current record
     private long millis;
 
     RecordClock(Wal wal) {
         this.wal = wal;
     }
 
-    /** Wall clock of the record that contains or ends at {@code position}, which is never less than the one before. */
+    /**
+     * The timestamp of the record that contains or ends at {@code position}. Positions must not decrease between calls.
+     */
     public long millisAt(long position) throws IOException {
         while (position > end) {
             SideReader next = next(position);
@@ -32,7 +34,7 @@ public final class RecordClock implements Closeable {
         return millis;
     }
 
-    /** Position behind the record that {@link #millisAt} was last asked about. */
+    /** The end position of the record that {@link #millisAt} last looked up. */
     public long recordEnd() {
         return end;
     }
@@ -43,14 +45,14 @@ public final class RecordClock implements Closeable {
             return entries;
         }
         close();
-        Segment holder = wal.lookup().holder(position - 1);
-        SideReader opened = holder.readEntries();
+        Segment containing = wal.lookup().containing(position - 1);
+        SideReader opened = containing.readEntries();
         if (opened == null) {
             throw new LogTruncatedException(position, wal.start());
         }
-        segment = holder;
+        segment = containing;
         entries = opened;
-        index = opened.search(position, holder.entries());
+        index = opened.search(position, containing.entries());
         return opened;
     }
 

@@ -3,7 +3,7 @@ package io.cairn.wal;
 import java.io.IOException;
 
 /**
- * A record could neither be written nor be taken back: the next start may find it in the log, or not.
+ * Thrown when an append failed and could not be rolled back. Recovery may or may not find the record in the WAL.
  *
  * <p><i>Immutable.</i>
  */

@@ -10,30 +10,30 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Finds where a log ends after its last owner stopped or died, and tells a torn tail from corruption.
+ * Finds the end of a WAL after a shutdown or crash, and distinguishes a torn tail from corruption.
  *
- * <p>The examination only reads; {@link #apply} changes files only after all of it went well. Let <i>E</i> be the end
- * of the longest chain of good records and <i>D</i> the highest position that anything intact on disk proves to have
- * been durable: the identity file, the footer of a sealed segment, or what the entry of a later record says was synced
- * before it. Damage at E is a <b>torn tail</b>, and is cut off, if
+ * <p>The examination is read-only; {@link #apply} modifies files only after it has succeeded. Let <i>E</i> be the end
+ * of the longest sequence of valid records, and <i>D</i> the highest position that intact data on disk proves to have
+ * been durable. Such proof is the identity file, the footer of a sealed segment, or the synced position stored in the
+ * entry of a later record. Invalid data at E is a <b>torn tail</b>, and is truncated, if all of these hold:
  *
  * <ul>
- *   <li>the log was not closed cleanly, and
- *   <li>D is not beyond E, and
- *   <li>the kernel's boot id has changed, or it has not and a killed process explains what is there: bytes without an
- *       entry or an incomplete slot at the very end, or a segment just being created.
+ *   <li>The WAL was not closed cleanly.
+ *   <li>D is not greater than E.
+ *   <li>Either the kernel's boot id has changed, or a killed process explains the state: bytes without an entry or an
+ *       incomplete slot at the very end, or a partly created segment.
  * </ul>
  *
- * <p>One more is mended: a segment whose records are all good and whose successor begins where it ends, but whose
- * footer is torn or missing.
+ * <p>Recovery also repairs a torn or missing footer if all records of the segment are valid and the next segment begins
+ * where it ends.
  *
- * <p>Segments that somebody deleted are passed over if they are the oldest and hold nothing that is needed: the log begins behind
- * them from then on.
+ * <p>Segments that were deleted externally are skipped if they are the oldest ones and hold no needed data. The WAL
+ * then starts after them.
  *
- * <p>Everything else is <b>corruption</b> and refused. After a change of boot id whole records may follow the damage,
- * because the kernel writes pages back in any order; they are part of the torn tail as long as none of them proves that
- * the damaged bytes were once durable. With an unchanged boot id the page cache holds every completed write, so a
- * record that fails its checksum is never excused.
+ * <p>Anything else is <b>corruption</b>, and the WAL is not opened. After a reboot, complete records may follow the
+ * invalid data, because the kernel writes pages back in any order. They belong to the torn tail unless one of them
+ * proves that the invalid bytes were once durable. With an unchanged boot id the page cache holds every completed
+ * write, so a checksum mismatch is always corruption.
  *
  * <p><i>Confined to the thread that opens the log.</i>
  */
@@ -45,7 +45,7 @@ final class Recovery {
     private final boolean sameBoot;
     private final List<String> names;
     private final List<SegmentScan> kept = new ArrayList<>();
-    private final List<SegmentScan> doomed = new ArrayList<>();
+    private final List<SegmentScan> discarded = new ArrayList<>();
     private long start;
     private long end;
     private long proven;
@@ -61,36 +61,36 @@ final class Recovery {
     }
 
     /**
-     * Examines the log without changing it.
+     * Examines the WAL without modifying it.
      *
-     * @param neededFrom position behind which all must be there
+     * @param neededFrom position from which all data must be present
      */
     static Recovery examine(Directory directory, LogState state, String bootId, long neededFrom) throws IOException {
         Recovery recovery = new Recovery(directory, state, bootId);
         if (state.status() == LogState.Status.CREATING) {
-            recovery.examineUnborn();
+            recovery.examineUnfinishedCreation();
         } else {
             recovery.examineChain(neededFrom);
         }
         return recovery;
     }
 
-    /** Good segments in order; all but the last are sealed after {@link #apply}. */
+    /** The valid segments, oldest first. All but the last are sealed when the WAL is opened after {@link #apply}. */
     List<SegmentScan> kept() {
         return kept;
     }
 
-    /** Where the log begins. */
+    /** The recovered start position. */
     long start() {
         return start;
     }
 
-    /** Where the log ends. */
+    /** The recovered end position. */
     long end() {
         return end;
     }
 
-    /** Up to where something on disk proves that the log was durable. */
+    /** The highest position that data on disk proves to have been durable. */
     long proven() {
         return proven;
     }
@@ -103,11 +103,11 @@ final class Recovery {
         return sameBoot;
     }
 
-    private void examineUnborn() throws IOException {
+    private void examineUnfinishedCreation() throws IOException {
         for (String name : names) {
             if (SideFormat.baseOf(name) >= 0 && name.endsWith(".log") && directory.size(name) > 0) {
                 throw new CorruptLogException(
-                        name, state.start(), "holds bytes, but the log was never finished creating");
+                        name, state.start(), "segment holds data, but the creation of the WAL never completed");
             }
         }
     }
@@ -131,7 +131,7 @@ final class Recovery {
             throw new CorruptLogException(
                     SideFormat.logName(start),
                     start,
-                    "the first segment is missing, and what follows position " + neededFrom + " is needed");
+                    "the first segment is missing, and the data after position " + neededFrom + " is needed");
         }
         for (int i = 0; i < scans.size(); i++) {
             chain(scans.get(i), i < scans.size() - 1 ? scans.get(i + 1).base() : -1);
@@ -141,18 +141,21 @@ final class Recovery {
         }
         if (proven > end) {
             throw new CorruptLogException(
-                    SideFormat.logName(end), end, "log ends at " + end + " but was durable up to " + proven);
+                    SideFormat.logName(end), end, "WAL ends at " + end + " but was durable up to " + proven);
         }
         if (closedCleanly() && end != state.durable()) {
             throw new CorruptLogException(
-                    SideFormat.logName(end), end, "log ends at " + end + " but was closed at " + state.durable());
+                    SideFormat.logName(end), end, "WAL ends at " + end + " but was closed at " + state.durable());
         }
     }
 
     /**
-     * Both files of a segment are there for good before the one in front gets its footer, so they are missed if they are not. Earlier
-     * versions deleted what a power cut had left of the newest segment before they made it anew; a crash between the two left what a
-     * deletion leaves. Only the operator knows then, and says so by an empty file.
+     * Fails if the newest segment is missing. Both files of a segment are durable before the previous segment is
+     * sealed, so a sealed segment always has a successor.
+     *
+     * <p>Earlier releases deleted the remains of the newest segment after a power failure before they recreated it, and
+     * a crash between those steps looks like an external deletion. Only the operator can tell the two apart, and
+     * confirms the former by creating an empty file.
      */
     private void requireNewest() throws IOException {
         int last = kept.size() - 1;
@@ -163,14 +166,14 @@ final class Recovery {
             throw new CorruptLogException(
                     SideFormat.logName(end),
                     end,
-                    "the newest segment is missing: it was there before the last one was sealed"
+                    "the newest segment is missing: it existed before the previous one was sealed"
                             + (sameBoot
                                     ? ""
-                                    : "; if it was a power cut and nobody's deletion, put an empty file there"));
+                                    : "; if a power failure caused this and the file was not deleted, create it as an empty file"));
         }
     }
 
-    /** The segments from the first one on of which both files are there. */
+    /** Skips leading segments that lack one of their two files. */
     private SortedSet<Long> withoutDeletedFront(SortedSet<Long> bases) {
         for (long base : bases) {
             if (names.contains(SideFormat.logName(base)) && names.contains(SideFormat.sideName(base))) {
@@ -181,17 +184,17 @@ final class Recovery {
     }
 
     private void chain(SegmentScan scan, long nextBase) throws IOException {
-        if (!doomed.isEmpty()) {
-            doomed.add(scan);
+        if (!discarded.isEmpty()) {
+            discarded.add(scan);
         } else if (scan.base() > end) {
             String found = "segment is missing or ends too early: the next one starts at " + scan.base();
             requireTorn(SideFormat.logName(end), found, false);
-            doomed.add(scan);
+            discarded.add(scan);
         } else if (scan.base() < end) {
             throw new CorruptLogException(
                     SideFormat.logName(scan.base()),
                     scan.base(),
-                    "segment overlaps the one before, which ends at " + end);
+                    "segment overlaps the previous one, which ends at " + end);
         } else {
             kept.add(scan);
             end = scan.end();
@@ -202,25 +205,25 @@ final class Recovery {
         }
     }
 
-    /** Refuses the damage at {@link #end} unless it is a torn tail. */
+    /** Throws unless the invalid data at {@link #end} is a torn tail. */
     private void requireTorn(String file, String reason, boolean leftByKill) throws IOException {
         if (closedCleanly()) {
-            throw new CorruptLogException(file, end, reason + ", though the log was closed cleanly");
+            throw new CorruptLogException(file, end, reason + ", although the WAL was closed cleanly");
         }
         if (proven > end) {
-            throw new CorruptLogException(file, end, reason + ", though the log was durable up to " + proven);
+            throw new CorruptLogException(file, end, reason + ", although the WAL was durable up to " + proven);
         }
         if (sameBoot && !leftByKill) {
-            throw new CorruptLogException(file, end, reason + ", though the machine was not restarted");
+            throw new CorruptLogException(file, end, reason + ", although the machine was not restarted");
         }
     }
 
-    /** Cuts the torn tail off and removes leftovers; syncs nothing but the lengths it changes. */
+    /** Truncates the torn tail and deletes obsolete files. Syncs only the files that it truncates. */
     void apply() throws IOException {
         if (start > state.start()) {
             logger.warn(
-                    "log files are missing, somebody deleted them: missing_from={} missing_to={}; nothing here needs them,"
-                            + " replicas that are further behind synchronize in full",
+                    "WAL files were deleted externally: missing_from={} missing_to={}; this node does not need them,"
+                            + " but replicas that do will need a full resync",
                     state.start(),
                     start);
         }
@@ -232,8 +235,8 @@ final class Recovery {
                 directory.delete(name);
             }
         }
-        for (int i = doomed.size() - 1; i >= 0; i--) {
-            deleteSegment(doomed.get(i).base(), "doomed");
+        for (int i = discarded.size() - 1; i >= 0; i--) {
+            deleteSegment(discarded.get(i).base(), "follows the torn record");
         }
         for (int i = 0; i < kept.size(); i++) {
             SegmentScan scan = kept.get(i);
@@ -241,16 +244,16 @@ final class Recovery {
                 continue;
             }
             logger.warn(
-                    "log tail torn, file={} reason=\"{}\" base={} end={} sameBoot={}",
+                    "truncating torn WAL tail, file={} reason=\"{}\" base={} end={} sameBoot={}",
                     scan.damage().file(),
                     scan.damage().reason(),
                     scan.base(),
                     scan.end(),
                     sameBoot);
             if (scan.header() == null) {
-                if (i > 0
-                        && !kept.get(i - 1).sealed()) { // else it is created anew, and must not be missed if that fails
-                    deleteSegment(scan.base(), "headless");
+                // After a sealed segment, this one is overwritten instead, so that it is not missing if that fails.
+                if (i > 0 && !kept.get(i - 1).sealed()) {
+                    deleteSegment(scan.base(), "no valid header");
                 }
                 kept.remove(i--);
             } else {
@@ -270,7 +273,7 @@ final class Recovery {
     private void deleteSegment(long base, String why) throws IOException {
         for (String name : List.of(SideFormat.sideName(base), SideFormat.logName(base))) {
             if (names.contains(name)) {
-                logger.warn("log tail torn, deleting file={} reason={} end={}", name, why, end);
+                logger.warn("deleting segment of torn WAL tail, file={} reason={} end={}", name, why, end);
                 directory.delete(name);
             }
         }

@@ -5,10 +5,10 @@ import java.nio.channels.FileChannel;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * A stretch of one segment file, for sendfile.
+ * A byte range of one segment file, for sendfile.
  *
- * <p>It keeps the file open until {@link #release}, be the segment deleted or the reader closed meanwhile; that is
- * called once.
+ * <p>The file stays open until {@link #release} is called, even if the segment is deleted or the reader is closed in
+ * the meantime.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -31,22 +31,22 @@ public final class Region {
         return file.channel();
     }
 
-    /** Where in the file it begins. */
+    /** The offset of the first byte in the file. */
     public long filePosition() {
         return position - segment.base();
     }
 
-    /** Log position of its first byte. */
+    /** The WAL position of the first byte. */
     public long position() {
         return position;
     }
 
-    /** Its length in bytes, at least 1. */
+    /** The length in bytes, at least 1. */
     public int length() {
         return length;
     }
 
-    /** Gives the file up; a second call does nothing. */
+    /** Releases the reference to the file. Idempotent. */
     public void release() throws IOException {
         if (released.compareAndSet(false, true)) {
             segment.release();

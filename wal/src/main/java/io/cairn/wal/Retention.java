@@ -6,11 +6,12 @@ import java.util.Collection;
 import java.util.Deque;
 
 /**
- * Chooses and deletes the segments that nobody needs.
+ * Selects and deletes segments that are no longer needed.
  *
- * <p>A sealed segment may go if it lies below the limit that pins and floor set, no older one stays, and either the
- * rest still holds the bytes to keep or its last record is older than the age to keep, or the disk lacks room. The new start is
- * made durable before a file is deleted, so a crash leaves no gap, only leftovers.
+ * <p>Segments are deleted oldest first, and only if they are sealed and end at or before every pin and the floor. In
+ * addition one of these must hold: the remaining segments cover the retention size, the segment's last record is older
+ * than the retention time, or disk space must be freed. The new start is made durable before any file is deleted, so a
+ * crash can leave obsolete files but never a gap.
  *
  * <p><i>Guarded by Wal.stateLock.</i>
  */
@@ -42,15 +43,15 @@ final class Retention {
         return bytes;
     }
 
-    /** The position at which the log may start. */
+    /** Returns the new start position of the WAL. */
     long choose(Segment[] segments, long end, long limit, long nowMillis, long missingBytes) {
         long start = segments[0].base();
         for (int i = 0; i < segments.length - 1; i++) {
             Segment segment = segments[i];
             boolean enoughLeft = bytes > 0 && end - segment.end() >= bytes;
             boolean tooOld = millis > 0 && segment.millis() < nowMillis - millis;
-            boolean roomLacks = start - segments[0].base() < missingBytes;
-            if (!segment.sealed() || segment.end() > limit || !(enoughLeft || tooOld || roomLacks)) {
+            boolean needsSpace = start - segments[0].base() < missingBytes;
+            if (!segment.sealed() || segment.end() > limit || !(enoughLeft || tooOld || needsSpace)) {
                 break;
             }
             start = segment.end();
@@ -58,9 +59,9 @@ final class Retention {
         return start;
     }
 
-    /** Deletes the files of those segments, and what an earlier call could not delete. */
-    void delete(Collection<Segment> gone) throws IOException {
-        for (Segment segment : gone) {
+    /** Deletes the files of the given segments, and retries any deletions that failed earlier. */
+    void delete(Collection<Segment> obsolete) throws IOException {
+        for (Segment segment : obsolete) {
             segment.retire();
             toDelete.add(SideFormat.sideName(segment.base()));
             toDelete.add(SideFormat.logName(segment.base()));

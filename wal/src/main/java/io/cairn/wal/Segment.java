@@ -9,11 +9,11 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One stretch of the log: a file of stream bytes and its side file (see {@link SideFormat}).
+ * A contiguous range of the WAL: a file of stream bytes and its side file (see {@link SideFormat}).
  *
- * <p>Life: <i>active</i> (the last one; records are added) → <i>rolled</i> (full, not yet proven durable) →
- * <i>sealed</i> (durable, with footer, its write handles closed) → <i>retired</i> (deleted; readers that hold it go on
- * reading). Recovery starts with sealed ones and at most one active one.
+ * <p>Life cycle: <i>active</i> (the newest segment, which receives appends) → <i>rolled</i> (full, not yet known to be
+ * durable) → <i>sealed</i> (durable, footer written, write handles closed) → <i>retired</i> (deleted; open readers can
+ * continue). After recovery there are only sealed segments and at most one active segment.
  *
  * <pre>
  *   field                      written by         read by      guard
@@ -35,11 +35,11 @@ final class Segment {
     private int lastDb;
     private long lastMillis;
     private volatile boolean sealed;
-    private volatile long checkedFrom; // what follows was read and found good, or written, since the log was opened
+    private volatile long checkedFrom; // later records were verified or written since the WAL was opened
 
     private @Nullable LogFile data;
     private @Nullable LogFile side;
-    private long parts; // bytes behind the end, of a record that is not whole yet
+    private long parts; // bytes of an incomplete record, written after the end
     private final CRC32C partsChecksum = new CRC32C();
 
     private @Nullable LogFile reading;
@@ -55,7 +55,10 @@ final class Segment {
         this.lastMillis = header.millis();
     }
 
-    /** Deletes a segment whose creation failed: it is no part of a log that is closed cleanly. Returns whether there was any. */
+    /**
+     * Deletes the files of a segment whose creation failed, because a cleanly closed WAL must not contain them. Returns
+     * whether any file existed.
+     */
     static boolean removeUnfinished(Directory directory, long base) throws IOException {
         List<String> names = directory.list();
         boolean any = false;
@@ -68,7 +71,7 @@ final class Segment {
         return any;
     }
 
-    /** Makes a new active segment: the side file with its header first, then the empty segment file. */
+    /** Creates an active segment: first the side file with its header, then the empty segment file. */
     static Segment create(Directory directory, SideFormat.Header header) throws IOException {
         Segment segment = new Segment(directory, header);
         LogFile side = directory.create(SideFormat.sideName(header.base()));
@@ -83,7 +86,7 @@ final class Segment {
         return segment;
     }
 
-    /** Takes over a segment that recovery found good; opens it for writing unless it is sealed. */
+    /** Wraps a segment that recovery found valid, and opens it for writing unless it is sealed. */
     static Segment recovered(Directory directory, SegmentScan scan) throws IOException {
         SideFormat.Header header = scan.header();
         if (header == null) {
@@ -95,7 +98,8 @@ final class Segment {
         segment.lastMillis = scan.lastMillis();
         segment.sealed = scan.sealed();
         segment.end = scan.end();
-        segment.checkedFrom = scan.sealed() ? scan.end() : scan.base(); // a sealed one was judged by its footer alone
+        // Recovery checks only the footer of a sealed segment, not its records.
+        segment.checkedFrom = scan.sealed() ? scan.end() : scan.base();
         if (!scan.sealed()) {
             segment.data = directory.openWrite(SideFormat.logName(scan.base()));
             segment.side = directory.openWrite(SideFormat.sideName(scan.base()));
@@ -107,7 +111,7 @@ final class Segment {
         return header.base();
     }
 
-    /** Position after the last byte. */
+    /** The position after the last byte. */
     long end() {
         return end;
     }
@@ -120,23 +124,23 @@ final class Segment {
         return sealed;
     }
 
-    /** Whether the records behind a position of this segment are known to be good. */
+    /** Whether this segment's records after {@code position} are known to be valid. */
     boolean isChecked(long position) {
         return position >= checkedFrom;
     }
 
-    /** Says that all records from a position on are good. */
+    /** Marks all records from a position onwards as verified. */
     void checked(long from) {
         checkedFrom = Math.min(checkedFrom, from);
     }
 
-    /** Stream db at the end. */
+    /** The database that is selected in the stream at the end of this segment. */
     int db() {
-        long published = end; // the fields below are written before it
+        long published = end; // volatile read; the other fields are written before it
         return published == header.base() ? header.db() : lastDb;
     }
 
-    /** Wall clock of the last record, or of the one before the base if there is none. */
+    /** The timestamp of the last record, or of the record before the base if the segment is empty. */
     long millis() {
         long published = end;
         return published == header.base() ? header.millis() : lastMillis;
@@ -154,9 +158,9 @@ final class Segment {
     // ---- writing
 
     /**
-     * Adds a record: its bytes, then its entry; visible only when both are written.
+     * Appends a record by writing its bytes and then its entry. It becomes visible only after both are written.
      *
-     * @throws IOException if it could not be written; {@link #rollback} must follow
+     * @throws IOException if a write fails; the caller must then call {@link #rollback}
      */
     void append(SideFormat.EntryWriter entry, ByteBuffer prefix, ByteBuffer bytes, int db, long millis, long durable)
             throws IOException {
@@ -178,15 +182,15 @@ final class Segment {
         end = after;
     }
 
-    /** Bytes of the record that is being added in parts. */
+    /** The number of bytes written so far of a record that is being appended in parts. */
     long parts() {
         return parts;
     }
 
     /**
-     * Writes a part of a record behind the end, where nobody looks.
+     * Writes part of a record after the end, where readers do not see it.
      *
-     * @throws IOException if it could not be written; {@link #rollback} must follow
+     * @throws IOException if the write fails; the caller must then call {@link #rollback}
      */
     void appendPart(ByteBuffer part) throws IOException {
         int length = part.remaining();
@@ -200,7 +204,7 @@ final class Segment {
         parts += length;
     }
 
-    /** Adds the parts as one record; {@link #rollback} must follow if that fails. */
+    /** Publishes the parts as one record. If this fails, the caller must call {@link #rollback}. */
     void completeParts(SideFormat.EntryWriter entry, int db, long millis, long durable) throws IOException {
         long after = end + parts;
         int checksum = (int) partsChecksum.getValue();
@@ -212,14 +216,16 @@ final class Segment {
         added(after, db, millis);
     }
 
-    /** Cuts off what a failed {@link #append} left behind, and the parts of a record that is not whole. */
+    /** Truncates the remains of a failed {@link #append} and the parts of an incomplete record. */
     void rollback() throws IOException {
         parts = 0;
         open(side).truncate(SideFormat.SLOT * (entries + 1));
         open(data).truncate(end - header.base());
     }
 
-    /** Writes the records that go beyond a position once more as they are, so that the next sync has the disk take them. */
+    /**
+     * Rewrites the records after {@code from} in place, which dirties their pages so that the next sync writes them.
+     */
     void rewrite(long from) throws IOException {
         if (from >= end) {
             return;
@@ -236,13 +242,13 @@ final class Segment {
         slots.copyTo(slots, SideFormat.SLOT * entry, SideFormat.SLOT * (entries + 1));
     }
 
-    /** Makes everything appended before the call durable: bytes first. */
+    /** Makes all previous appends durable, syncing the segment file before the side file. */
     void sync() throws IOException {
         open(data).sync();
         open(side).sync();
     }
 
-    /** Writes the footer of a segment that is synced and gets no more records. */
+    /** Writes the footer. The segment must be synced and must receive no more records. */
     void writeFooter() throws IOException {
         LogFile file = open(side);
         long at = SideFormat.SLOT * (entries + 1);
@@ -250,12 +256,13 @@ final class Segment {
             file.write(SideFormat.footer(header.base(), end, entries), at);
         } catch (IOException e) {
             file.truncate(at);
-            file.sync(); // or a power cut brings the piece back after the position has become durable
+            // Otherwise a power failure could restore the partial footer after the position became durable.
+            file.sync();
             throw e;
         }
     }
 
-    /** Makes the footer durable and gives the write handles up. */
+    /** Makes the footer durable and closes the write handles. */
     void seal() throws IOException {
         open(side).sync();
         sealed = true;
@@ -269,7 +276,7 @@ final class Segment {
         side = null;
         try (first;
                 second) {
-            // closing is all there is to do
+            // Closes both files, even if closing one fails.
         }
     }
 
@@ -282,7 +289,7 @@ final class Segment {
 
     // ---- reading
 
-    /** Opens the segment's bytes for one more reader, which must {@link #release} it; null if the segment is gone. */
+    /** Opens the segment file for a reader, which must {@link #release} it. Returns null if the segment is retired. */
     synchronized @Nullable LogFile acquire() throws IOException {
         if (retired) {
             return null;
@@ -292,14 +299,14 @@ final class Segment {
             try {
                 reading = directory.openRead(name);
             } catch (NoSuchFileException | FileNotFoundException e) {
-                throw new CorruptLogException(name, header.base(), "somebody has deleted the segment file");
+                throw new CorruptLogException(name, header.base(), "segment file was deleted externally");
             }
         }
         readers++;
         return reading;
     }
 
-    /** One more reader of a file that is acquired already. */
+    /** Adds a reference to a file that is already acquired. */
     synchronized void acquireAgain() {
         if (readers == 0) {
             throw new IllegalStateException("segment " + header.base() + " is not acquired");
@@ -321,7 +328,7 @@ final class Segment {
         retired = true;
     }
 
-    /** A reader of the entries, for search; null if the segment is gone. */
+    /** Opens the side file for binary search, or returns null if the segment is retired. */
     @Nullable
     SideReader searchEntries() throws IOException {
         synchronized (this) {
@@ -329,7 +336,7 @@ final class Segment {
         }
     }
 
-    /** A reader of the entries, in order; null if the segment is gone. */
+    /** Opens the side file for sequential reading, or returns null if the segment is retired. */
     @Nullable
     SideReader readEntries() throws IOException {
         synchronized (this) {

@@ -5,9 +5,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Compares segments that were written before this process began with their checksums: each once, before a reader gets it.
+ * Lazily verifies the checksums of segments that were written before this process started. Each segment is verified
+ * once, before it is first read.
  *
- * <p><i>Thread-safe.</i> One segment is read at a time, and nothing else is locked meanwhile.
+ * <p>Only one segment is verified at a time, and no other lock is held meanwhile.
+ *
+ * <p><i>Thread-safe.</i>
  */
 final class SegmentChecks {
     private static final Logger LOG = LoggerFactory.getLogger(SegmentChecks.class);
@@ -19,10 +22,10 @@ final class SegmentChecks {
         this.lookup = lookup;
     }
 
-    /** As {@link Wal#verifySegment}. */
+    /** Implements {@link Wal#verifySegment}. */
     void check(long position) throws IOException {
         lookup.check(position);
-        Segment segment = lookup.holder(position);
+        Segment segment = lookup.containing(position);
         try {
             read(segment, position);
         } catch (CorruptLogException e) {
@@ -31,17 +34,17 @@ final class SegmentChecks {
         }
     }
 
-    /** As {@link Wal#verify}. */
+    /** Implements {@link Wal#verify}. */
     void checkAll(long from, long end) throws IOException {
         lookup.check(from);
         for (long position = from; position < end; ) {
-            Segment segment = lookup.holder(position);
+            Segment segment = lookup.containing(position);
             read(segment, position);
             position = segment.end();
         }
     }
 
-    /** Reads the records behind a position of a segment, unless they are known to be good. */
+    /** Verifies the segment's records from a position onwards, unless they are already known to be valid. */
     private synchronized void read(Segment segment, long from) throws IOException {
         if (segment.isChecked(from)) {
             return;
@@ -59,8 +62,8 @@ final class SegmentChecks {
                 entries.entry(index);
                 long length = entries.end() - position;
                 switch (records.find(position - segment.base(), length, entries.checksum())) {
-                    case GOOD -> position = entries.end();
-                    case CUT -> throw new CorruptLogException(log.name(), position, "record is cut");
+                    case VALID -> position = entries.end();
+                    case TRUNCATED -> throw new CorruptLogException(log.name(), position, "record is truncated");
                     case DAMAGED ->
                         throw new CorruptLogException(
                                 log.name(), position, "record of " + length + " bytes fails its checksum");
@@ -72,15 +75,15 @@ final class SegmentChecks {
         }
     }
 
-    /** Has nobody sent anything of a segment any more, nor of those before it. */
+    /** Marks a segment as corrupt, so that neither it nor any earlier segment is sent to replicas. */
     synchronized void damaged(Segment segment, CorruptLogException e) {
         if (segment.end() > soundFrom) {
             soundFrom = segment.end();
-            LOG.error("log damaged, replicas that need this segment are sent everything, file={}", e.file(), e);
+            LOG.error("WAL segment is corrupt; replicas that need it will get a full resync, file={}", e.file(), e);
         }
     }
 
-    /** Position from which on no damage is known. */
+    /** The position from which no corruption is known. */
     long soundFrom() {
         return soundFrom;
     }

@@ -5,19 +5,18 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The segments of a log from oldest to newest, copied on write: the last one is active, before it may stand rolled
- * ones, before those only sealed ones.
+ * A copy-on-write list of the WAL's segments, oldest first: sealed segments, then any rolled ones, then the active one.
  *
  * <p><i>Thread-safe.</i>
  */
 final class SegmentList {
-    private volatile Segment[] all; // replaced under this
+    private volatile Segment[] all; // replaced only while holding this object's monitor
 
     SegmentList(List<Segment> segments) {
         all = segments.toArray(new Segment[0]);
     }
 
-    /** The segments of this moment; not to be changed. */
+    /** The current segments. The caller must not modify the array. */
     Segment[] all() {
         return all;
     }
@@ -34,9 +33,7 @@ final class SegmentList {
         all = longer;
     }
 
-    /**
-     * Takes out the segments that end at or before {@code position}, but never the active one, and returns them.
-     */
+    /** Removes and returns the segments that end at or before {@code position}, except the active one. */
     synchronized List<Segment> removeBefore(long position) {
         int first = 0;
         while (first < all.length - 1 && all[first].end() <= position) {
@@ -47,7 +44,7 @@ final class SegmentList {
         return removed;
     }
 
-    /** Number of full segments that are not sealed yet. */
+    /** The number of full segments that are not yet sealed. */
     int rolled() {
         return rolled(all);
     }
@@ -61,10 +58,11 @@ final class SegmentList {
     }
 
     /**
-     * The segment whose bytes follow {@code position}: the last one whose base is not beyond it; null if it is gone.
+     * The segment that contains the byte after {@code position}, which is the last one whose base is not greater than
+     * it. Returns null if that segment was deleted.
      */
     @Nullable
-    Segment holder(long position) {
+    Segment containing(long position) {
         Segment[] now = all;
         int low = 0;
         int high = now.length - 1;

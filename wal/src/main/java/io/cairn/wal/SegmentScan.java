@@ -6,22 +6,21 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the two files of one segment hold, found by reading them.
+ * The result of scanning the two files of a segment during recovery.
  *
- * <p>A sealed segment is judged by its lengths and its footer alone, so opening a long log costs a few reads a segment;
- * all others by the checksum of every record.
+ * <p>For a sealed segment only the file lengths and the footer are checked, so opening a long WAL costs a few reads per
+ * segment. For other segments the checksum of every record is verified.
  *
  * <p><i>Immutable.</i>
  *
- * @param header the side file's header; null if it is damaged, and then there are no entries
- * @param sealed whether it ends with a footer
- * @param end position after the last good record
- * @param entries number of good records
- * @param lastDb stream db after the last good record
- * @param lastMillis wall clock of the last good record
- * @param proven a position that was durable according to any intact slot, the ones after damage included; -1 if none
- *     says
- * @param damage what is wrong after {@code end}; null if nothing is
+ * @param header the side file's header; null if it is invalid, in which case there are no entries
+ * @param sealed whether the side file ends with a footer
+ * @param end position after the last valid record
+ * @param entries number of valid records
+ * @param lastDb database selected in the stream after the last valid record
+ * @param lastMillis timestamp of the last valid record
+ * @param proven highest durable position recorded in any intact slot, including slots after the damage; -1 if none
+ * @param damage the defect found after {@code end}; null if there is none
  */
 record SegmentScan(
         long base,
@@ -34,25 +33,25 @@ record SegmentScan(
         long proven,
         @Nullable Damage damage) {
 
-    /** How a segment can be other than it should. */
+    /** The kinds of defect that a scan can find. */
     enum Kind {
-        /** The last slot is incomplete: a killed process leaves that. */
+        /** The last slot is incomplete. A killed process can leave this. */
         TORN_SLOT,
         /**
-         * The last slot is whole but damaged, and no bytes are without an entry: a footer, if a segment follows.
+         * The last slot is complete but invalid, and every byte has an entry. If a segment follows, it was the footer.
          */
         DAMAGED_LAST_SLOT,
-        /** Bytes without an entry follow the last record: a killed process leaves that in its last segment. */
+        /** Bytes without an entry follow the last record. A killed process can leave this in the last segment. */
         EXTRA_BYTES,
-        /** The segment was being created: a killed process leaves that as its last segment. */
+        /** The segment is only partly created. A killed process can leave this as the last segment. */
         UNFINISHED,
-        /** One of the two files is missing, and the other holds something. */
+        /** One of the two files is missing, and the other holds data. */
         HALF_MISSING,
-        /** Something that was once written is missing or differs. */
+        /** Data that was once written is missing or has changed. */
         DIFFERENT
     }
 
-    /** One finding. */
+    /** A defect and the file in which it was found. */
     record Damage(Kind kind, String file, String reason) {
         boolean leftByKill(boolean lastSegment) {
             return switch (kind) {
@@ -62,10 +61,7 @@ record SegmentScan(
             };
         }
 
-        /**
-         * Whether it can be that nothing but the footer was hit; a killed process cannot have left a whole slot
-         * damaged.
-         */
+        /** Whether the defect may affect only the footer. A killed process cannot leave a complete but invalid slot. */
         boolean onlyFooter(boolean sameBoot) {
             return kind == Kind.TORN_SLOT || (kind == Kind.DAMAGED_LAST_SLOT && !sameBoot);
         }
@@ -80,23 +76,23 @@ record SegmentScan(
         String side = SideFormat.sideName(base);
         if (!names.contains(side)) {
             Kind kind = directory.size(log) == 0 ? Kind.DIFFERENT : Kind.HALF_MISSING;
-            return headless(base, kind, side, "side file is missing", -1);
+            return withoutHeader(base, kind, side, "side file is missing", -1);
         }
         long sideSize = directory.size(side);
         if (sideSize < SideFormat.SLOT) {
             Kind kind = names.contains(log) ? Kind.DIFFERENT : Kind.UNFINISHED;
-            return headless(base, kind, side, "side file has " + sideSize + " bytes, less than a header", -1);
+            return withoutHeader(base, kind, side, "side file has " + sideSize + " bytes, less than a header", -1);
         }
         try (LogFile sideFile = directory.openRead(side)) {
             ByteBuffer slot = ByteBuffer.allocate(SideFormat.SLOT);
             sideFile.readFully(slot, 0);
             SideFormat.Header header = SideFormat.parseHeader(side, base, slot);
             if (header == null) {
-                return headless(base, Kind.DIFFERENT, side, "side file header is damaged", proof(sideFile, base, 0));
+                return withoutHeader(base, Kind.DIFFERENT, side, "side file header is corrupt", provenDurable(sideFile, base, 0));
             }
             if (!names.contains(log)) {
                 Kind kind = sideSize == SideFormat.SLOT ? Kind.UNFINISHED : Kind.HALF_MISSING;
-                return headless(base, kind, log, "segment file is missing", proof(sideFile, base, 0));
+                return withoutHeader(base, kind, log, "segment file is missing", provenDurable(sideFile, base, 0));
             }
             try (LogFile logFile = directory.openRead(log)) {
                 SideReader tail = new SideReader(sideFile, base, 2);
@@ -109,12 +105,14 @@ record SegmentScan(
         }
     }
 
-    private static SegmentScan headless(long base, Kind kind, String file, String reason, long proven) {
+    private static SegmentScan withoutHeader(long base, Kind kind, String file, String reason, long proven) {
         return new SegmentScan(base, null, false, base, 0, -1, 0, proven, new Damage(kind, file, reason));
     }
 
-    /** The highest durable position that an intact slot from entry {@code from} on speaks of; -1 if none does. */
-    private static long proof(LogFile sideFile, long base, long from) throws IOException {
+    /**
+     * The highest durable position recorded in an intact slot from entry {@code from} onwards, or -1 if there is none.
+     */
+    private static long provenDurable(LogFile sideFile, long base, long from) throws IOException {
         SideReader side = new SideReader(sideFile, base, 1024);
         long proven = -1;
         for (long i = from; side.slot(i); i++) {
@@ -148,7 +146,7 @@ record SegmentScan(
         return new SegmentScan(base, header, true, end, entries, tail.db(), tail.millis(), end, null);
     }
 
-    /** The scan of a segment without a footer, record by record. */
+    /** Scans a segment without a footer, record by record. */
     private static final class Unsealed {
         private final SideFormat.Header header;
         private final SideReader side;
@@ -178,7 +176,7 @@ record SegmentScan(
                 damage = next();
             }
             if (damage != null) {
-                proven = Math.max(proven, proof(sideFile, header.base(), entries));
+                proven = Math.max(proven, provenDurable(sideFile, header.base(), entries));
             } else if (sideSize % SideFormat.SLOT != 0) {
                 damage = new Damage(Kind.TORN_SLOT, sideFile.name(), "last slot is incomplete");
             } else if (log.size() > end - header.base()) {
@@ -194,21 +192,21 @@ record SegmentScan(
             if (!side.isEntry()) {
                 boolean last = sideFile.size() < (entries + 3) * SideFormat.SLOT && log.size() == end - header.base();
                 Kind kind = last ? Kind.DAMAGED_LAST_SLOT : Kind.DIFFERENT;
-                return new Damage(kind, sideFile.name(), "slot of entry " + entries + " is damaged");
+                return new Damage(kind, sideFile.name(), "slot of entry " + entries + " is corrupt");
             }
             long length = side.end() - end;
             if (length <= 0 || length > Integer.MAX_VALUE - 8) {
                 return new Damage(
                         Kind.DIFFERENT,
                         sideFile.name(),
-                        "entry " + entries + " ends at " + side.end() + ", the one before at " + end);
+                        "entry " + entries + " ends at " + side.end() + ", the previous one at " + end);
             }
             RecordBuffer.Found found = records.find(end - header.base(), length, side.checksum());
-            if (found == RecordBuffer.Found.CUT) {
+            if (found == RecordBuffer.Found.TRUNCATED) {
                 return new Damage(
                         Kind.DIFFERENT,
                         log.name(),
-                        "record of " + length + " bytes is cut: the file has " + log.size() + " bytes");
+                        "record of " + length + " bytes is truncated: the file has " + log.size() + " bytes");
             }
             if (found == RecordBuffer.Found.DAMAGED) {
                 return new Damage(Kind.DIFFERENT, log.name(), "record of " + length + " bytes fails its checksum");

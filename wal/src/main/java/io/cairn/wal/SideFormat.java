@@ -9,11 +9,11 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The byte format of side files, and the names of segment files.
+ * Defines the format of side files and the names of segment files.
  *
- * <p>A segment with base position {@code B} is two files: {@code B.log}, raw stream bytes, and {@code B.side}, which
- * tells where records end; {@code B} is written with 20 digits. A side file is a row of 32-byte slots, big-endian: one
- * header, an entry for each record, and once the segment is sealed a footer.
+ * <p>A segment with base position {@code B} consists of two files: {@code B.log}, the raw stream bytes, and
+ * {@code B.side}, an index of the record boundaries. {@code B} is written with 20 digits. A side file is a sequence of
+ * 32-byte big-endian slots: a header, one entry per record, and a footer once the segment is sealed.
  *
  * <pre>
  *   header                          entry                               footer
@@ -25,10 +25,10 @@ import org.jspecify.annotations.Nullable;
  *  28  u32 check                   28  u32 check
  * </pre>
  *
- * <p>The check is the crc32c of the base (u64) followed by the slot's first 28 bytes, so a slot of another segment is
- * no slot of this one. {@code unsynced} is the record's end less the position that was proven durable when the record
- * was appended, all ones if it does not fit: it lets recovery tell damage inside the durable part from a torn tail (see
- * {@link Recovery}). An entry never starts with a byte FF, a position being less than 2^63.
+ * <p>The check is the CRC32C of the base (u64) followed by the slot's first 28 bytes, so a slot from another segment is
+ * never valid in this one. {@code unsynced} is the record's end minus the durable position at the time of the append,
+ * or all ones if that does not fit. It lets recovery distinguish corruption of durable data from a torn tail (see
+ * {@link Recovery}). An entry never starts with the byte FF, because positions are less than 2^63.
  *
  * <p><i>Immutable.</i>
  */
@@ -44,7 +44,7 @@ final class SideFormat {
 
     private SideFormat() {}
 
-    /** What a side file's header says. */
+    /** The contents of a side file's header. */
     record Header(long base, long millis, int db) {}
 
     static String logName(long base) {
@@ -55,7 +55,7 @@ final class SideFormat {
         return String.format(Locale.ROOT, "%020d.side", base);
     }
 
-    /** The base position in a segment file's name, or -1 if it is not one. */
+    /** Parses the base position from a segment or side file name; returns -1 for any other name. */
     static long baseOf(String name) {
         Matcher matcher = NAME.matcher(name);
         if (!matcher.matches()) {
@@ -72,25 +72,25 @@ final class SideFormat {
         ByteBuffer slot = ByteBuffer.allocate(SLOT);
         slot.putInt(MAGIC).putInt(VERSION).putLong(header.base());
         slot.putLong(header.millis()).putInt(header.db());
-        return closed(slot, header.base());
+        return withCheck(slot, header.base());
     }
 
     static ByteBuffer footer(long base, long end, long entries) {
         ByteBuffer slot = ByteBuffer.allocate(SLOT);
         slot.putLong(FOOTER).putLong(end).putLong(entries).putInt(0);
-        return closed(slot, base);
+        return withCheck(slot, base);
     }
 
-    private static ByteBuffer closed(ByteBuffer slot, long base) {
+    private static ByteBuffer withCheck(ByteBuffer slot, long base) {
         return slot.putInt(check(base, slot, 0)).flip();
     }
 
     /**
-     * Reads a header.
+     * Parses a header.
      *
-     * @return null if the slot is no intact header
-     * @throws LogTooNewException if it is the header of a later format
-     * @throws CorruptLogException if it is intact but belongs to another segment
+     * @return null if the slot is not an intact header
+     * @throws LogTooNewException if the header has a later format version
+     * @throws CorruptLogException if the header is intact but belongs to another segment
      */
     static @Nullable Header parseHeader(String file, long base, ByteBuffer slot) throws IOException {
         if (slot.getInt(0) != MAGIC) {
@@ -110,7 +110,7 @@ final class SideFormat {
         return new Header(found, slot.getLong(16), slot.getInt(24));
     }
 
-    /** Whether the slot at {@code at} carries the right check for a segment with that base. */
+    /** Whether the slot at offset {@code at} has a valid checksum for a segment with the given base. */
     static boolean intact(long base, ByteBuffer slots, int at) {
         return slots.getInt(at + CHECKED) == check(base, slots, at);
     }
@@ -131,7 +131,7 @@ final class SideFormat {
     }
 
     /**
-     * Writes entries without allocating.
+     * Encodes entries without allocating.
      *
      * <p><i>Confined to the thread that appends.</i>
      */
@@ -139,7 +139,7 @@ final class SideFormat {
         private final CRC32C crc = new CRC32C();
         private final ByteBuffer slot = ByteBuffer.allocateDirect(8 + SLOT);
 
-        /** The checksum of a record that comes in two parts; their positions are left as they were. */
+        /** Computes the checksum of a record that consists of two buffers, leaving their positions unchanged. */
         int checksum(ByteBuffer prefix, ByteBuffer bytes) {
             crc.reset();
             update(prefix);
@@ -153,7 +153,7 @@ final class SideFormat {
             part.position(position);
         }
 
-        /** The slot to write, valid until the next call. */
+        /** Encodes an entry. The returned buffer is valid until the next call. */
         ByteBuffer entry(long base, long end, long millis, int checksum, int db, long durable) {
             slot.clear();
             slot.putLong(base).putLong(end).putLong(millis).putInt(checksum).putInt(db);

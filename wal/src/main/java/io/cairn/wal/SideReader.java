@@ -5,9 +5,10 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 
 /**
- * Reads the entries of one side file, in order or by search.
+ * Reads the entries of a side file, sequentially or by binary search.
  *
- * <p>The accessors describe the entry last read. Entry {@code i} is the i-th record of the segment, from 0.
+ * <p>The accessors describe the entry that was read last. Entry {@code i} belongs to record {@code i} of the segment,
+ * counting from 0.
  *
  * <p><i>Confined to the thread that opened it.</i>
  */
@@ -17,7 +18,7 @@ final class SideReader implements Closeable {
     private final LogFile file;
     private final long base;
     private final ByteBuffer chunk;
-    private long chunkFirst; // entry at the chunk's start
+    private long chunkFirst; // index of the first entry in the chunk
     private int chunkCount;
     private int at; // offset of the current slot in the chunk
 
@@ -35,10 +36,7 @@ final class SideReader implements Closeable {
         return new SideReader(directory.openRead(SideFormat.sideName(base)), base, 1);
     }
 
-    /**
-     * Moves to entry {@code index}; false if the file ends before the slot's end. Says nothing about the slot being
-     * intact.
-     */
+    /** Moves to slot {@code index} without validating it. Returns false if the file ends before the end of the slot. */
     boolean slot(long index) throws IOException {
         if (index < chunkFirst || index >= chunkFirst + chunkCount) {
             chunk.clear();
@@ -58,15 +56,15 @@ final class SideReader implements Closeable {
         if (slot(index) && isEntry()) {
             return;
         }
-        chunkCount = 0; // it may have been read, with those before it, while it was written
+        chunkCount = 0; // reread: the slot may have been read ahead while it was being written
         if (!slot(index) || !isEntry()) {
-            throw new CorruptLogException(file.name(), -1, "entry " + index + " is damaged or missing");
+            throw new CorruptLogException(file.name(), -1, "entry " + index + " is corrupt or missing");
         }
     }
 
     /**
-     * The first of {@code count} entries whose record ends at or after {@code position}; {@code count} if there is
-     * none.
+     * Finds the first of {@code count} entries whose record ends at or after {@code position}; returns {@code count} if
+     * there is none.
      */
     long search(long position, long count) throws IOException {
         long low = 0;

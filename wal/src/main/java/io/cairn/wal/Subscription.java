@@ -1,7 +1,7 @@
 package io.cairn.wal;
 
 /**
- * A listener's registration; closing it ends the calls, closing it again does nothing.
+ * The registration of a listener. Closing it unregisters the listener and is idempotent.
  *
  * <p><i>Thread-safe.</i>
  */

@@ -6,10 +6,10 @@ package io.cairn.wal;
  * <p><i>Immutable.</i>
  */
 public enum SyncPolicy {
-    /** A reply, and a byte to a replica, waits for the group fsync that covers it. */
+    /** Replies and replication wait for the group fsync that covers their writes. */
     ALWAYS,
-    /** One fsync a second while there is something to sync: a power cut loses about a second. */
+    /** One fsync per second while there is unsynced data. A power failure loses about one second of writes. */
     EVERYSEC,
-    /** The kernel decides; only full segments are synced, when they are sealed. */
+    /** Writeback is left to the kernel. Only full segments are synced, when they are sealed. */
     NO
 }

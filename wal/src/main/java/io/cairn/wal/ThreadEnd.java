@@ -1,14 +1,17 @@
 package io.cairn.wal;
 
 /**
- * Waits until a thread has ended, however often the waiting one is interrupted: what the thread uses is about to be closed.
+ * Joins a thread uninterruptibly, for callers that are about to close resources that the thread uses.
  *
  * <p><i>Thread-safe.</i>
  */
 public final class ThreadEnd {
     private ThreadEnd() {}
 
-    /** Returns when {@code thread} has ended, at once if it never began; an interrupt is kept for the caller. */
+    /**
+     * Waits until {@code thread} has terminated, or returns immediately if it was never started. Preserves the caller's
+     * interrupt status.
+     */
     public static void await(Thread thread) {
         boolean interrupted = false;
         while (thread.isAlive()) {

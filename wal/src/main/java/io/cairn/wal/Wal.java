@@ -14,29 +14,28 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * An append-only log of bytes in segments, whose positions are replication offsets.
+ * The write-ahead log: an append-only, segmented log of bytes whose positions are replication offsets.
  *
- * <p>A <i>position</i> is the number of stream bytes before it: position N lies after byte N, as the replication offset
- * N does. A <i>record</i> is the whole of what one append brought: one or more whole commands. These hold at any time:
+ * <p>A <i>position</i> is the number of stream bytes before it: position N lies after byte N, like replication offset
+ * N. A <i>record</i> is the data of one append: one or more complete commands. Invariants:
  *
  * <ul>
  *   <li>{@code start <= floor}, {@code start <= every pin}, {@code start <= durable <= end}.
- *   <li>A record is visible, to readers and after a crash of the process, from the moment that append returns; never in
- *       part.
- *   <li>Bytes below {@link #durable()} survive a power cut. {@code durable} moves only after data, side files and
- *       directory were all synced.
- *   <li>A reader gets no record that differs from its checksum, though sealed segments are not read when the log is opened:
- *       each is when the first reader comes to it.
- *   <li>After a failed sync, or a failed append that could not be undone, the log is <i>failed</i> for good: every
- *       later append and sync throws {@link LogFailedException}; reading goes on.
+ *   <li>A record is visible to readers, and survives a process crash, once its append returns. It is never partly
+ *       visible.
+ *   <li>Bytes below {@link #durable()} survive a power failure. {@code durable} advances only after the segment files,
+ *       the side files and the directory have been synced.
+ *   <li>Readers never get a record that fails its checksum. Sealed segments are verified on first use, not on open.
+ *   <li>After a failed sync, or a failed append that could not be rolled back, the WAL is permanently <i>failed</i>:
+ *       every later append and sync throws {@link LogFailedException}, but reads still work.
  * </ul>
  *
- * <p>Life: {@link #open} recovers (see {@link Recovery}), then appends and reads, then {@link #close} leaves a mark
- * that proves the end. Between the two the identity file names the kernel's boot, so that a torn tail is told from damage.
- * Opening keeps the ids: others may have seen bytes that were lost, so a writer {@link #identity(LogIdentity) begins
- * a new history} before.
+ * <p>Life cycle: {@link #open} runs {@link Recovery}, and {@link #close} records a clean shutdown and the end position.
+ * In between, the identity file holds the kernel's boot id, which helps to distinguish a torn tail from corruption.
+ * Opening keeps the replication ids. Other nodes may have seen bytes that were lost, so a writer must
+ * {@link #identity(LogIdentity) start a new history} before it appends.
  *
- * <p>The byte formats are those of {@link SideFormat} and {@link LogState}; {@code docs/formats.md} shows an example.
+ * <p>{@link SideFormat} and {@link LogState} define the file formats; {@code docs/formats.md} has an example.
  *
  * <pre>
  *   what                        guard
@@ -49,17 +48,17 @@ import org.slf4j.LoggerFactory;
  *   failure                     FailureLatch
  * </pre>
  *
- * <p>Appends are serialised by the caller; everything else may be called at any time.
+ * <p>The caller must serialize appends; all other methods may be called at any time.
  *
  * <p><i>Thread-safe.</i>
  */
 public final class Wal implements Closeable {
     private static final Logger logger = LoggerFactory.getLogger(Wal.class);
-    private static final ByteBuffer NOTHING = ByteBuffer.allocate(0);
+    private static final ByteBuffer EMPTY = ByteBuffer.allocate(0);
     private static final String LOCK = "lock";
     private static final int RECORD_BYTES_MAX = Integer.MAX_VALUE - 8;
 
-    /** Full segments that may wait for the sync thread before writers should. */
+    /** The number of full, unsynced segments at which writers should stall. */
     private static final int MAX_ROLLED = 4;
 
     private final Directory directory;
@@ -88,8 +87,8 @@ public final class Wal implements Closeable {
     private volatile SyncPolicy policy;
 
     private final LongAdder records = new LongAdder();
-    private boolean rollPending; // a roll failed: no record may be added to the full segment any more
-    private long recordedStart; // the start that the identity file names; guarded by stateLock
+    private boolean rollPending; // a roll failed, so the full segment must not receive more records
+    private long recordedStart; // the start stored in the identity file; guarded by stateLock
     private final LongAdder syncs = new LongAdder();
 
     Wal(
@@ -117,13 +116,13 @@ public final class Wal implements Closeable {
     }
 
     /**
-     * Opens the log in a directory, or makes one.
+     * Opens the WAL in a directory, or creates one.
      *
      * @param millis wall clock
-     * @param basePosition position before the first byte of a log that is made; of one that is there, all behind it must be: older
-     *     segments may have been deleted
-     * @param newId makes the id of a log that is made
-     * @throws CorruptLogException if the log is damaged in a way no crash explains; nothing was changed then
+     * @param basePosition the start position of a new WAL; an existing WAL must hold all data after this position, but
+     *     older segments may have been deleted
+     * @param newId supplies the replication id of a new WAL
+     * @throws CorruptLogException if the WAL is corrupt in a way that a crash cannot explain; no file is modified
      * @throws LogTooNewException if a later release wrote it
      */
     public static Wal open(
@@ -133,9 +132,9 @@ public final class Wal implements Closeable {
     }
 
     /**
-     * The same, for a log that continues a stream in which a database is selected already.
+     * Opens or creates a WAL that continues a stream in which a database is already selected.
      *
-     * @param baseDb database current in the stream at {@code basePosition}, -1 if none is
+     * @param baseDb database selected in the stream at {@code basePosition}, or -1 if none
      */
     public static Wal open(
             Directory directory,
@@ -157,21 +156,21 @@ public final class Wal implements Closeable {
         }
     }
 
-    // ---- what it is
+    // ---- state
 
-    /** What opening it found. */
+    /** The result of recovery when this WAL was opened. */
     public RecoveryReport recovery() {
         return recovery;
     }
 
-    /** The history its bytes belong to. */
+    /** The current and former replication ids. */
     public LogIdentity identity() {
         return identity;
     }
 
     /**
-     * Changes the history; durable, with all bytes appended so far, when it returns. Former ids are kept as far back as
-     * the log reaches.
+     * Changes the replication ids. On return, the change and all previous appends are durable. Former ids that end
+     * before the start of the WAL are dropped.
      */
     public void identity(LogIdentity next) throws IOException {
         synchronized (stateLock) {
@@ -180,18 +179,18 @@ public final class Wal implements Closeable {
             writeState(LogState.Status.OPEN, policy, next);
         }
         logger.info(
-                "log identity changed, id={} previous={} previousEnd={}",
+                "WAL replication id changed, id={} previous={} previousEnd={}",
                 next.id(),
                 next.previousId(),
                 next.previousEnd());
     }
 
-    /** When appended bytes are synced. */
+    /** The current sync policy. */
     public SyncPolicy policy() {
         return policy;
     }
 
-    /** Changes when appended bytes are synced; {@link GroupSync} acts on it from its next batch. */
+    /** Changes the sync policy. {@link GroupSync} applies it from its next iteration. */
     public void policy(SyncPolicy next) throws IOException {
         synchronized (stateLock) {
             if (next == policy) {
@@ -201,41 +200,41 @@ public final class Wal implements Closeable {
             requireUsable();
             writeState(LogState.Status.OPEN, next, identity);
             policy = next;
-            sync(); // what was appended under the old policy meanwhile
+            sync(); // covers concurrent appends under the old policy
         }
     }
 
-    /** Oldest position held. */
+    /** The oldest retained position. */
     public long start() {
         return pins.start();
     }
 
-    /** Position after the last appended byte. */
+    /** The position after the last appended byte. */
     public long end() {
         return end;
     }
 
-    /** Position up to which all bytes are proven to be on stable storage. */
+    /** The position up to which all bytes are known to be on stable storage. */
     public long durable() {
         return durable;
     }
 
-    /** Position up to which a replica may be served under the present sync policy. */
+    /** The position up to which data may be sent to replicas under the current sync policy. */
     public long replicable() {
         return policy == SyncPolicy.ALWAYS ? durable : end;
     }
 
-    /** Number of segments. */
+    /** The number of segments. */
     public int segments() {
         return segments.all().length;
     }
 
-    /** Records appended since the log was opened. */
+    /** The number of records appended since the WAL was opened. */
     public long records() {
         return records.sum();
     }
 
-    /** Group syncs done since the log was opened. */
+    /** The number of group syncs since the WAL was opened. */
     public long syncs() {
         return syncs.sum();
     }
@@ -245,15 +244,15 @@ public final class Wal implements Closeable {
     /**
      * Appends all remaining bytes of {@code bytes} as one record and returns the new end.
      *
-     * @param streamDb database current in the stream after the record, -1 if none was selected yet
-     * @param recordMillis wall clock, for lag and retention
-     * @throws LogFailedException if an earlier failure stopped the log
-     * @throws RecordInDoubtException if the record could not be written and something of it stays; the log has failed then
-     * @throws IOException if the record could not be written, for want of space for instance; nothing of it stays, nor
-     *     after an {@link Error}
+     * @param streamDb database selected in the stream after the record, or -1 if none is selected yet
+     * @param recordMillis the record's timestamp, used for lag and retention
+     * @throws LogFailedException if an earlier failure stopped the WAL
+     * @throws RecordInDoubtException if the write failed and could not be rolled back; the WAL is then failed
+     * @throws IOException if the write failed, for example on a full disk; it is rolled back, as it is after an
+     *     {@link Error}
      */
     public long append(ByteBuffer bytes, int streamDb, long recordMillis) throws IOException {
-        return append(NOTHING, bytes, streamDb, recordMillis);
+        return append(EMPTY, bytes, streamDb, recordMillis);
     }
 
     /** Appends two buffers as one record, as {@link #append(ByteBuffer, int, long)} does. */
@@ -261,10 +260,10 @@ public final class Wal implements Closeable {
         requireUsable();
         long length = (long) prefix.remaining() + bytes.remaining();
         if (length == 0 || length > RECORD_BYTES_MAX) {
-            throw new IllegalArgumentException("a record of " + length + " bytes");
+            throw new IllegalArgumentException("invalid record length: " + length + " bytes");
         }
         dropParts();
-        Segment active = roomFor(length);
+        Segment active = segmentFor(length);
         int prefixPosition = prefix.position();
         int bytesPosition = bytes.position();
         try {
@@ -286,28 +285,29 @@ public final class Wal implements Closeable {
         return after;
     }
 
-    private Segment roomFor(long length) throws IOException {
+    private Segment segmentFor(long length) throws IOException {
         Segment active = segments.active();
-        boolean isFull = active.bytes() + length > segmentBytes || active.base() < soundFrom(); // or nobody can read it
+        // A corrupt segment counts as full, because records appended to it could not be read.
+        boolean isFull = active.bytes() + length > segmentBytes || active.base() < soundFrom();
         return rollPending || (active.bytes() > 0 && isFull) ? roll(active) : active;
     }
 
     /**
-     * Writes a part of a record that is too large to be held in memory until it is whole. Nobody sees it before {@link
-     * #completeParts}; until then it is lost with the process, with the next {@link #append}, or by {@link #dropParts}.
+     * Writes part of a record that is too large to buffer in memory. The record is invisible until
+     * {@link #completeParts}; before that, a crash, an {@link #append} or {@link #dropParts} discards it.
      *
-     * @param moreAtLeast bytes that the record is known to have behind this part
-     * @throws IOException if it could not be written; nothing of the record stays
+     * @param minRemainingBytes a lower bound on the number of bytes that follow this part
+     * @throws IOException if the write failed; the entire record is discarded
      */
-    public void appendPart(ByteBuffer part, long moreAtLeast) throws IOException {
+    public void appendPart(ByteBuffer part, long minRemainingBytes) throws IOException {
         requireUsable();
         Segment active = segments.active();
         if (active.parts() + part.remaining() > RECORD_BYTES_MAX) {
             dropParts();
-            throw new IOException("a record of more than " + RECORD_BYTES_MAX + " bytes");
+            throw new IOException("record is longer than " + RECORD_BYTES_MAX + " bytes");
         }
         if (active.parts() == 0) {
-            active = roomFor(part.remaining() + moreAtLeast);
+            active = segmentFor(part.remaining() + minRemainingBytes);
         }
         try {
             active.appendPart(part);
@@ -317,7 +317,7 @@ public final class Wal implements Closeable {
         }
     }
 
-    /** Appends what came in parts as one record, as {@link #append(ByteBuffer, int, long)} does. */
+    /** Publishes the written parts as one record, as {@link #append(ByteBuffer, int, long)} does. */
     public long completeParts(int streamDb, long recordMillis) throws IOException {
         requireUsable();
         Segment active = segments.active();
@@ -333,7 +333,7 @@ public final class Wal implements Closeable {
         return added(active);
     }
 
-    /** Forgets the parts of a record that does not become whole; without any it does nothing. */
+    /** Discards the parts of an incomplete record, if there are any. */
     public void dropParts() throws IOException {
         Segment active = segments.active();
         if (active.parts() > 0) {
@@ -356,8 +356,8 @@ public final class Wal implements Closeable {
     }
 
     private Segment roll(Segment full) throws IOException {
-        rollPending =
-                true; // what a failed creation leaves behind bears this base, so the full segment must stay as it is
+        // Files left by a failed creation are named after the full segment's end, so that end must not move.
+        rollPending = true;
         Segment next = Segment.create(directory, new SideFormat.Header(full.end(), full.millis(), full.db()));
         directoryDirty = true;
         segments.add(next);
@@ -366,14 +366,14 @@ public final class Wal implements Closeable {
     }
 
     /**
-     * Whether syncs do not keep up with appends. These go on all the same, since an appender holds locks; a caller that is to append, and
-     * holds none, waits until this is over.
+     * Whether syncing lags too far behind appending. Appends still succeed, because appenders hold locks. A caller that
+     * is about to append and holds no lock should wait until this returns false.
      */
     public boolean isBehind() {
         return rolled() >= MAX_ROLLED && failure.first() == null && !closed;
     }
 
-    /** Number of full segments that are not sealed yet; {@link #sync} seals them. */
+    /** The number of full segments that are not yet sealed; {@link #sync} seals them. */
     public int rolled() {
         return segments.rolled();
     }
@@ -381,10 +381,10 @@ public final class Wal implements Closeable {
     // ---- durability
 
     /**
-     * Makes everything appended before the call durable; callers that come while one is at work share the next sync.
+     * Makes all previous appends durable. Callers that arrive while a sync is in progress share the next one.
      *
-     * @throws LogFailedException if this or an earlier sync failed: what is on disk is unknown then, and trying again
-     *     would prove nothing
+     * @throws LogFailedException if this or an earlier sync failed; the state on disk is then unknown, and a successful
+     *     retry would prove nothing
      */
     public void sync() throws IOException {
         long target = end;
@@ -402,7 +402,7 @@ public final class Wal implements Closeable {
 
     private void syncAll() throws IOException {
         long target = end;
-        Segment[] all = segments.all(); // read after end: holds every segment up to target
+        Segment[] all = segments.all(); // read after end, so it covers all data up to target
         try {
             if (directoryDirty) {
                 directoryDirty = false;
@@ -414,7 +414,8 @@ public final class Wal implements Closeable {
                     seal(all[i]);
                 }
             }
-        } catch (IOException | RuntimeException | Error e) { // an error may have taken a failed sync's place
+        // An Error or RuntimeException may be hiding a failed sync.
+        } catch (IOException | RuntimeException | Error e) {
             throw fail(e);
         }
         durable = target;
@@ -422,12 +423,12 @@ public final class Wal implements Closeable {
         onDurable.each(listener -> listener.accept(target));
     }
 
-    /** Adds the footer; a full disk only puts that off, since the segment itself is durable. */
+    /** Writes the footer. A full disk only postpones this, because the segment's data is already durable. */
     private void seal(Segment segment) throws IOException {
         try {
             segment.writeFooter();
         } catch (IOException e) {
-            logger.warn("segment not sealed, base={} reason={}", segment.base(), e.toString());
+            logger.warn("cannot seal WAL segment, base={} reason={}", segment.base(), e.toString());
             return;
         }
         segment.seal();
@@ -441,11 +442,11 @@ public final class Wal implements Closeable {
     private void requireUsable() throws IOException {
         failure.requireNone();
         if (closed) {
-            throw new IOException("The log is closed");
+            throw new IOException("The WAL is closed");
         }
     }
 
-    /** The first storage failure, which stopped the log; null while all is well. */
+    /** The storage failure that stopped the WAL, or null if there was none. */
     public @Nullable IOException failure() {
         return failure.first();
     }
@@ -455,15 +456,12 @@ public final class Wal implements Closeable {
         return onAppend.add(listener);
     }
 
-    /**
-     * Calls {@code listener} with the new durable position, in rising order, on the thread that synced; it must not
-     * block.
-     */
+    /** Calls {@code listener} on the syncing thread with each new durable position, in order; it must not block. */
     public Subscription onDurable(LongConsumer listener) {
         return onDurable.add(listener);
     }
 
-    /** Calls {@code listener} once, when the log fails, on the thread that met the failure. */
+    /** Calls {@code listener} once when the WAL fails, on the thread that detected the failure. */
     public Subscription onFailure(Consumer<IOException> listener) {
         return failure.add(listener);
     }
@@ -471,7 +469,7 @@ public final class Wal implements Closeable {
     // ---- reading
 
     /**
-     * A reader of all appended bytes from {@code position} on.
+     * Opens a reader of all bytes from {@code position} onwards.
      *
      * @throws LogTruncatedException if the position is below {@link #start}
      * @throws IllegalArgumentException if it is beyond {@link #end}
@@ -480,57 +478,57 @@ public final class Wal implements Closeable {
         return new WalReader(this, position, this::end);
     }
 
-    /** The same for a replica, which reads up to {@link #replicable}. */
+    /** Like {@link #reader}, but reads only up to {@link #replicable}. */
     public WalReader replicaReader(long position) throws IOException {
         return new WalReader(this, position, this::replicable);
     }
 
     /**
-     * Checks the records from the one on that the byte after {@code position} belongs to, up to the present end, unless that was done
-     * since the log was opened.
+     * Verifies the checksums from the record that contains the byte after {@code position} to the current end, skipping
+     * records that are already verified.
      *
-     * @throws CorruptLogException at the first damaged one
+     * @throws CorruptLogException at the first corrupt record
      */
     public void verify(long position) throws IOException {
         checks.checkAll(position, end);
     }
 
     /**
-     * The same, up to the end of the segment that holds the byte. It may read the whole segment.
+     * Like {@link #verify}, but stops at the end of the segment. It may read the entire segment.
      *
-     * @throws CorruptLogException if one is damaged; {@link #soundFrom} lies behind it then
+     * @throws CorruptLogException if a record is corrupt; {@link #soundFrom} then moves past the segment
      */
     public void verifySegment(long position) throws IOException {
         checks.check(position);
     }
 
-    /** Position from which on no damage is known: a reader that needs bytes before it must not be served from the log. */
+    /**
+     * The position from which no corruption is known. A replica that needs earlier bytes must not be served from the
+     * WAL.
+     */
     public long soundFrom() {
         return checks.soundFrom();
     }
 
-    /**
-     * Database current in the stream after the last record that ends at or before {@code position}, -1 if none was
-     * selected.
-     */
+    /** The database selected in the stream at the last record boundary at or before {@code position}, or -1 if none. */
     public int streamDbAt(long position) throws IOException {
         return lookup.boundaryBefore(position).db();
     }
 
     /**
-     * Wall clock of the record that contains or ends at {@code position}; at {@link #start} that of the record before
-     * it, 0 if there never was one.
+     * The timestamp of the record that contains or ends at {@code position}. At {@link #start} it is the timestamp of
+     * the preceding record, or 0 if there never was one.
      */
     public long millisAt(long position) throws IOException {
         return lookup.millisAt(position);
     }
 
-    /** As {@link #millisAt}, for one position after another. */
+    /** Creates a cursor that answers {@link #millisAt} efficiently for increasing positions. */
     public RecordClock clock() {
         return new RecordClock(this);
     }
 
-    /** Where the last record ends that ends at or before {@code position}; the log's start if there is none. */
+    /** The last record boundary at or before {@code position}, or the start of the WAL if there is none. */
     public long boundaryBefore(long position) throws IOException {
         return lookup.boundaryBefore(position).position();
     }
@@ -550,7 +548,7 @@ public final class Wal implements Closeable {
     // ---- retention
 
     /**
-     * Keeps everything after {@code position} until the pin moves on or is closed.
+     * Retains all data after {@code position} for a replica, until the pin is advanced or closed.
      *
      * @throws LogTruncatedException if the position is below {@link #start}
      */
@@ -559,68 +557,68 @@ public final class Wal implements Closeable {
     }
 
     /**
-     * The same for somebody who only reads.
+     * Like {@link #pin(long)}, but also for readers that are not replicas.
      *
-     * @param isReplica whether it could take this node's place once it has read on
+     * @param isReplica whether the reader could replace this node once it has caught up
      */
     public Pin pin(long position, boolean isReplica) throws LogTruncatedException {
         if (position > end) {
-            throw new IllegalArgumentException("a pin at " + position + " beyond the end " + end);
+            throw new IllegalArgumentException("pin position " + position + " is beyond the end " + end);
         }
         return pins.add(position, isReplica);
     }
 
-    /** The pins there are. */
+    /** A snapshot of the current pins. */
     public List<Pin> pins() {
         return pins.all();
     }
 
     /**
-     * Tells that recovery needs nothing before {@code position}; a lower one than before changes nothing. Until told,
-     * everything is needed.
+     * Raises the floor: recovery needs no data before {@code position}. Lower values are ignored. Until the first call,
+     * all data is needed.
      */
     public void floor(long position) {
         pins.floor(Math.min(position, end));
     }
 
-    /** What recovery needs nothing before. */
+    /** The position before which recovery needs no data. */
     public long floor() {
         return pins.floor();
     }
 
-    /** Changes what {@link #retain} keeps; see {@link WalOptions}. */
+    /** Changes the retention size and time; see {@link WalOptions}. */
     public void retention(long bytes, long millis) {
         retention.change(bytes, millis);
     }
 
-    /** Syncs and keeps as another log does, which this one replaces. */
+    /** Adopts the sync policy and retention settings of another WAL, which this one replaces. */
     public void behaveAs(Wal other) throws IOException {
         policy(other.policy());
         retention.changeTo(other.retention);
     }
 
-    /** Bytes that {@link #retain} keeps; 0 for all. */
+    /** The retention size in bytes; 0 means unlimited. */
     public long retentionBytes() {
         return retention.bytes();
     }
 
-    /** Deletes the oldest sealed segments that neither retention, floor nor a pin asks to keep. */
+    /** Deletes the oldest sealed segments that are not protected by the retention settings, the floor or a pin. */
     public void retain(long nowMillis) throws IOException {
         retain(nowMillis, 0);
     }
 
     /**
-     * The same, but what retention would keep goes too, the oldest first, until {@code missingBytes} of disk are given back. Floor and
-     * pins keep what they keep.
+     * Like {@link #retain(long)}, but overrides the retention settings, oldest segment first, until
+     * {@code missingBytes} of disk space are freed. The floor and the pins are still respected.
      */
     public void retain(long nowMillis, long missingBytes) throws IOException {
         synchronized (stateLock) {
             requireUsable();
-            long proven = durable; // segments are sealed a little before
+            long proven = durable; // a segment is sealed shortly before durable advances
             long next = pins.raiseStart(
                     limit -> retention.choose(segments.all(), end, Math.min(limit, proven), nowMillis, missingBytes));
             if (next > recordedStart) {
-                logger.info("log start moved, from={} to={} end={}", recordedStart, next, end);
+                logger.info("deleting old WAL segments, from={} to={} end={}", recordedStart, next, end);
                 writeState(LogState.Status.OPEN, policy, identity);
             }
             retention.delete(segments.removeBefore(next));
@@ -636,19 +634,19 @@ public final class Wal implements Closeable {
         try {
             LogState.publish(directory);
         } catch (IOException e) {
-            throw fail(e); // which of the two states is on disk is unknown
+            throw fail(e); // either version of the identity file may be on disk
         }
         recordedStart = start;
         identity = kept;
     }
 
     /**
-     * Makes a log in an empty directory that holds what this one holds up to a position, which may be within a record. Files
-     * of whole segments are shared. Nothing may be appended meanwhile. Of a log that has failed, what it does not know to be on disk is read
-     * and written once more: opening the copy tells whether all of it is good.
+     * Copies this WAL up to a position, which may lie within a record, into an empty directory. Complete segments are
+     * hard-linked. No append may run concurrently. If this WAL has failed, data that is not known to be durable is read
+     * and written again; opening the copy verifies it.
      *
-     * @param dbAtEnd database current in the stream at {@code to}
-     * @throws IOException if it could not be made; what is there then is no log
+     * @param dbAtEnd database selected in the stream at {@code to}
+     * @throws IOException if the copy failed; the target then holds no valid WAL
      */
     public void copyTo(Directory target, long to, int dbAtEnd, LogIdentity next) throws IOException {
         lookup.check(to);
@@ -663,11 +661,11 @@ public final class Wal implements Closeable {
         }
     }
 
-    // ---- end of life
+    // ---- closing
 
     /**
-     * Syncs, and leaves the mark that proves the end; no append may be under way. A failed log gets another mark: that the page
-     * cache does not prove the end either.
+     * Syncs and records a clean shutdown; no append may be in progress. A failed WAL instead records that the next
+     * recovery must not trust the page cache.
      */
     @Override
     public void close() throws IOException {
@@ -680,7 +678,7 @@ public final class Wal implements Closeable {
                     synchronized (syncLock) {
                         dropParts();
                         directoryDirty |= rollPending && Segment.removeUnfinished(directory, end);
-                        syncAll(); // even if all is durable: a failed append may have been undone since
+                        syncAll(); // even if all is durable: a failed append may have been rolled back since
                         closed = true;
                     }
                     writeState(LogState.Status.CLOSED, policy, identity);
@@ -695,6 +693,6 @@ public final class Wal implements Closeable {
                 lock.close();
             }
         }
-        logger.info("log closed, id={} start={} end={} durable={}", identity.id(), start(), end, durable);
+        logger.info("WAL closed, id={} start={} end={} durable={}", identity.id(), start(), end, durable);
     }
 }

@@ -7,11 +7,12 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the bytes of a log from a position on, and goes on as more are appended.
+ * Reads a WAL from a position onwards and follows its tail.
  *
- * <p>It holds the segment it stands in, so retention never takes bytes from under it there; to be sure of what follows,
- * its owner holds a {@link Pin}. What was in the log when it was opened is compared with its checksums before the first reader
- * gets it: {@link #read} does that itself, {@link #next} leaves it to a thread that may wait for the disk.
+ * <p>The reader keeps its current segment open, so retention cannot remove the bytes that it is reading. To protect
+ * later segments, the owner must hold a {@link Pin}. Data that existed when the WAL was opened is verified against its
+ * checksums before it is first returned: {@link #read} does this itself, whereas {@link #next} leaves it to a thread
+ * that may block on disk I/O.
  *
  * <p><i>Confined to the feeder's thread.</i>
  */
@@ -22,49 +23,49 @@ public final class WalReader implements Closeable {
     private @Nullable Segment segment;
     private @Nullable LogFile file;
 
-    /** @param limit how far it may read at the moment */
+    /** @param limit supplies the position up to which reading is currently allowed */
     WalReader(Wal wal, long position, LongSupplier limit) throws IOException {
         wal.lookup().check(position);
         this.wal = wal;
         this.limit = limit;
         this.position = position;
-        enter();
+        openSegment();
     }
 
-    /** Position of the next byte to read. */
+    /** The position of the next byte to read. */
     public long position() {
         return position;
     }
 
-    /** Bytes that can be read now. */
+    /** The number of bytes that can be read now. */
     public long available() {
         return Math.max(0, limit.getAsLong() - position);
     }
 
     /**
-     * Reads what is there into {@code dst}; returns the number of bytes, 0 if nothing is new.
+     * Reads available bytes into {@code dst} and returns their number, which is 0 if there are none.
      *
-     * @throws CorruptLogException if it is damaged
+     * @throws CorruptLogException if the data is corrupt
      */
     public int read(ByteBuffer dst) throws IOException {
         int total = 0;
         while (dst.hasRemaining()) {
-            int length = stretch(dst.remaining());
+            int length = contiguousBytes(dst.remaining());
             if (length == 0) {
                 break;
             }
             if (!segment().isChecked(position)) {
                 wal.verifySegment(position);
             }
-            int whole = dst.limit();
+            int originalLimit = dst.limit();
             dst.limit(dst.position() + length);
             try {
                 int n = file().readFully(dst, position - segment().base());
                 if (n < length) {
-                    throw new CorruptLogException(file().name(), position, "segment file is shorter than the log");
+                    throw new CorruptLogException(file().name(), position, "segment file is shorter than expected");
                 }
             } finally {
-                dst.limit(whole);
+                dst.limit(originalLimit);
             }
             position += length;
             total += length;
@@ -73,14 +74,14 @@ public final class WalReader implements Closeable {
     }
 
     /**
-     * The next stretch of at most {@code maxBytes} as a file region, which the caller releases; null if nothing is new, or if
-     * it has to be checked first (see {@link #unchecked}).
+     * Returns up to {@code maxBytes} as a file region, which the caller must release. Returns null if no bytes are
+     * available or if they must be verified first (see {@link #unchecked}).
      */
     public @Nullable Region next(int maxBytes) throws IOException {
         if (maxBytes < 1) {
             throw new IllegalArgumentException("maxBytes " + maxBytes + " is not positive");
         }
-        int length = stretch(maxBytes);
+        int length = contiguousBytes(maxBytes);
         if (length == 0 || !segment().isChecked(position)) {
             return null;
         }
@@ -92,8 +93,9 @@ public final class WalReader implements Closeable {
     }
 
     /**
-     * A position to call {@link Wal#verifySegment} with before {@link #next} can go on: here, or where the next segment begins, so
-     * that it can be checked while this one is sent; -1 if there is nothing to check.
+     * The position to pass to {@link Wal#verifySegment} before {@link #next} can continue, or -1 if nothing needs
+     * verifying. It is either the current position or the base of the next segment, which can then be verified while
+     * this one is sent.
      */
     public long unchecked() throws IOException {
         if (position >= wal.recovery().end()) {
@@ -103,41 +105,41 @@ public final class WalReader implements Closeable {
         if (!here.isChecked(position)) {
             return position;
         }
-        long behind = here.end();
-        Segment next = wal.segmentList().holder(behind);
-        return next == null || next.isChecked(behind) ? -1 : behind;
+        long nextBase = here.end();
+        Segment next = wal.segmentList().containing(nextBase);
+        return next == null || next.isChecked(nextBase) ? -1 : nextBase;
     }
 
-    /** Length of what can be read now in one piece, moving on to the next segment where one ends. */
-    private int stretch(int maxBytes) throws IOException {
+    /** The number of contiguous bytes that can be read now. Moves to the next segment at the end of the current one. */
+    private int contiguousBytes(int maxBytes) throws IOException {
         long upTo = limit.getAsLong();
         if (position >= upTo) {
             return 0;
         }
         if (position >= segment().end()) {
-            leave();
-            enter();
+            releaseSegment();
+            openSegment();
         }
         return (int) Math.min(maxBytes, Math.min(upTo, segment().end()) - position);
     }
 
-    private void enter() throws IOException {
-        Segment holder = wal.lookup().holder(position);
+    private void openSegment() throws IOException {
+        Segment containing = wal.lookup().containing(position);
         LogFile opened;
         try {
-            opened = holder.acquire();
+            opened = containing.acquire();
         } catch (CorruptLogException e) {
-            wal.checks().damaged(holder, e);
+            wal.checks().damaged(containing, e);
             throw e;
         }
         if (opened == null) {
             throw new LogTruncatedException(position, wal.start());
         }
-        segment = holder;
+        segment = containing;
         file = opened;
     }
 
-    private void leave() throws IOException {
+    private void releaseSegment() throws IOException {
         Segment left = segment;
         segment = null;
         file = null;
@@ -162,6 +164,6 @@ public final class WalReader implements Closeable {
 
     @Override
     public void close() throws IOException {
-        leave();
+        releaseSegment();
     }
 }

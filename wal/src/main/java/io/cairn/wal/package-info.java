@@ -1,10 +1,11 @@
 /**
- * A segmented log of bytes that is at once durability log, replication stream and replication backlog.
+ * The write-ahead log (WAL): a segmented log of bytes that also serves as the replication stream and the replication
+ * backlog.
  *
- * <p>{@link io.cairn.wal.Wal} is the centre: it appends records, syncs them in groups, recovers after a crash, keeps
- * what retention and pins ask for and hands out tail readers. A position in the log is the replication offset. Files
- * are reached through {@link io.cairn.wal.Directory} only, so that every failure of a disk can be simulated. Nothing
- * here knows of commands, of the row store or of sockets; every other module may use it.
+ * <p>{@link io.cairn.wal.Wal} is the central class. It appends records, syncs them in groups, recovers after a crash,
+ * deletes old segments as retention and pins allow, and creates readers that follow the tail. A WAL position is a
+ * replication offset. All file access goes through {@link io.cairn.wal.Directory}, so that tests can simulate any disk
+ * failure. This package does not depend on commands, the row store or sockets; every other module may use it.
  */
 @NullMarked
 package io.cairn.wal;

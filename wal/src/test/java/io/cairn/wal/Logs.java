@@ -66,7 +66,7 @@ final class Logs {
         long position = from;
         try (WalReader reader = wal.reader(from)) {
             while (position < wal.end()) {
-                Segment segment = wal.lookup().holder(position);
+                Segment segment = wal.lookup().containing(position);
                 try (SideReader entries = Objects.requireNonNull(segment.readEntries())) {
                     long first = entries.search(position + 1, segment.entries());
                     for (long i = first; i < segment.entries(); i++) {
