@@ -1,25 +1,27 @@
 package io.cairn.replication;
 
 /**
- * Capabilities of ours, which a replica tells with {@code REPLCONF capa}: Redis passes over those that it does not know.
+ * Cairn-specific capabilities that a replica announces with {@code REPLCONF capa}. Redis ignores unknown capabilities.
  *
  * <p><i>Immutable.</i>
  */
 public final class Capabilities {
-    /** Hashes of which fields expire are understood. */
+    /** The replica can load hashes with field expiration. */
     public static final String FIELD_EXPIRY = "field-expiry";
 
     /**
-     * {@code +CONTINUE id} may be followed by former ids, each as {@code id:end}: those that are valid at the replica's
-     * position and behind it. This capability itself is answered with {@code +OK id} and all former ids.
+     * The replica accepts former ids after {@code +CONTINUE id}, each as {@code id:end}: those that are valid at or
+     * after its position. The primary answers this capability itself with {@code +OK id} followed by all former ids.
      */
     public static final String FORMER_IDS = "former-ids";
 
-    /** Begins a capability that ends with a replication id: the replica's position is valid under that one, too. */
+    /**
+     * The prefix of a capability that names an additional replication id under which the replica's position is valid.
+     */
     public static final String ID = "id:";
 
-    /** So many ids are told, and heard. */
-    public static final int IDS_MOST = 100;
+    /** The maximum number of ids that are sent or accepted. */
+    public static final int MAX_IDS = 100;
 
     private Capabilities() {}
 }

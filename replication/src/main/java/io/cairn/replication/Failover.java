@@ -2,7 +2,7 @@ package io.cairn.replication;
 
 import io.cairn.engine.Engine;
 import io.cairn.replication.primary.ReplicaFeed;
-import io.cairn.replication.replica.Successor;
+import io.cairn.replication.replica.TakeOverListener;
 import java.util.concurrent.Executor;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -10,22 +10,23 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A planned change of roles: this primary holds its writers, waits until a replica has everything, and follows it.
+ * A coordinated failover (the FAILOVER command): this primary pauses writes, waits until a replica has caught up, and
+ * then becomes a replica of it.
  *
  * <pre>
- *   from          on                                        to
- *   NONE          {@link #begin}                            WAIT_FOR_SYNC   clients that write wait from now on
- *   WAIT_FOR_SYNC a replica has acknowledged the log's end   IN_PROGRESS     this node asks it to take over: PSYNC .. FAILOVER
- *   WAIT_FOR_SYNC time is over                              NONE, or IN_PROGRESS if forced
- *   IN_PROGRESS   the replica has taken over                 NONE            clients go on, and are told that this is a replica
- *   IN_PROGRESS   the replica refuses                        NONE            this node is a primary again
- *   any           {@link #abort}                            NONE            the same
+ *   from           event                               to             effect
+ *   NONE           {@link #begin}                      WAIT_FOR_SYNC  writes are paused
+ *   WAIT_FOR_SYNC  a replica acknowledges the WAL end  IN_PROGRESS    PSYNC ... FAILOVER is sent to it
+ *   WAIT_FOR_SYNC  timeout                             NONE, or IN_PROGRESS if forced
+ *   IN_PROGRESS    the replica has taken over          NONE           clients resume and find a replica
+ *   IN_PROGRESS    the replica refuses                 NONE           this node is a primary again
+ *   any            {@link #abort}                      NONE           this node is a primary again
  * </pre>
  *
  * <p><i>Thread-safe.</i>
  */
 public final class Failover {
-    /** States. */
+    /** The states of a failover. */
     public enum State {
         NONE("no-failover"),
         WAIT_FOR_SYNC("waiting-for-sync"),
@@ -37,25 +38,25 @@ public final class Failover {
             this.infoName = infoName;
         }
 
-        /** Name in INFO. */
+        /** The name shown in INFO. */
         public String infoName() {
             return infoName;
         }
     }
 
-    /** What a failover does to the node's clients. */
+    /** Controls this node's clients during a failover. */
     public interface Clients {
-        /** Has clients that write wait, or lets them go on. No write is under way when it returns. */
+        /** Pauses or resumes writes. When pausing, no write is in progress once the call returns. */
         void hold(boolean on);
     }
 
     /**
-     * What is asked for.
+     * The arguments of FAILOVER.
      *
-     * @param host the replica that is to take over; null for whichever is the first to have everything
-     * @param port its port
-     * @param isForced whether it takes over when time is over, whatever it lacks
-     * @param timeoutMillis how long to wait for it; 0 for ever
+     * @param host the target replica, or null for the first one that catches up
+     * @param port the target's port
+     * @param isForced whether the target takes over after the timeout even if it has not caught up
+     * @param timeoutMillis how long to wait for the target; 0 means no timeout
      */
     public record Request(@Nullable String host, int port, boolean isForced, long timeoutMillis) {}
 
@@ -69,9 +70,9 @@ public final class Failover {
     private volatile State state = State.NONE;
     private Request request = new Request(null, 0, false, 0);
     private long deadlineMillis;
-    private volatile long attempt; // changed under the guard
+    private volatile long attempt; // written only while holding this object's monitor
 
-    /** @param threads runs tasks that may wait, each on a thread of its own */
+    /** @param threads runs tasks that may block, each on its own thread */
     public Failover(
             Engine engine, Replication replication, Clients clients, Executor threads, LongSupplier wallMillis) {
         this.engine = engine;
@@ -81,22 +82,23 @@ public final class Failover {
         this.wallMillis = wallMillis;
     }
 
-    /** State. */
+    /** The current state. */
     public State state() {
         return state;
     }
 
-    /** Begins; this node is a primary with replicas, and no failover is under way. */
-    public synchronized void begin(Request wanted) {
-        request = wanted;
-        deadlineMillis = wanted.timeoutMillis() == 0 ? Long.MAX_VALUE : wallMillis.getAsLong() + wanted.timeoutMillis();
+    /** Starts a failover. This node must be a primary with replicas, and no failover may be in progress. */
+    public synchronized void begin(Request requested) {
+        request = requested;
+        deadlineMillis =
+                requested.timeoutMillis() == 0 ? Long.MAX_VALUE : wallMillis.getAsLong() + requested.timeoutMillis();
         attempt++;
         replication.feeds().quiet(true);
         clients.hold(true);
         state(State.WAIT_FOR_SYNC, "offset=" + engine.offset());
     }
 
-    /** Ends it, and makes this node the primary again; false if there is none. */
+    /** Aborts the failover and makes this node the primary again. Returns false if none is in progress. */
     public boolean abort(String reason) {
         synchronized (this) {
             if (state == State.NONE) {
@@ -117,28 +119,28 @@ public final class Failover {
         clients.hold(false);
     }
 
-    /** Time passes. */
+    /** Checks whether a replica has caught up or the timeout has expired. Called periodically. */
     public synchronized void tick() {
         if (state != State.WAIT_FOR_SYNC) {
             return;
         }
-        boolean isLate = wallMillis.getAsLong() >= deadlineMillis;
+        boolean timedOut = wallMillis.getAsLong() >= deadlineMillis;
         ReplicaFeed ready = ready();
         String host = request.host();
         if (ready != null) {
             handOver(ready.host(), ready.hello().listeningPort());
-        } else if (isLate && request.isForced() && host != null) {
+        } else if (timedOut && request.isForced() && host != null) {
             handOver(host, request.port());
-        } else if (isLate) {
+        } else if (timedOut) {
             attempt++;
-            end("no replica had everything in time");
+            end("no replica caught up before the timeout");
         }
     }
 
     private @Nullable ReplicaFeed ready() {
         for (ReplicaFeed feed : replication.feeds().all()) {
-            boolean isWanted = request.host() == null || feed.isAt(request.host(), request.port());
-            if (isWanted && feed.state() == ReplicaFeed.State.ONLINE && feed.acknowledged() >= engine.offset()) {
+            boolean isTarget = request.host() == null || feed.isAt(request.host(), request.port());
+            if (isTarget && feed.state() == ReplicaFeed.State.ONLINE && feed.acknowledged() >= engine.offset()) {
                 return feed;
             }
         }
@@ -149,7 +151,7 @@ public final class Failover {
         state(State.IN_PROGRESS, "to=" + host + ":" + port + " offset=" + engine.offset());
         long current = attempt;
         threads.execute(() -> {
-            Successor successor = new Successor() {
+            TakeOverListener successor = new TakeOverListener() {
                 @Override
                 public void tookOver() {
                     ended(current, true, "the replica has taken over");
@@ -161,14 +163,14 @@ public final class Failover {
                 }
             };
             engine.handle().alone(() -> {
-                if (current == attempt) { // it may have been aborted
+                if (current == attempt) { // otherwise the failover was aborted
                     replication.handOver(host, port, successor);
                 }
             });
         });
     }
 
-    /** Comes on the link's thread. */
+    /** Called on the link thread with the target's answer. */
     private void ended(long ofAttempt, boolean tookOver, String reason) {
         threads.execute(() -> {
             synchronized (this) {

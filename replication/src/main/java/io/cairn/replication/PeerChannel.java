@@ -5,37 +5,37 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 
 /**
- * A connection to another node, as replication sees it: the port behind which sockets stand.
+ * A connection to another node. This interface hides the sockets from the replication code.
  *
- * <p>Everything happens on the connection's own thread; {@link #execute} gets there. That and
- * {@link #close} may be called by any thread.
+ * <p>All methods must be called on the connection's thread, except {@link #execute} and {@link #close}, which any
+ * thread may call.
  *
  * <p><i>Confined to the connection's thread.</i>
  */
 public interface PeerChannel {
-    /** Queues bytes; the buffer belongs to the channel from now on. */
+    /** Queues bytes for sending. The channel takes ownership of the buffer. */
     void send(ByteBuffer bytes);
 
-    /** Queues a line or the like, in ASCII. */
+    /** Queues ASCII text for sending. */
     default void send(String text) {
         send(ByteBuffer.wrap(text.getBytes(StandardCharsets.US_ASCII)));
     }
 
-    /** Queues a stretch of a log file; the channel releases it when it was sent or cannot be. */
+    /** Queues a region of a WAL segment. The channel releases it after sending it, or on failure. */
     void send(Region region);
 
-    /** Whether little enough is queued that more should be sent. */
+    /** Whether the output queue is small enough to accept more data. */
     boolean isWritable();
 
-    /** Stops or resumes reading from the other side. */
+    /** Pauses or resumes reading from the peer. */
     void reading(boolean on);
 
-    /** Closes the connection, what is queued is dropped. */
+    /** Closes the connection and discards queued data. */
     void close();
 
-    /** Runs a task on the connection's thread; does nothing once that thread has ended. */
+    /** Runs a task on the connection's thread; does nothing if that thread has terminated. */
     void execute(Runnable task);
 
-    /** Address of the other side, without port. */
+    /** The peer's address, without the port. */
     String remoteHost();
 }

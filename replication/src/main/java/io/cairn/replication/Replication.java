@@ -5,17 +5,17 @@ import io.cairn.replication.primary.ReplicaFeeds;
 import io.cairn.replication.replica.LinkContext;
 import io.cairn.replication.replica.LinkState;
 import io.cairn.replication.replica.ReplicaLink;
-import io.cairn.replication.replica.Successor;
+import io.cairn.replication.replica.TakeOverListener;
 import java.util.function.ObjIntConsumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * This node's replication, in both roles at once: it feeds its replicas, and follows a primary if one is set.
+ * Coordinates both replication roles of this node: it feeds its replicas and, if configured, replicates from a primary.
  *
- * <p>A change of role happens while no batch is under way, so that no command sees half of it. It may be called from
- * within an exclusive batch (REPLICAOF in a transaction), not from within a shared one.
+ * <p>Roles change only while no batch is in progress, so no command observes a partial change. A role change may be
+ * requested from an exclusive batch (REPLICAOF in a transaction), but not from a shared one.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -29,17 +29,17 @@ public final class Replication {
     private volatile @Nullable ReplicaLink link;
 
     /**
-     * Replication of an engine; it is a primary until {@link #follow} says otherwise.
+     * Sets up replication for an engine. The node is a primary until {@link #follow} is called.
      *
-     * @param primaryChanged told host and port of each primary that this node begins to follow, an empty host when it becomes one
-     *     itself; while no batch is under way
+     * @param primaryChanged receives the host and port of each new primary, or an empty host when this node becomes a
+     *     primary; called while no batch is in progress
      */
     public Replication(Engine engine, ReplicaFeeds feeds, LinkContext context, ObjIntConsumer<String> primaryChanged) {
         this.engine = engine;
         this.feeds = feeds;
         this.context = context;
         this.primaryChanged = primaryChanged;
-        engine.onRenewal(() -> feeds.dropAll("the log was opened anew"));
+        engine.onRenewal(() -> feeds.dropAll("the WAL was reopened"));
     }
 
     /** The replicas of this node. */
@@ -47,73 +47,76 @@ public final class Replication {
         return feeds;
     }
 
-    /** The link to this node's primary, or null if it is a primary itself. */
+    /** The link to this node's primary, or null if this node is a primary. */
     public @Nullable ReplicaLink link() {
         return link;
     }
 
-    /** Whether this node is a replica whose link is not up: it can feed nobody anew. */
+    /** Whether this node is a replica whose link is down, in which case it cannot accept new replicas. */
     public boolean isLinkDown() {
         ReplicaLink current = link;
         return current != null && current.state() != LinkState.CONNECTED;
     }
 
     /**
-     * REPLICAOF host port. Returns false if that is the primary already. After the stream was found to hold what cannot be
-     * run here, or what failed and was passed over, everything is asked for anew.
+     * Implements REPLICAOF host port. Returns false if that node is already the primary. Requests a full resync if the
+     * stream contained a command that cannot be applied here, or one that failed and was skipped.
      */
     public boolean follow(String host, int port) {
         ReplicaLink current = link;
-        boolean anew = engine.applier().stopped() != null
+        boolean forceFullResync = engine.applier().stopped() != null
                 || engine.keyspace().divergence().first() != null;
-        if (!anew && current != null && current.isTo(host, port)) {
+        if (!forceFullResync && current != null && current.isTo(host, port)) {
             return false;
         }
-        begin(host, port, anew);
+        begin(host, port, forceFullResync);
         return true;
     }
 
-    /** Says that the node will {@link #resume} to follow a primary, once its data is there. */
+    /** Records the primary during startup. {@link #resume} connects to it once the data is loaded. */
     public void expect(String host, int port) {
         link = new ReplicaLink(host, port, false, context, feeds::dropAll);
     }
 
-    /** Follows a primary as before the last stop of this process: where the stream could not be run it still cannot. */
+    /** Resumes replication after a restart. It does not force a full resync, so an unappliable stream stays halted. */
     public void resume(String host, int port) {
         begin(host, port, false);
     }
 
-    /** Follows a replica of this node, which is asked to take over first; see {@link Failover}. */
-    void handOver(String host, int port, Successor successor) {
+    /** Becomes a replica of one of this node's replicas, which is first asked to take over; see {@link Failover}. */
+    void handOver(String host, int port, TakeOverListener successor) {
         begin(host, port, false, successor);
     }
 
-    private void begin(String host, int port, boolean anew) {
-        begin(host, port, anew, null);
+    private void begin(String host, int port, boolean forceFullResync) {
+        begin(host, port, forceFullResync, null);
     }
 
-    private void begin(String host, int port, boolean anew, @Nullable Successor successor) {
+    private void begin(String host, int port, boolean forceFullResync, @Nullable TakeOverListener successor) {
         engine.handle().alone(() -> {
             stopLink();
             engine.follow();
-            ReplicaLink next = new ReplicaLink(host, port, anew, context, feeds::dropAll);
+            ReplicaLink next = new ReplicaLink(host, port, forceFullResync, context, feeds::dropAll);
             next.askToTakeOver(successor);
             link = next;
             LOG.info(
-                    "replica of primary={}:{} id={} offset={} applied={}",
+                    "replicating from primary={}:{} id={} offset={} applied={}",
                     host,
                     port,
                     engine.identity().id(),
                     engine.offset(),
                     engine.applied());
-            feeds.dropAll("this node follows another primary");
+            feeds.dropAll("this node has a new primary");
             feeds.waiters().abandon();
             primaryChanged.accept(host, port);
             next.start();
         });
     }
 
-    /** REPLICAOF NO ONE, and the start of a node whose data was a replica's when it last ran. */
+    /**
+     * Implements REPLICAOF NO ONE. Also called when a node starts as a primary with data that last belonged to a
+     * replica.
+     */
     public void promote() {
         if (!engine.handle().isAlone()) {
             settle();
@@ -130,8 +133,8 @@ public final class Replication {
     }
 
     /**
-     * Ends the link and waits until what it has logged is applied, so that {@link #promote} need not do that while all
-     * others wait.
+     * Stops the link and waits until everything in the WAL is applied, so that {@link #promote} does not have to wait
+     * for that while it blocks all clients.
      */
     public void settle() {
         ReplicaLink current = link;
@@ -149,12 +152,12 @@ public final class Replication {
         }
     }
 
-    /** Whether there is a primary or a replica, or anybody who waits for one. */
+    /** Whether this node has a primary, a replica, or a client that waits for replicas. */
     public boolean isUnderWay() {
         return link != null || feeds.isUnderWay();
     }
 
-    /** Time passes: call ten times a second or so while anything {@link #isUnderWay}. */
+    /** Runs periodic work. Call it about ten times per second while {@link #isUnderWay} is true. */
     public void tick() {
         feeds.tick();
         ReplicaLink current = link;
@@ -163,9 +166,9 @@ public final class Replication {
         }
     }
 
-    /** Ends the link and all feeds. */
+    /** Stops the link and disconnects all replicas. */
     public void close() {
         engine.handle().alone(this::stopLink);
-        feeds.dropAll("this node shuts down");
+        feeds.dropAll("this node is shutting down");
     }
 }

@@ -3,20 +3,21 @@ package io.cairn.replication;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What can be configured about replication, under the names of redis.conf.
+ * The replication settings, which correspond to directives of redis.conf.
  *
  * <p><i>Immutable.</i>
  *
- * @param listeningPort port that this node tells its primary
- * @param announceIp address that it tells (replica-announce-ip), or null
+ * @param listeningPort port that this node announces to its primary
+ * @param announceIp replica-announce-ip, or null
  * @param primaryUser masteruser, or null
  * @param primaryPassword masterauth, or null
- * @param timeoutMillis repl-timeout: silence after which a link is given up
+ * @param timeoutMillis repl-timeout: idle time after which a connection is closed
  * @param pingPeriodMillis repl-ping-replica-period
- * @param diskless repl-diskless-sync: send snapshots without a file where the replica can take them
- * @param replicaLogBytesMax log bytes kept for one connected replica at most; one that is further behind is dropped
+ * @param diskless repl-diskless-sync: stream snapshots without a temporary file if the replica supports it
+ * @param replicaLogBytesMax maximum WAL bytes retained for one connected replica; a replica that lags more is
+ *     disconnected
  * @param databases number of databases
- * @param clusterNodeId what the node is called in a cluster, or null
+ * @param clusterNodeId this node's cluster node id, or null
  */
 public record ReplicationSettings(
         int listeningPort,
@@ -29,7 +30,7 @@ public record ReplicationSettings(
         long replicaLogBytesMax,
         int databases,
         @Nullable String clusterNodeId) {
-    /** The defaults, for a node that listens on a port. */
+    /** The defaults for a node that listens on the given port. */
     public static ReplicationSettings defaults(int listeningPort) {
         return new ReplicationSettings(listeningPort, null, null, null, 60_000, 10_000, true, 16L << 30, 16, null);
     }

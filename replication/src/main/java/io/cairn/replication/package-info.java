@@ -1,8 +1,9 @@
 /**
- * Both replication roles as state machines: handshake, resynchronisation, streaming, ids and offsets, promotion.
+ * The primary and replica roles as state machines: handshake, full and partial resync, streaming, replication ids and
+ * offsets, and promotion.
  *
- * <p>Time, randomness and I/O come in through ports, so that a whole cluster can be simulated on one thread. Netty and
- * RocksDB are unknown here.
+ * <p>{@link io.cairn.replication.Replication} is the entry point. Time, randomness and I/O are injected through
+ * interfaces, so that several nodes can be simulated on one thread. This module depends on neither Netty nor RocksDB.
  */
 @NullMarked
 package io.cairn.replication;

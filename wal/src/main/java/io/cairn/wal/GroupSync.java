@@ -123,7 +123,11 @@ public final class GroupSync implements AutoCloseable {
                 }
             } catch (IOException e) {
                 if (!stopping) {
-                    logger.error("WAL sync thread stopped, end={} durable={} reason={}", wal.end(), wal.durable(), e.toString());
+                    logger.error(
+                            "WAL sync thread stopped, end={} durable={} reason={}",
+                            wal.end(),
+                            wal.durable(),
+                            e.toString());
                 }
                 return;
             }

@@ -61,7 +61,8 @@ final class LogPrefix {
             side.copyTo(copy, 0, length);
             if (completeEnd < end) { // the copy ends in the middle of a record
                 int checksum = new RecordBuffer(bytes).checksum(completeEnd - base, end - completeEnd);
-                copy.write(new SideFormat.EntryWriter().entry(base, end, millis, checksum, dbAtEnd, completeEnd), length);
+                copy.write(
+                        new SideFormat.EntryWriter().entry(base, end, millis, checksum, dbAtEnd, completeEnd), length);
             }
             copy.sync();
         }

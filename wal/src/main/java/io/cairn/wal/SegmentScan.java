@@ -88,7 +88,8 @@ record SegmentScan(
             sideFile.readFully(slot, 0);
             SideFormat.Header header = SideFormat.parseHeader(side, base, slot);
             if (header == null) {
-                return withoutHeader(base, Kind.DIFFERENT, side, "side file header is corrupt", provenDurable(sideFile, base, 0));
+                return withoutHeader(
+                        base, Kind.DIFFERENT, side, "side file header is corrupt", provenDurable(sideFile, base, 0));
             }
             if (!names.contains(log)) {
                 Kind kind = sideSize == SideFormat.SLOT ? Kind.UNFINISHED : Kind.HALF_MISSING;

@@ -414,7 +414,7 @@ public final class Wal implements Closeable {
                     seal(all[i]);
                 }
             }
-        // An Error or RuntimeException may be hiding a failed sync.
+            // An Error or RuntimeException may be hiding a failed sync.
         } catch (IOException | RuntimeException | Error e) {
             throw fail(e);
         }

@@ -6,29 +6,29 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 
 /**
- * Clients that wait (WAIT, WAITAOF) until what they wrote has got as far as they want, without a thread each.
+ * The clients that are blocked in WAIT or WAITAOF until their writes are acknowledged. No thread is blocked for them.
  *
  * <p><i>Thread-safe.</i>
  */
 public final class AckWaiters {
     /**
-     * How far a client wants its writes to get.
+     * The acknowledgements that a client waits for.
      *
-     * @param offset position of the log that covers them
-     * @param synced whether only replicas count that have them on disk, not those that have just run them
-     * @param local whether this node must have them on disk, too
-     * @param replicas number of replicas
+     * @param offset WAL position that covers the client's writes
+     * @param synced whether a replica counts only once it has synced the writes to disk, rather than just applied them
+     * @param local whether this node must also have synced them
+     * @param replicas required number of replicas
      */
     public record Wanted(long offset, boolean synced, boolean local, int replicas) {}
 
     /**
-     * How far they got.
+     * The acknowledgements received so far.
      *
-     * @param local whether this node has them on disk
-     * @param replicas number of replicas that count
+     * @param local whether this node has synced the writes
+     * @param replicas number of replicas that have acknowledged them
      */
     public record Reached(boolean local, int replicas) {
-        /** In place of figures: this node is no primary any more, nothing can be told. */
+        /** The result when this node is no longer a primary, so that the counts are unknown. */
         public static final Reached NO_PRIMARY = new Reached(false, -1);
     }
 
@@ -45,7 +45,7 @@ public final class AckWaiters {
             this.done = done;
         }
 
-        /** Begins to wait, perhaps to end at once, on this thread. */
+        /** Starts waiting. The callback may run immediately on the calling thread. */
         public void begin() {
             if (!check()) {
                 waiting.add(this);
@@ -57,7 +57,10 @@ public final class AckWaiters {
             }
         }
 
-        /** Stops waiting without an answer: the client is gone, or answered otherwise. False if it was answered. */
+        /**
+         * Stops waiting without calling back, because the client disconnected or got another reply. Returns false if
+         * the wait had already ended.
+         */
         public boolean cancel() {
             boolean first = ended.compareAndSet(false, true);
             waiting.remove(this);
@@ -82,31 +85,31 @@ public final class AckWaiters {
     }
 
     private final ReplicaFeeds feeds;
-    private final Set<Waiter> waiting = ConcurrentHashMap.newKeySet(); // thousands come and go
+    private final Set<Waiter> waiting = ConcurrentHashMap.newKeySet(); // may hold thousands, with frequent changes
 
     AckWaiters(ReplicaFeeds feeds) {
         this.feeds = feeds;
     }
 
     /**
-     * A client that will wait: {@code done} is called once, as soon as {@code wanted} is reached or {@code deadlineMillis} (wall clock;
-     * Long.MAX_VALUE for never) has come, or with {@link Reached#NO_PRIMARY}; on whatever thread the news comes.
+     * Creates a waiter. {@code done} is called once, on an arbitrary thread: when {@code wanted} is reached, at
+     * {@code deadlineMillis} (wall clock; Long.MAX_VALUE for no deadline), or with {@link Reached#NO_PRIMARY}.
      */
     public Waiter waiter(Wanted wanted, long deadlineMillis, Consumer<Reached> done) {
         return new Waiter(wanted, deadlineMillis, done);
     }
 
-    /** Whether there is nothing to wait for: it is reached, or what is missing can never be, the log having failed. */
+    /** Whether waiting can stop. A local sync is not waited for if the WAL has failed, because it can never happen. */
     public boolean suffices(Reached reached, Wanted wanted) {
         boolean synced = !wanted.local || reached.local || feeds.hasLogFailed();
         return synced && reached.replicas >= wanted.replicas;
     }
 
-    boolean isAny() {
+    boolean hasWaiters() {
         return !waiting.isEmpty();
     }
 
-    /** Ends all waiting with {@link Reached#NO_PRIMARY}. */
+    /** Completes all waiters with {@link Reached#NO_PRIMARY}. */
     public void abandon() {
         waiting.forEach(waiter -> waiter.end(Reached.NO_PRIMARY));
     }
@@ -117,7 +120,7 @@ public final class AckWaiters {
 
     void tick(long nowMillis) {
         for (Waiter waiter : waiting) {
-            if (!waiter.check() && nowMillis >= waiter.deadlineMillis) { // not all that helps is told of
+            if (!waiter.check() && nowMillis >= waiter.deadlineMillis) { // not all progress triggers a notification
                 waiter.end(feeds.reached(waiter.wanted));
             }
         }

@@ -13,20 +13,20 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One replica that this node feeds.
- * {@code docs/replication.md} ("As a primary") lists what leads from one state to the next.
+ * The primary's side of the connection to one replica. {@code docs/replication.md} ("As a primary") lists the state
+ * transitions.
  *
- * <p>Online it holds a position in the log and sends file regions from there while the connection takes them; it keeps no
- * bytes. A slow replica costs a pin on the log, nothing else, and how much that keeps is bounded from the checkpoint on: what
- * is written while a snapshot is sent and loaded must be sent behind it. What was logged before this node
- * started is checked first, a segment ahead, on another thread.
+ * <p>While online, the feed holds a WAL position and sends file regions from it as long as the connection is writable;
+ * it buffers no data. A slow replica therefore costs only a pin on the WAL. The amount of pinned WAL is limited from
+ * the checkpoint onwards, because writes made while a snapshot is sent and loaded must be streamed after it. WAL data
+ * from before this node started is verified first, one segment ahead, on another thread.
  *
- * <p>What is said to be readable by all may be read by any thread.
+ * <p>The accessors marked as readable by all threads may be called from any thread.
  *
  * <p><i>Confined to the connection's thread.</i>
  */
 public final class ReplicaFeed {
-    /** States, in the order of life. */
+    /** The states of a feed, in life-cycle order. */
     public enum State {
         WAIT_SNAPSHOT("wait_bgsave"),
         SEND_SNAPSHOT("send_bulk"),
@@ -40,7 +40,7 @@ public final class ReplicaFeed {
             this.infoName = infoName;
         }
 
-        /** Name in INFO. */
+        /** The name shown in INFO. */
         public String infoName() {
             return infoName;
         }
@@ -59,18 +59,18 @@ public final class ReplicaFeed {
     private volatile State state = State.WAIT_SNAPSHOT;
     private volatile long acknowledged;
     private volatile long synced = -1;
-    private volatile boolean hasSpoken; // what it acknowledged is its own word, not where its snapshot ends
+    private volatile boolean hasReportedOffset; // whether the replica itself reported the acknowledged offset
     private volatile long heardMillis;
-    private long sentPosition; // up to where the log was handed to the connection
+    private long sentPosition; // WAL position up to which data was queued for sending
     private volatile @Nullable SnapshotSender sender;
     private volatile @Nullable Pin pin;
     private SharedCheckpoints.@Nullable Lease lease;
     private @Nullable WalReader reader;
-    private String history = ""; // the id under which the replica takes what it is sent
-    private boolean toldResync;
-    private boolean checking; // another thread reads what comes next, or has found it damaged
+    private String replicationId = ""; // the replication id under which the replica stores the stream
+    private boolean resyncAnnounced;
+    private boolean verifying; // another thread is verifying the next data, or found it corrupt
     private long keepaliveMillis;
-    private long inStepFrom = -1; // what it must acknowledge for its full synchronization to have succeeded
+    private long caughtUpOffset = -1; // the offset to acknowledge for the full resync to count as successful
     private final long startedMillis;
 
     ReplicaFeed(ReplicaFeeds feeds, PeerChannel peer, ReplicaHello hello, Wal wal, long nowMillis) {
@@ -85,48 +85,50 @@ public final class ReplicaFeed {
 
     // ---- readable by all threads
 
-    /** State. */
+    /** The current state. */
     public State state() {
         return state;
     }
 
-    /** Offset that the replica has acknowledged. */
+    /** The offset that the replica has acknowledged. */
     public long acknowledged() {
         return acknowledged;
     }
 
-    /** Whether the replica has said that it has everything up to there; a snapshot that it was sent it may yet refuse. */
+    /**
+     * Whether the replica itself has acknowledged the offset. A sent snapshot does not count: it may still be rejected.
+     */
     boolean hasAcknowledged(long offset) {
-        return hasSpoken && acknowledged >= offset;
+        return hasReportedOffset && acknowledged >= offset;
     }
 
-    /** Whether the replica has said that everything up to there is on its disk. */
+    /** Whether the replica has reported that it synced everything up to the offset to disk. */
     boolean hasSynced(long offset) {
         return synced >= offset;
     }
 
-    /** Wall clock of the last word from the replica. */
+    /** The wall-clock time of the last message from the replica. */
     public long heardMillis() {
         return heardMillis;
     }
 
-    /** What the replica said of itself. */
+    /** The options that the replica announced. */
     public ReplicaHello hello() {
         return hello;
     }
 
-    /** Address by which clients know the replica. */
+    /** The address at which clients reach the replica. */
     public String host() {
         String announced = hello.ip();
         return announced == null ? peer.remoteHost() : announced;
     }
 
-    /** Whether clients know the replica by that address and port. */
+    /** Whether clients reach the replica at the given address and port. */
     public boolean isAt(String atHost, int port) {
         return host().equalsIgnoreCase(atHost) && hello.listeningPort() == port;
     }
 
-    /** Address and port, for logs and figures. */
+    /** Address and port, for logs and metrics. */
     String name() {
         return host() + ":" + hello.listeningPort();
     }
@@ -135,52 +137,54 @@ public final class ReplicaFeed {
         return peer;
     }
 
-    // ---- partial
+    // ---- partial resync
 
-    void goOnFrom(long position, String id, Pin held, String reply) throws IOException {
-        history = id;
+    void continueFrom(long position, String id, Pin held, String reply) throws IOException {
+        replicationId = id;
         pin = held;
         acknowledged = position;
-        hasSpoken = true;
+        hasReportedOffset = true;
         peer.send(reply);
         goOnline(position);
     }
 
     private void goOnline(long position) throws IOException {
         WalReader opened = wal.replicaReader(position);
-        inStepFrom = inStepFrom < 0 ? inStepFrom : wal.end();
+        caughtUpOffset = caughtUpOffset < 0 ? caughtUpOffset : wal.end();
         reader = opened;
         sentPosition = position;
         state(State.ONLINE, "position=" + position);
         pump();
     }
 
-    // ---- full
+    // ---- full resync
 
-    /** The checkpoint is there: on the connection's thread. False if the connection ended meanwhile. */
-    boolean begin(SharedCheckpoints.Lease held, SnapshotSender withSender, boolean tell) throws IOException {
+    /**
+     * Starts the full resync once the checkpoint exists. Returns false if the connection was closed in the meantime.
+     */
+    boolean begin(SharedCheckpoints.Lease held, SnapshotSender withSender, boolean isPsync) throws IOException {
         if (state == State.CLOSED) {
             return false;
         }
         Checkpoint checkpoint = held.checkpoint();
         long offset = checkpoint.state().offset();
-        history = checkpoint.state().identity().id();
+        replicationId = checkpoint.state().identity().id();
         lease = held;
         if (!hello.rdbOnly()) {
             pin = wal.pin(offset);
-            inStepFrom = Long.MAX_VALUE;
+            caughtUpOffset = Long.MAX_VALUE;
         }
         sender = withSender;
         acknowledged = offset;
-        toldResync = true;
-        if (tell) {
-            peer.send("+FULLRESYNC " + history + " " + offset + "\r\n");
+        resyncAnnounced = true;
+        if (isPsync) {
+            peer.send("+FULLRESYNC " + replicationId + " " + offset + "\r\n");
         }
         state(State.SEND_SNAPSHOT, "offset=" + offset);
         return true;
     }
 
-    /** The snapshot is sent: on the connection's thread. */
+    /** Called when the snapshot has been sent. */
     void sent(boolean withMark) throws IOException {
         sender = null;
         SharedCheckpoints.Lease held = lease;
@@ -192,7 +196,7 @@ public final class ReplicaFeed {
         held.close();
         sentPosition = offset;
         if (hello.rdbOnly()) {
-            state(State.WAIT_ACK, "the snapshot is all that was asked for");
+            state(State.WAIT_ACK, "only the snapshot was requested");
         } else if (withMark) {
             state(State.WAIT_ACK, "offset=" + offset);
         } else {
@@ -203,13 +207,13 @@ public final class ReplicaFeed {
     // ---- online
 
     /**
-     * {@code REPLCONF ACK offset [FACK syncedOffset]}.
+     * Handles {@code REPLCONF ACK offset [FACK syncedOffset]}.
      *
-     * @param syncedOffset up to where the replica has the stream on disk, -1 if it does not tell
+     * @param syncedOffset offset up to which the replica has synced the stream, or -1 if it does not report one
      */
     public void onAck(long offset, long syncedOffset, long nowMillis) {
         heardMillis = nowMillis;
-        hasSpoken = true;
+        hasReportedOffset = true;
         synced = Math.max(synced, syncedOffset);
         if (offset > acknowledged) {
             acknowledged = offset;
@@ -218,26 +222,26 @@ public final class ReplicaFeed {
                 held.advance(Math.min(offset, sentPosition));
             }
         }
-        if (state == State.ONLINE && inStepFrom >= 0 && offset >= inStepFrom) {
-            inStepFrom = -1;
-            feeds.postponements().succeeded(name());
+        if (state == State.ONLINE && caughtUpOffset >= 0 && offset >= caughtUpOffset) {
+            caughtUpOffset = -1;
+            feeds.fullSyncBackoff().succeeded(name());
         }
         if (state == State.WAIT_ACK && !hello.rdbOnly()) {
             try {
                 goOnline(sentPosition);
             } catch (IOException e) {
-                drop("log cannot be read: " + e.getMessage());
+                drop("cannot read the WAL: " + e.getMessage());
             }
         }
         feeds.acknowledged();
     }
 
-    /** A bare line feed: the replica is busy, and alive. */
+    /** Handles a bare newline, which a busy replica sends as a keepalive. */
     public void onKeepalive(long nowMillis) {
         heardMillis = nowMillis;
     }
 
-    /** The connection takes more. */
+    /** Called when the connection becomes writable again. */
     public void onWritable() {
         SnapshotSender sending = sender;
         if (sending != null) {
@@ -247,12 +251,12 @@ public final class ReplicaFeed {
         }
     }
 
-    /** The connection ended. */
+    /** Called when the connection was closed. */
     public void onClosed() {
         close("connection closed");
     }
 
-    /** The log grew: any thread. */
+    /** Signals that the WAL has grown. May be called from any thread. */
     void wake() {
         if (state == State.ONLINE && wakePending.compareAndSet(false, true)) {
             peer.execute(() -> {
@@ -269,15 +273,15 @@ public final class ReplicaFeed {
         }
         try {
             while (peer.isWritable()) {
-                checkAhead(from);
+                verifyAhead(from);
                 Region region = from.next(REGION_BYTES);
                 if (region == null) {
                     return;
                 }
-                // Asked when the bytes are known: a history ends before anything is appended to the next.
-                if (!wal.identity().id().equals(history)) {
+                // Checked after the region is chosen: the id changes before anything is appended under the new one.
+                if (!wal.identity().id().equals(replicationId)) {
                     region.release();
-                    drop("the history that it follows has ended");
+                    drop("the replication id changed");
                     return;
                 }
                 sentPosition = region.position() + region.length();
@@ -285,54 +289,55 @@ public final class ReplicaFeed {
                 peer.send(region);
             }
         } catch (IOException e) {
-            drop("log cannot be read: " + e.getMessage());
+            drop("cannot read the WAL: " + e.getMessage());
         }
     }
 
-    private void checkAhead(WalReader from) throws IOException {
-        long unchecked = checking ? -1 : from.unchecked();
+    private void verifyAhead(WalReader from) throws IOException {
+        long unchecked = verifying ? -1 : from.unchecked();
         if (unchecked < 0) {
             return;
         }
-        checking = true;
-        feeds.runUnlocked(() -> {
+        verifying = true;
+        feeds.runBlocking(() -> {
             try {
                 wal.verifySegment(unchecked);
                 peer.execute(() -> {
-                    checking = false;
+                    verifying = false;
                     pump();
                 });
-            } catch (IOException | RuntimeException | Error e) { // else the replica would wait for what nobody checks
-                peer.execute(() -> drop("log cannot be read: " + e.getMessage()));
+                // Without this, the replica would wait forever for the verification.
+            } catch (IOException | RuntimeException | Error e) {
+                peer.execute(() -> drop("cannot read the WAL: " + e.getMessage()));
             }
         });
     }
 
-    /** Time passes: keepalives before a snapshot, timeouts, the bound on what is kept. */
+    /** Periodic work: sends keepalives before a snapshot, and enforces the timeout and the limit on retained WAL. */
     void tick(long nowMillis, long timeoutMillis, long logBytesMax) {
         if (isSilent() && nowMillis - keepaliveMillis >= KEEPALIVE_MILLIS) {
             keepaliveMillis = nowMillis;
             peer.send("\n");
         }
-        boolean expectsWord = state == State.ONLINE || state == State.WAIT_ACK;
-        if (expectsWord && nowMillis - heardMillis > timeoutMillis) {
+        boolean expectsAck = state == State.ONLINE || state == State.WAIT_ACK;
+        if (expectsAck && nowMillis - heardMillis > timeoutMillis) {
             drop("no acknowledgement for " + timeoutMillis + " ms");
         } else if (state == State.SEND_SNAPSHOT) {
-            heardMillis = nowMillis; // the sender has its own limit on silence
+            heardMillis = nowMillis; // the sender enforces its own timeout
         }
         Pin held = pin;
         if (held != null && wal.end() - held.position() > logBytesMax) {
-            dropForLog(wal.end() - held.position(), nowMillis, logBytesMax);
+            dropForLag(wal.end() - held.position(), nowMillis, logBytesMax);
         }
     }
 
-    private void dropForLog(long bytes, long nowMillis, long logBytesMax) {
-        String reason = "it is " + bytes + " bytes behind, more than repl-log-bytes-max";
-        if (inStepFrom >= 0) {
-            long wait = feeds.postponements().failed(name(), logBytesMax, nowMillis - startedMillis, nowMillis);
+    private void dropForLag(long bytes, long nowMillis, long logBytesMax) {
+        String reason = "the replica is " + bytes + " bytes behind, more than repl-log-bytes-max";
+        if (caughtUpOffset >= 0) {
+            long wait = feeds.fullSyncBackoff().failed(name(), logBytesMax, nowMillis - startedMillis, nowMillis);
             LOG.warn(
-                    "full synchronization ended reason=too_slow, replica={} does not keep up with what is written: log_bytes={}"
-                            + " repl-log-bytes-max={} state={} next_attempt_in_millis={}; a larger limit lets it try at once",
+                    "full resync aborted reason=too_slow, replica={} cannot keep up with the write rate: log_bytes={}"
+                            + " repl-log-bytes-max={} state={} next_attempt_in_millis={}; raise the limit to retry immediately",
                     name(),
                     bytes,
                     logBytesMax,
@@ -342,15 +347,15 @@ public final class ReplicaFeed {
         drop(reason);
     }
 
-    /** Whether the replica sees nothing come: the checkpoint, or the file that gives the snapshot's length, is being made. */
+    /** Whether nothing is being sent, because the checkpoint or the temporary snapshot file is still being created. */
     private boolean isSilent() {
         SnapshotSender sending = sender;
         return state == State.WAIT_SNAPSHOT
-                ? !toldResync
+                ? !resyncAnnounced
                 : state == State.SEND_SNAPSHOT && sending != null && !sending.hasBegun();
     }
 
-    /** Ends the feed, for a reason worth a line in the log. */
+    /** Closes the feed and its connection, and logs the reason. */
     void drop(String reason) {
         close(reason);
         peer.close();
@@ -381,7 +386,7 @@ public final class ReplicaFeed {
             try {
                 from.close();
             } catch (IOException e) {
-                LOG.warn("log reader of a replica could not be closed replica={}", name(), e);
+                LOG.warn("cannot close the WAL reader of replica={}", name(), e);
             }
         }
         feeds.remove(this);

@@ -32,17 +32,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * All replicas of this node: takes them on, wakes them when the log grows, pings them, counts their acknowledgements.
+ * Manages all replicas of this node: accepts them, wakes them when the WAL grows, pings them and counts their
+ * acknowledgements.
  *
  * <p><i>Thread-safe.</i>
  */
 public final class ReplicaFeeds {
     private static final Logger LOG = LoggerFactory.getLogger(ReplicaFeeds.class);
     private static final byte[] PING = "PING".getBytes(StandardCharsets.US_ASCII);
-    private static final byte[][] GETACK = ask("*");
+    private static final byte[][] GETACK = getAck("*");
 
-    /** Has a Cairn replica sync at once, too; others take it for the same. */
-    private static final byte[][] GETACK_SYNCED = ask("FACK");
+    /** Also makes a Cairn replica sync immediately. Other implementations treat it as a plain GETACK. */
+    private static final byte[][] GETACK_SYNCED = getAck("FACK");
 
     private final Engine engine;
     private final Supplier<ReplicationSettings> settings;
@@ -51,7 +52,7 @@ public final class ReplicaFeeds {
     private final SharedCheckpoints checkpoints;
     private final CopyOnWriteArrayList<ReplicaFeed> feeds = new CopyOnWriteArrayList<>();
     private final AckWaiters waiters = new AckWaiters(this);
-    private final Postponements postponements = new Postponements();
+    private final FullSyncBackoff fullSyncBackoff = new FullSyncBackoff();
     private final LongAdder sentBytes = new LongAdder();
     private final Map<Resync.Reason, LongAdder> decisions = new EnumMap<>(Resync.Reason.class);
     private final Queue<byte[][]> outOfBand = new ConcurrentLinkedQueue<>();
@@ -60,13 +61,13 @@ public final class ReplicaFeeds {
     private @Nullable Wal watched; // guarded by this
     private @Nullable Subscription subscription; // guarded by this
     private volatile @Nullable String lastRefused;
-    private volatile long askedTo; // behind the last GETACK: its answer acknowledges all before
+    private volatile long askedTo; // offset of the last GETACK, whose answer covers all earlier data
     private volatile long askedSyncedTo;
     private volatile boolean quiet;
     private long pingedMillis; // confined to the ticking thread
 
     /**
-     * @param snapshots runs tasks that send snapshots, clean up behind them or read the log, each on a thread of its own
+     * @param snapshots runs tasks that send snapshots, clean up after them or read the WAL, each on its own thread
      * @param wallMillis wall clock
      */
     public ReplicaFeeds(
@@ -82,34 +83,34 @@ public final class ReplicaFeeds {
         }
     }
 
-    /** Whether there are replicas, or clients who wait for some. */
+    /** Whether there are replicas, or clients that wait for replicas. */
     public boolean isUnderWay() {
-        return !feeds.isEmpty() || waiters.isAny();
+        return !feeds.isEmpty() || waiters.hasWaiters();
     }
 
-    /** The replicas, in the order in which they came. */
+    /** The replicas, in the order in which they connected. */
     public List<ReplicaFeed> all() {
         return List.copyOf(feeds);
     }
 
-    /** How often a PSYNC was decided for this reason. */
+    /** The number of PSYNC requests that were decided for the given reason. */
     public long decisions(Resync.Reason reason) {
         LongAdder count = decisions.get(reason);
         return count == null ? 0 : count.sum();
     }
 
-    /** The last partial resynchronization that was refused, in the words of INFO; null if there was none. */
+    /** The last refused partial resync, formatted for INFO, or null if there was none. */
     public @Nullable String lastRefused() {
         return lastRefused;
     }
 
-    /** Log bytes handed to replicas. */
+    /** The total WAL bytes sent to replicas. */
     public long sentBytes() {
         return sentBytes.sum();
     }
 
-    /** Runs what may wait for the disk. */
-    void runUnlocked(Runnable task) {
+    /** Runs a task that may block on disk I/O. */
+    void runBlocking(Runnable task) {
         snapshots.execute(task);
     }
 
@@ -118,17 +119,17 @@ public final class ReplicaFeeds {
     }
 
     /**
-     * Takes on a replica that sent PSYNC, or SYNC (id null): on the connection's thread. The feed answers by itself.
-     * While this node has lost its own primary the caller refuses it.
+     * Accepts a replica that sent PSYNC or SYNC; called on the connection's thread. The feed sends the reply. The
+     * caller must refuse the replica while this node's own link to its primary is down.
      *
-     * @param id replication id that it gave, "?" for none, null for SYNC
-     * @param offset first byte that it wants, counted from 1
-     * @return the feed, to which acknowledgements and the end of the connection are reported; null if it was refused
+     * @param id the requested replication id, "?" for none, or null for SYNC
+     * @param offset the first byte requested, counted from 1
+     * @return the feed, which must be notified of acknowledgements and disconnection; null if the replica was refused
      */
     public @Nullable ReplicaFeed accept(PeerChannel peer, ReplicaHello hello, @Nullable String id, long offset) {
         Wal wal = engine.wal();
         if (wal == null) {
-            peer.send("-ERR replication needs the log: this node runs with wal no\r\n");
+            peer.send("-ERR replication requires the WAL, but this node runs with 'wal no'\r\n");
             return null;
         }
         watch(wal);
@@ -140,10 +141,10 @@ public final class ReplicaFeeds {
         }
         Resync resync = Resync.decide(ids, offset, identity, wal.start(), wal.replicable())
                 .unlessDamaged(wal.soundFrom());
-        String later = resync.partial() ? null : reasonToWait(resync, feed, wal);
-        if (later != null) {
-            LOG.debug("replica is to ask later replica={} reason=\"{}\"", feed.name(), later);
-            peer.send("-NOMASTERLINK " + later + "\r\n"); // which replicas take for: try again
+        String retryReason = resync.partial() ? null : reasonToWait(resync, feed, wal);
+        if (retryReason != null) {
+            LOG.debug("replica must retry later replica={} reason=\"{}\"", feed.name(), retryReason);
+            peer.send("-NOMASTERLINK " + retryReason + "\r\n"); // replicas retry after this error
             return null;
         }
         count(resync, feed, ids, offset, identity, wal);
@@ -151,26 +152,27 @@ public final class ReplicaFeeds {
             engine.handle().followed();
         }
         feeds.add(feed);
-        if (!resync.partial() || !continues(feed, resync, identity, wal)) {
+        if (!resync.partial() || !startPartialResync(feed, resync, identity, wal)) {
             snapshots.execute(() -> fullResync(feed, id != null));
         }
         return feed;
     }
 
-    /** Why a snapshot would be of no use to the replica at the moment, or null. */
+    /** Returns why a full resync would be pointless right now, or null if it can start. */
     private @Nullable String reasonToWait(Resync resync, ReplicaFeed feed, Wal wal) {
         if (resync.reason() == Resync.Reason.AHEAD && engine.isReplica()) {
-            // This node lost its log's end, or is slower than the one before: its primary has what is missing.
+            // This node lost the tail of its WAL, or lags behind the replica's previous source. It will receive the
+            // missing bytes from its own primary.
             count(Resync.Reason.BEHIND);
-            return "This replica has the stream up to " + wal.end() + " only";
+            return "This replica has only received the stream up to offset " + wal.end();
         }
         long logBytesMax = settings.get().replicaLogBytesMax();
-        long wait = postponements.waitMillis(feed.name(), logBytesMax, wallMillis.getAsLong());
+        long wait = fullSyncBackoff.waitMillis(feed.name(), logBytesMax, wallMillis.getAsLong());
         if (wait <= 0 || feed.hello().rdbOnly()) {
             return null;
         }
         count(Resync.Reason.TOO_SLOW);
-        return "The last full synchronization was too slow: it kept more log than repl-log-bytes-max, " + logBytesMax
+        return "The last full resync was too slow: it retained more WAL than repl-log-bytes-max, " + logBytesMax
                 + " bytes. Next attempt in " + (wait + 999) / 1000 + " seconds";
     }
 
@@ -185,7 +187,7 @@ public final class ReplicaFeeds {
         count(resync.reason());
         String id = ids.get(0);
         LOG.info(
-                "replica asks to synchronize replica={} decision={} reason={} id={} offset={} other_ids={} own_id={}"
+                "replica requests synchronization replica={} decision={} reason={} id={} offset={} other_ids={} own_id={}"
                         + " own_previous={} previous_end={} log_start={} log_end={}",
                 feed.name(),
                 resync.partial() ? "partial" : "full",
@@ -205,55 +207,56 @@ public final class ReplicaFeeds {
         }
     }
 
-    private static String goAhead(ReplicaHello hello, LogIdentity identity, long position) {
+    private static String continueReply(ReplicaHello hello, LogIdentity identity, long position) {
         if (!hello.psync2()) {
             return "+CONTINUE\r\n";
         }
         return "+CONTINUE " + (hello.formerIds() ? ids(identity, position) : identity.id()) + "\r\n";
     }
 
-    /** This node's ids in the words of the handshake: the present one, then former ones with their ends ({@code id:end}). */
+    /** This node's ids in handshake format: the current id, then each former id as {@code id:end}. */
     public String ids() {
         Wal wal = engine.wal();
         return ids(engine.identity(), wal == null ? engine.offset() : wal.start());
     }
 
     private static String ids(LogIdentity identity, long from) {
-        StringBuilder words = new StringBuilder(identity.id());
+        StringBuilder text = new StringBuilder(identity.id());
         identity.reachingTo(from).formers().stream()
-                .limit(Capabilities.IDS_MOST)
+                .limit(Capabilities.MAX_IDS)
                 .forEach(former ->
-                        words.append(' ').append(former.id()).append(':').append(former.end()));
-        return words.toString();
+                        text.append(' ').append(former.id()).append(':').append(former.end()));
+        return text.toString();
     }
 
-    /** False if retention took the position a moment ago. */
-    private boolean continues(ReplicaFeed feed, Resync resync, LogIdentity identity, Wal wal) {
+    /** Starts a partial resync. Returns false if retention has just deleted the position. */
+    private boolean startPartialResync(ReplicaFeed feed, Resync resync, LogIdentity identity, Wal wal) {
         try {
             Pin pin = wal.pin(resync.position());
-            feed.goOnFrom(resync.position(), identity.id(), pin, goAhead(feed.hello(), identity, resync.position()));
+            feed.continueFrom(
+                    resync.position(), identity.id(), pin, continueReply(feed.hello(), identity, resync.position()));
             return true;
         } catch (LogTruncatedException e) {
             return false;
         } catch (IOException e) {
-            feed.drop("log cannot be read: " + e.getMessage());
+            feed.drop("cannot read the WAL: " + e.getMessage());
             return true;
         }
     }
 
-    private void fullResync(ReplicaFeed feed, boolean tell) {
+    private void fullResync(ReplicaFeed feed, boolean isPsync) {
         SharedCheckpoints.@Nullable Lease lease = null;
         PeerChannel peer = feed.peer();
         try {
             ReplicationSettings now = settings.get();
             SharedCheckpoints.Lease acquired = feed.hello().rdbOnly()
-                    ? checkpoints.acquireAlone()
+                    ? checkpoints.acquireUnshared()
                     : checkpoints.acquire(now.replicaLogBytesMax() / 2);
             lease = acquired;
             SnapshotSender sender = new SnapshotSender(peer, now.timeoutMillis(), feed.hello());
-            boolean withMark = feed.hello().eof() && now.diskless() && tell;
+            boolean withMark = feed.hello().eof() && now.diskless() && isPsync;
             onPeerThread(feed, () -> {
-                if (!feed.begin(acquired, sender, tell)) {
+                if (!feed.begin(acquired, sender, isPsync)) {
                     acquired.close();
                     sender.cancel();
                 }
@@ -274,10 +277,10 @@ public final class ReplicaFeeds {
                     wallMillis.getAsLong() - startedMillis);
             onPeerThread(feed, () -> feed.sent(withMark));
         } catch (IOException | RuntimeException | Error e) {
-            LOG.warn("snapshot could not be sent replica={} reason=\"{}\"", feed.name(), e.toString());
+            LOG.warn("cannot send snapshot replica={} reason=\"{}\"", feed.name(), e.toString());
             SharedCheckpoints.Lease unused = lease;
             peer.execute(() -> {
-                feed.drop("snapshot could not be sent");
+                feed.drop("cannot send snapshot");
                 if (unused != null) {
                     unused.close();
                 }
@@ -294,20 +297,20 @@ public final class ReplicaFeeds {
             try {
                 task.run();
             } catch (IOException e) {
-                feed.drop("log cannot be read: " + e.getMessage());
+                feed.drop("cannot read the WAL: " + e.getMessage());
             }
         });
     }
 
-    private static byte[][] ask(String what) {
-        return Stream.of("REPLCONF", "GETACK", what)
+    private static byte[][] getAck(String argument) {
+        return Stream.of("REPLCONF", "GETACK", argument)
                 .map(word -> word.getBytes(StandardCharsets.US_ASCII))
                 .toArray(byte[][]::new);
     }
 
-    /** Replicas that have to wait before they are sent another snapshot. */
-    Postponements postponements() {
-        return postponements;
+    /** Tracks the replicas that must wait before their next full resync. */
+    FullSyncBackoff fullSyncBackoff() {
+        return fullSyncBackoff;
     }
 
     void remove(ReplicaFeed feed) {
@@ -315,7 +318,7 @@ public final class ReplicaFeeds {
         waiters.check();
     }
 
-    /** Ends all feeds: the history they follow changed, or the log they read is about to be closed. */
+    /** Disconnects all replicas, because the replication id changed or the WAL is about to be closed. */
     public void dropAll(String reason) {
         askedTo = 0;
         askedSyncedTo = 0;
@@ -352,7 +355,7 @@ public final class ReplicaFeeds {
         waiters.check();
     }
 
-    /** How far what a client wrote has got by now; of replicas, those that are online count. */
+    /** The current acknowledgements for a client's writes. Only online replicas count. */
     public AckWaiters.Reached reached(AckWaiters.Wanted wanted) {
         int replicas = 0;
         for (ReplicaFeed feed : feeds) {
@@ -369,7 +372,7 @@ public final class ReplicaFeeds {
         return wal != null && wal.failure() != null;
     }
 
-    /** Number of replicas online that were heard within {@code lagMillis}. */
+    /** The number of online replicas that sent a message within the last {@code lagMillis}. */
     public int good(long lagMillis) {
         long now = wallMillis.getAsLong();
         int count = 0;
@@ -381,12 +384,14 @@ public final class ReplicaFeeds {
         return count;
     }
 
-    /** Waits without a thread until enough replicas have acknowledged; see {@link AckWaiters}. */
+    /** The clients that wait for acknowledgements. */
     public AckWaiters waiters() {
         return waiters;
     }
 
-    /** Has done soon what somebody waits for: replicas are asked to acknowledge, through the stream; this node's log is synced. */
+    /**
+     * Speeds up a waiter: requests a local WAL sync, and asks the replicas for an acknowledgement through the stream.
+     */
     void request(AckWaiters.Wanted wanted) {
         Wal wal = engine.wal();
         GroupSync sync = engine.sync();
@@ -399,7 +404,7 @@ public final class ReplicaFeeds {
         }
     }
 
-    /** Time passes. */
+    /** Runs periodic work: timeouts, limits and pings. */
     public void tick() {
         long now = wallMillis.getAsLong();
         ReplicationSettings current = settings.get();
@@ -410,7 +415,7 @@ public final class ReplicaFeeds {
         ping(now, current.pingPeriodMillis());
     }
 
-    /** Has the log's end stay where it is, as long as nobody writes: a replica is to reach it. */
+    /** Suspends or resumes pings, so that the end of the WAL stays fixed and a replica can catch up with it. */
     public void quiet(boolean on) {
         quiet = on;
     }
@@ -422,7 +427,7 @@ public final class ReplicaFeeds {
         }
     }
 
-    /** Puts a command into the stream that concerns replicas only; a replica never adds to its primary's stream. */
+    /** Appends a command that is meant only for replicas. A replica never adds to its primary's stream. */
     private void log(byte[]... command) {
         List<ReplicaFeed> online = new ArrayList<>(feeds);
         online.removeIf(feed -> feed.state() != ReplicaFeed.State.ONLINE);
@@ -430,8 +435,8 @@ public final class ReplicaFeeds {
             return;
         }
         outOfBand.add(command);
-        // No waiting: this may be an event loop in a batch of its own, whose end the lock's holder may be waiting for.
-        // That one takes the command along then.
+        // Never block here: the caller may be an event loop inside a batch that the lock holder is waiting for. In that
+        // case the lock holder appends the queued command.
         while (!outOfBand.isEmpty() && logging.tryLock()) {
             try {
                 logOutOfBand();
@@ -460,9 +465,7 @@ public final class ReplicaFeeds {
             askedSyncedTo = asksSynced ? Math.max(askedSyncedTo, before) : askedSyncedTo;
             engine.logged();
         } catch (StorageException e) {
-            LOG.debug(
-                    "not logged, since no write is",
-                    e); // which clients and INFO tell; the next tick or client asks again
+            LOG.debug("cannot append a PING or GETACK because writes are failing", e);
         } finally {
             batch.abandon();
         }

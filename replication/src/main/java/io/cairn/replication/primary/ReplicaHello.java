@@ -8,20 +8,21 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a replica said of itself with REPLCONF before it asked to synchronize.
+ * The options that a replica announced with REPLCONF before it requested synchronization.
  *
  * <p><i>Immutable.</i>
  *
- * @param listeningPort its port, 0 if it did not say
- * @param ip the address that it announced, or null
- * @param eof whether it takes snapshots of unknown length (capa eof)
- * @param psync2 whether it takes a changed id with +CONTINUE (capa psync2)
- * @param rdbOnly whether it wants the snapshot and nothing behind it
- * @param contents what the snapshot has
- * @param dialect what it knows of snapshots: capa {@link Capabilities#FIELD_EXPIRY}, capa rdb-channel-repl, which Redis has since
- *     8.0, or its version, which only Valkey tells
- * @param formerIds whether it wants to know former ids (capa {@link Capabilities#FORMER_IDS})
- * @param ids replication ids under which its position is valid, beside the one in PSYNC (capa {@link Capabilities#ID})
+ * @param listeningPort its port, or 0 if not announced
+ * @param ip its announced address, or null
+ * @param eof whether it accepts snapshots of unknown length (capa eof)
+ * @param psync2 whether it accepts a new id with +CONTINUE (capa psync2)
+ * @param rdbOnly whether it wants only the snapshot, without the stream
+ * @param contents what the snapshot should contain
+ * @param dialect the RDB features that it can load, inferred from capa {@link Capabilities#FIELD_EXPIRY}, capa
+ *     rdb-channel-repl (Redis 8.0 and later), or its version, which only Valkey announces
+ * @param formerIds whether it wants to receive former ids (capa {@link Capabilities#FORMER_IDS})
+ * @param ids further replication ids under which its position is valid, besides the one in PSYNC (capa
+ *     {@link Capabilities#ID})
  */
 public record ReplicaHello(
         int listeningPort,
@@ -33,37 +34,37 @@ public record ReplicaHello(
         RdbDialect dialect,
         boolean formerIds,
         List<String> ids) {
-    /** What a snapshot has (rdb-filter-only). */
+    /** What a snapshot contains (rdb-filter-only). */
     public enum Contents {
         ALL,
         FUNCTIONS,
         NOTHING
     }
 
-    /** A replica that said nothing. */
+    /** The defaults for a replica that announced nothing. */
     public static final ReplicaHello NONE =
             new ReplicaHello(0, null, false, false, false, Contents.ALL, RdbDialect.COMMON, false, List.of());
 
-    /** Copies the ids. */
+    /** Makes a defensive copy of the ids. */
     public ReplicaHello {
         ids = List.copyOf(ids);
     }
 
-    /** The same with another port. */
+    /** Returns a copy with the given port. */
     public ReplicaHello withPort(int port) {
         return new ReplicaHello(port, ip, eof, psync2, rdbOnly, contents, dialect, formerIds, ids);
     }
 
-    /** The same with another address. */
+    /** Returns a copy with the given address. */
     public ReplicaHello withIp(@Nullable String address) {
         return new ReplicaHello(listeningPort, address, eof, psync2, rdbOnly, contents, dialect, formerIds, ids);
     }
 
-    /** The same with a capability more, if it is a known one. */
+    /** Returns a copy with an additional capability. Unknown capabilities are ignored. */
     public ReplicaHello withCapability(String name) {
         String known = name.toLowerCase(Locale.ROOT);
         List<String> all = new ArrayList<>(ids);
-        if (known.startsWith(Capabilities.ID) && all.size() < Capabilities.IDS_MOST) {
+        if (known.startsWith(Capabilities.ID) && all.size() < Capabilities.MAX_IDS) {
             all.add(known.substring(Capabilities.ID.length()));
         }
         return new ReplicaHello(
@@ -80,7 +81,7 @@ public record ReplicaHello(
                 all);
     }
 
-    /** The same with the version that a Valkey told, such as 9.1.0; what is none says nothing. */
+    /** Returns a copy for the version that a Valkey replica announced, such as 9.1.0. An invalid version is ignored. */
     public ReplicaHello withVersion(String version) {
         RdbDialect known = version.matches("(9|[1-9][0-9]+)\\..*") ? RdbDialect.VALKEY_9 : RdbDialect.COMMON;
         return new ReplicaHello(listeningPort, ip, eof, psync2, rdbOnly, contents, atLeast(known), formerIds, ids);
@@ -90,19 +91,22 @@ public record ReplicaHello(
         return other.compareTo(dialect) > 0 ? other : dialect;
     }
 
-    /** The same with or without a stream behind the snapshot. */
+    /** Returns a copy with the given rdb-only flag. */
     public ReplicaHello withRdbOnly(boolean only) {
         return new ReplicaHello(listeningPort, ip, eof, psync2, only, contents, dialect, formerIds, ids);
     }
 
-    /** The same for a client that only wants a snapshot and says nothing of itself: it keeps a file for other programs to read. */
+    /**
+     * Applies the dialect of dump files to a client that wants only a snapshot and announced no dialect, because such a
+     * client saves a file for other programs to read.
+     */
     public ReplicaHello orFile(RdbDialect ofFiles) {
         return !rdbOnly || dialect != RdbDialect.COMMON
                 ? this
                 : new ReplicaHello(listeningPort, ip, eof, psync2, true, contents, ofFiles, formerIds, ids);
     }
 
-    /** The same with a snapshot that has only that. */
+    /** Returns a copy with the given snapshot contents. */
     public ReplicaHello withContents(Contents only) {
         return new ReplicaHello(listeningPort, ip, eof, psync2, rdbOnly, only, dialect, formerIds, ids);
     }

@@ -5,52 +5,53 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * The decision on a PSYNC: go on from the replica's position, or send everything, and why.
+ * The decision on a PSYNC request: a partial or a full resync, and the reason.
  *
  * <p><i>Immutable.</i>
  *
- * @param partial whether the replica continues
- * @param position where it continues; only if partial
- * @param reason why, as a code for logs and counters
+ * @param partial whether the replica gets a partial resync
+ * @param position where the stream continues; valid only for a partial resync
+ * @param reason the reason code for logs and counters
  */
 public record Resync(boolean partial, long position, Reason reason) {
-    /** Why. */
+    /** The reason for a decision. */
     public enum Reason {
-        /** The replica asked for everything. */
+        /** The replica requested a full resync. */
         REQUESTED,
-        /** Same history, and the log holds what is missing. */
+        /** The replica has the current id, and the WAL holds the missing data. */
         SAME_ID,
-        /** A history that this node's continues, up to where it does. */
+        /** The replica has a former id of this node, at a position that both histories share. */
         PREVIOUS_ID,
-        /** A history that this node knows nothing of. */
+        /** The replica's id is unknown to this node. */
         UNKNOWN_ID,
-        /** A history that this node's continues, but beyond the position where it does. */
+        /** The replica has a former id of this node, but is past the point where the histories diverge. */
         BEYOND_PREVIOUS,
-        /** What is missing is no longer in the log. */
+        /** The missing data is no longer in the WAL. */
         TOO_OLD,
-        /** What is missing is damaged in the log. */
+        /** The missing data is in a corrupt part of the WAL. */
         DAMAGED,
-        /** The replica has more than this node: bytes that were lost here. */
+        /** The replica has bytes that this node has lost. */
         AHEAD,
-        /** It has more than this node, which is a replica itself and will get it: it is told to ask later. */
+        /** The replica is ahead of this node, which is itself a replica and will catch up. It must retry later. */
         BEHIND,
-        /** Its last full synchronization kept more log than it may: it is told to ask later. */
+        /** The replica's last full resync exceeded the limit on retained WAL. It must retry later. */
         TOO_SLOW;
 
-        /** Its name for log, INFO and metrics. */
+        /** The name used in logs, INFO and metrics. */
         public String code() {
             return name().toLowerCase(Locale.ROOT);
         }
     }
 
     /**
-     * Decides.
+     * Decides on a PSYNC request.
      *
-     * @param ids replication ids under which the replica's position is valid, "?" for none; the first that will do counts
-     * @param offset the offset that it gave: the first byte that it wants, counted from 1
+     * @param ids replication ids under which the replica's position is valid, or "?" for none; the first one that
+     *     allows a partial resync is used
+     * @param offset the first byte requested, counted from 1
      * @param identity this node's ids
-     * @param start oldest position that the log holds
-     * @param end position after the log's last byte
+     * @param start oldest position in the WAL
+     * @param end position after the last byte of the WAL
      */
     public static Resync decide(List<String> ids, long offset, LogIdentity identity, long start, long end) {
         Resync best = full(ids.contains("?") ? Reason.REQUESTED : Reason.UNKNOWN_ID);
@@ -83,7 +84,9 @@ public record Resync(boolean partial, long position, Reason reason) {
         return new Resync(true, position, id.equalsIgnoreCase(identity.id()) ? Reason.SAME_ID : Reason.PREVIOUS_ID);
     }
 
-    /** The same, but everything if the replica needs what the log has before {@code soundFrom}, where it is damaged. */
+    /**
+     * Turns a partial resync into a full one if it needs WAL data before {@code soundFrom}, where there is corruption.
+     */
     public Resync unlessDamaged(long soundFrom) {
         return partial && position < soundFrom ? full(Reason.DAMAGED) : this;
     }

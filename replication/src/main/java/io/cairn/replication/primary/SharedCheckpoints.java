@@ -8,15 +8,15 @@ import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The checkpoint from which snapshots are sent: one at a time, shared by all replicas that ask while it is in use.
+ * Shares one checkpoint among all replicas that request a full resync while it is in use.
  *
- * <p>It pins the log until its last user is online and holds a pin of its own. Then it is closed, which means closing a
- * database and deleting its files: by a task of its own, since the last user may be an event loop.
+ * <p>The checkpoint pins the WAL until its last user is online and holds its own pin. Closing it closes a database and
+ * deletes files, so that runs as a separate task: the last user may be an event loop.
  *
  * <p><i>Thread-safe.</i>
  */
 final class SharedCheckpoints {
-    /** One user's hold on a checkpoint. */
+    /** One user's reference to a checkpoint. */
     final class Lease implements AutoCloseable {
         private final Shared shared;
         private boolean closed;
@@ -54,16 +54,17 @@ final class SharedCheckpoints {
     }
 
     /**
-     * The checkpoint in use, if it is of the present history, the log behind it is good and little was written since; else a new one.
+     * Returns the current checkpoint if it has the current replication id and the WAL after it is intact and short
+     * enough. Otherwise creates a new one.
      *
-     * @param logBytesMost log bytes that may lie behind it
+     * @param maxLogBytes maximum WAL bytes that may follow a reused checkpoint
      */
-    synchronized Lease acquire(long logBytesMost) throws IOException {
+    synchronized Lease acquire(long maxLogBytes) throws IOException {
         Shared shared = current;
         Wal wal = engine.wal();
         if (shared == null
                 || wal != null && shared.checkpoint.state().offset() < wal.soundFrom()
-                || engine.offset() - shared.checkpoint.state().offset() > logBytesMost
+                || engine.offset() - shared.checkpoint.state().offset() > maxLogBytes
                 || !shared.checkpoint
                         .state()
                         .identity()
@@ -77,12 +78,12 @@ final class SharedCheckpoints {
         return new Lease(shared);
     }
 
-    /** A checkpoint of its own for a reader that wants no log behind it: it keeps none. */
-    Lease acquireAlone() throws IOException {
-        Shared alone = new Shared(engine.checkpoint());
-        alone.checkpoint.giveUpLog();
-        alone.users = 1;
-        return new Lease(alone);
+    /** Creates a private checkpoint that does not pin the WAL, for a client that wants only the snapshot. */
+    Lease acquireUnshared() throws IOException {
+        Shared unshared = new Shared(engine.checkpoint());
+        unshared.checkpoint.giveUpLog();
+        unshared.users = 1;
+        return new Lease(unshared);
     }
 
     private synchronized void release(Lease lease) {

@@ -22,14 +22,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Writes a checkpoint as an RDB stream to a replica, no faster than the replica takes it.
+ * Sends a checkpoint to a replica as an RDB stream, at the rate at which the replica reads it.
  *
  * <pre>
  *   with capa eof:   "$EOF:" mark(40) CRLF  rdb  mark(40)
- *   else:            "$" length CRLF  rdb                       written to a file first, for its length
+ *   else:            "$" length CRLF  rdb                       written to a file first to find its length
  * </pre>
  *
- * <p><i>Confined to a snapshot thread</i>, but for {@link #writable} and {@link #cancel}.
+ * <p><i>Confined to a snapshot thread</i>, except for {@link #writable} and {@link #cancel}.
  */
 final class SnapshotSender implements RdbOutput {
     private static final Logger LOG = LoggerFactory.getLogger(SnapshotSender.class);
@@ -41,7 +41,7 @@ final class SnapshotSender implements RdbOutput {
     private final long timeoutMillis;
     private final ReentrantLock lock = new ReentrantLock();
     private final Condition changed = lock.newCondition();
-    private boolean room = true; // guarded by lock
+    private boolean canSend = true; // guarded by lock
     private boolean cancelled; // guarded by lock
     private long sentBytes;
     private boolean begun; // confined to the connection's thread
@@ -74,7 +74,7 @@ final class SnapshotSender implements RdbOutput {
                 buffer.clear();
                 int read = channel.read(buffer, at);
                 if (read < 0) {
-                    throw new IOException("snapshot file " + file + " became shorter while it was sent");
+                    throw new IOException("snapshot file " + file + " was truncated while it was being sent");
                 }
                 at += read;
                 write(buffer.flip());
@@ -104,14 +104,14 @@ final class SnapshotSender implements RdbOutput {
         writer.finish();
         if (writer.untimedHashes() > 0) {
             LOG.warn(
-                    "replica loads no expiry of hash fields, it gets these hashes without; it deletes what this node"
-                            + " deletes hashes={}",
+                    "replica does not support hash field expiration; sent hashes without field TTLs, expired fields are"
+                            + " still deleted through replication hashes={}",
                     writer.untimedHashes());
         }
         if (writer.forgetfulStreams() > 0) {
             LOG.warn(
-                    "replica may not load what producers have sent, it gets these streams without; messages that are sent"
-                            + " again once it is a primary are added again streams={}",
+                    "replica may not support idempotent stream producers; sent streams without producer state, so messages"
+                            + " retried after its promotion will be duplicated streams={}",
                     writer.forgetfulStreams());
         }
     }
@@ -131,16 +131,16 @@ final class SnapshotSender implements RdbOutput {
         return ByteBuffer.wrap(text.getBytes(StandardCharsets.US_ASCII));
     }
 
-    /** Hands bytes to the connection's thread, waiting while enough are on their way. */
+    /** Passes bytes to the connection's thread, blocking while the connection is not writable. */
     @Override
     public void write(ByteBuffer bytes) throws IOException {
-        awaitRoom();
+        awaitWritable();
         ByteBuffer copy = ByteBuffer.allocate(bytes.remaining());
         sentBytes += bytes.remaining();
         copy.put(bytes).flip();
         lock.lock();
         try {
-            room = false;
+            canSend = false;
         } finally {
             lock.unlock();
         }
@@ -153,13 +153,13 @@ final class SnapshotSender implements RdbOutput {
         });
     }
 
-    private void awaitRoom() throws IOException {
+    private void awaitWritable() throws IOException {
         lock.lock();
         try {
             long left = TimeUnit.MILLISECONDS.toNanos(timeoutMillis);
-            while (!room && !cancelled) {
+            while (!canSend && !cancelled) {
                 if (left <= 0) {
-                    throw new IOException("the replica took nothing for " + timeoutMillis + " ms");
+                    throw new IOException("the replica read no data for " + timeoutMillis + " ms");
                 }
                 left = changed.awaitNanos(left);
             }
@@ -168,29 +168,31 @@ final class SnapshotSender implements RdbOutput {
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw new IOException("interrupted while a snapshot was sent", e);
+            throw new IOException("interrupted while sending a snapshot", e);
         } finally {
             lock.unlock();
         }
     }
 
-    /** Says that the connection takes more; on the connection's thread. */
+    /** Signals that the connection is writable again. Called on the connection's thread. */
     void writable() {
         lock.lock();
         try {
-            room = true;
+            canSend = true;
             changed.signalAll();
         } finally {
             lock.unlock();
         }
     }
 
-    /** Whether the first bytes went out: nothing may stand between those that follow; on the connection's thread. */
+    /**
+     * Whether the first bytes were sent, after which no keepalive may be inserted. Called on the connection's thread.
+     */
     boolean hasBegun() {
         return begun;
     }
 
-    /** Makes the sender end with an exception; any thread. */
+    /** Makes the sender fail with an exception. May be called from any thread. */
     void cancel() {
         lock.lock();
         try {

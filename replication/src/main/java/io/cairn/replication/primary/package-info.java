@@ -1,6 +1,7 @@
 /**
- * This node as a primary: which resynchronization a replica gets ({@link io.cairn.replication.primary.Resync}), snapshots
- * for those that need one, and the log for all of them ({@link io.cairn.replication.primary.ReplicaFeed}).
+ * The primary role. {@link io.cairn.replication.primary.Resync} decides between a full and a partial resync, and a
+ * {@link io.cairn.replication.primary.ReplicaFeed} sends each replica a snapshot if necessary and then streams the WAL.
+ * {@link io.cairn.replication.primary.ReplicaFeeds} manages all replicas.
  */
 @NullMarked
 package io.cairn.replication.primary;

@@ -9,10 +9,11 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.LongConsumer;
 
 /**
- * What a replica tells its primary of its progress: up to where it has applied the stream, and has it on disk.
+ * Builds the messages in which a replica reports how much of the stream it has applied and synced to disk.
  *
- * <p>{@code REPLCONF ACK applied FACK synced}, the second half for WAITAOF; primaries older than 7.2 pass over it. It is told each
- * second, when it is asked for, and when a sync has brought more to disk, so that nobody waits a second for that news.
+ * <p>The format is {@code REPLCONF ACK applied FACK synced}. FACK serves WAITAOF and is ignored by primaries older than
+ * Redis 7.2. An acknowledgement is sent every second, on request, and after a sync makes more data durable, so that
+ * waiting clients need not wait for the next period.
  *
  * <p><i>Confined to the link's thread.</i>
  */
@@ -20,40 +21,43 @@ final class Acknowledgements {
     private static final long PERIOD_MILLIS = 1000;
 
     private final Engine engine;
-    private long toldMillis;
-    private long toldSynced;
+    private long lastSentMillis;
+    private long lastSentSynced;
 
     Acknowledgements(Engine engine) {
         this.engine = engine;
     }
 
-    /** Whether a word to the primary is due. */
+    /** Whether the periodic message to the primary is due. */
     boolean isDue(long nowMillis) {
-        return nowMillis - toldMillis >= PERIOD_MILLIS;
+        return nowMillis - lastSentMillis >= PERIOD_MILLIS;
     }
 
-    /** Whether there is news, or a word due. */
-    boolean hasNews(long nowMillis) {
-        return isDue(nowMillis) || synced(engine.applied()) > toldSynced;
+    /** Whether the periodic message is due, or more data was synced since the last one. */
+    boolean shouldSend(long nowMillis) {
+        return isDue(nowMillis) || synced(engine.applied()) > lastSentSynced;
     }
 
-    /** A line feed: this node is busy, and alive. */
+    /** Returns a newline, which tells the primary that this node is busy but alive. */
     ByteBuffer keepalive(long nowMillis) {
-        toldMillis = nowMillis;
+        lastSentMillis = nowMillis;
         return ByteBuffer.wrap(new byte[] {'\n'});
     }
 
-    /** The acknowledgement of an offset up to which the stream is applied. */
+    /** Returns the acknowledgement for an applied offset. */
     ByteBuffer of(long applied, long nowMillis) {
-        toldMillis = nowMillis;
-        toldSynced = synced(applied);
+        lastSentMillis = nowMillis;
+        lastSentSynced = synced(applied);
         String ack = Long.toString(applied);
-        return toldSynced < 0
+        return lastSentSynced < 0
                 ? Handshake.command("REPLCONF", "ACK", ack)
-                : Handshake.command("REPLCONF", "ACK", ack, "FACK", Long.toString(toldSynced));
+                : Handshake.command("REPLCONF", "ACK", ack, "FACK", Long.toString(lastSentSynced));
     }
 
-    /** Has the log synced up to an offset, since a client waits for that at the primary; {@code done} is run on whatever thread it is. */
+    /**
+     * Requests a WAL sync up to an offset that a client of the primary is waiting for. {@code done} then runs on an
+     * arbitrary thread; it does not run if there is nothing to sync.
+     */
     void sync(long offset, Runnable done) {
         Wal wal = engine.wal();
         GroupSync syncing = engine.sync();
@@ -62,18 +66,18 @@ final class Acknowledgements {
         }
         AtomicReference<Subscription> once = new AtomicReference<>();
         LongConsumer synced = position -> {
-            Subscription told = position < offset ? null : once.getAndSet(null);
-            if (told != null) {
-                told.close();
+            Subscription subscription = position < offset ? null : once.getAndSet(null);
+            if (subscription != null) {
+                subscription.close();
                 done.run();
             }
         };
         once.set(wal.onDurable(synced));
         syncing.requestSync(offset);
-        synced.accept(wal.durable()); // it may have come before somebody listened
+        synced.accept(wal.durable()); // the sync may have finished before the subscription
     }
 
-    /** Up to where what is applied is on disk, too; -1 if nothing is. */
+    /** The offset up to which applied data is also durable, or -1 if none is. */
     private long synced(long applied) {
         return Math.min(applied, engine.keyspace().safe());
     }

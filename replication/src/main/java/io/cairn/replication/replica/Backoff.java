@@ -3,36 +3,36 @@ package io.cairn.replication.replica;
 import java.util.function.LongSupplier;
 
 /**
- * How long a link waits before it connects again: longer after each failure, and never as long as others.
+ * The delay before a link reconnects: exponential backoff, with jitter so that replicas do not reconnect together.
  *
  * <p><i>Confined to the link thread.</i>
  */
 final class Backoff {
-    private static final long FIRST_MILLIS = 100;
-    private static final long MOST_MILLIS = 5_000;
+    private static final long INITIAL_MILLIS = 100;
+    private static final long MAX_MILLIS = 5_000;
 
     private final LongSupplier random;
-    private long millis = FIRST_MILLIS;
+    private long millis = INITIAL_MILLIS;
 
     Backoff(LongSupplier random) {
         this.random = random;
     }
 
-    /** A connection served its purpose. */
+    /** Resets the delay after a successful synchronization. */
     void reset() {
-        millis = FIRST_MILLIS;
+        millis = INITIAL_MILLIS;
     }
 
-    /** It will most likely fail again. */
+    /** Skips to a long delay, after a failure that is likely to recur. */
     void lengthen() {
-        millis = Math.max(millis, MOST_MILLIS / 2);
+        millis = Math.max(millis, MAX_MILLIS / 2);
     }
 
-    /** The next time to wait. */
+    /** Returns the next delay in milliseconds. */
     long next() {
         long jitter = Math.floorMod(random.getAsLong(), millis);
         long next = millis / 2 + jitter / 2;
-        millis = Math.min(millis * 2, MOST_MILLIS);
+        millis = Math.min(millis * 2, MAX_MILLIS);
         return next;
     }
 }

@@ -9,9 +9,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Has a link read no more while too much is logged and not applied, or the disk is nearly full.
+ * Pauses reading from the primary while too much of the WAL is unapplied or the disk is nearly full.
  *
- * <p><i>Confined to the link thread</i>, but for {@link #isOn}.
+ * <p><i>Confined to the link thread</i>, except for {@link #isOn}.
  */
 final class Backpressure {
     private static final Logger LOG = LoggerFactory.getLogger(Backpressure.class);
@@ -30,7 +30,7 @@ final class Backpressure {
         return on;
     }
 
-    /** Forgets the connection that it held back. */
+    /** Resets the state after the connection was closed. */
     void clear() {
         on = false;
     }
@@ -39,31 +39,31 @@ final class Backpressure {
         return Math.min(LAG_BYTES_MAX, settings.get().replicaLogBytesMax() / 2);
     }
 
-    /** Begins if it is time for that. */
+    /** Pauses reading if necessary. */
     void begin(@Nullable PeerChannel channel) {
         boolean noSpace = engine.handle().writeError() != null;
         if (!on && (noSpace || engine.applier().lagBytes() > lagBytesMax())) {
-            turn(channel, true, noSpace ? "disk is nearly full" : "too much waits to be applied");
+            setPaused(channel, true, noSpace ? "disk is nearly full" : "apply lag exceeds the limit");
         }
     }
 
-    /** Ends if there is room again; returns whether it did. */
+    /** Resumes reading if possible, and returns whether it did. */
     boolean end(@Nullable PeerChannel channel) {
-        boolean ends = on
+        boolean canResume = on
                 && engine.applier().lagBytes() <= lagBytesMax() / 2
                 && engine.handle().writeError() == null;
-        if (ends) {
-            turn(channel, false, "there is room again");
+        if (canResume) {
+            setPaused(channel, false, "apply lag and free space are within limits");
         }
-        return ends;
+        return canResume;
     }
 
-    private void turn(@Nullable PeerChannel channel, boolean now, String reason) {
+    private void setPaused(@Nullable PeerChannel channel, boolean paused, String reason) {
         if (channel != null) {
-            on = now;
-            channel.reading(!now);
-            String what = now ? "reads no more" : "reads again";
-            LOG.info("link {} offset={} applied={} reason=\"{}\"", what, engine.offset(), engine.applied(), reason);
+            on = paused;
+            channel.reading(!paused);
+            String action = paused ? "paused reading" : "resumed reading";
+            LOG.info("link {} offset={} applied={} reason=\"{}\"", action, engine.offset(), engine.applied(), reason);
         }
     }
 }

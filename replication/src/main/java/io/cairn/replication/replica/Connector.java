@@ -4,29 +4,29 @@ import io.cairn.replication.PeerChannel;
 import java.nio.ByteBuffer;
 
 /**
- * Opens connections to a primary: the port behind which sockets stand. All connections live on the link's one thread.
+ * Opens connections to a primary, hiding the sockets from the replication code. All connections run on the link thread.
  *
  * <p><i>Thread-safe.</i>
  */
 public interface Connector {
-    /** What happens on a connection; on the link's thread. */
+    /** The events of a connection, delivered on the link thread. */
     interface Events {
         /** The connection is open. */
         void connected(PeerChannel channel);
 
-        /** Bytes came, backed by an array or not; they are the receiver's until it returns. */
+        /** Bytes were received. The buffer may be direct, and is valid only during the call. */
         void received(ByteBuffer bytes);
 
-        /** All that has arrived was received; more may come at any time. */
+        /** All available bytes have been delivered; more may arrive at any time. */
         void settled();
 
-        /** The connection could not be opened, or ended; the last event. */
+        /** The connection failed or was closed. This is the last event. */
         void closed(String reason);
     }
 
-    /** Begins to connect. */
+    /** Starts connecting asynchronously. */
     void connect(String host, int port, Events events);
 
-    /** Runs a task on the link's thread. */
+    /** Runs a task on the link thread. */
     void execute(Runnable task);
 }

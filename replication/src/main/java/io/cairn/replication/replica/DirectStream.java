@@ -6,7 +6,7 @@ import java.nio.ByteBuffer;
 import java.util.function.LongSupplier;
 
 /**
- * Runs the stream as it comes: memory mode without a log has nowhere to put it.
+ * Applies the stream as it arrives. Used in memory mode without a WAL, where it cannot be stored first.
  *
  * <p><i>Confined to the link thread.</i>
  */
@@ -28,11 +28,11 @@ final class DirectStream implements LinkStream {
 
     @Override
     public void settle() {
-        // nothing waits
+        // Nothing is buffered.
     }
 
     @Override
     public void close() {
-        // what was not complete goes with this object
+        // Incomplete input is discarded with this object.
     }
 }

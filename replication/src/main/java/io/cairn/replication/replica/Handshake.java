@@ -15,19 +15,20 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a replica says before it asks to synchronize, and which answers it takes.
+ * The commands that a replica sends before PSYNC, and the handling of their replies.
  *
- * <p>PING first and alone; then AUTH and REPLCONF back to back, answered in order.
+ * <p>PING is sent first, on its own. AUTH and REPLCONF are then pipelined.
  *
- * <p>PSYNC names one replication id and one position, and a real Redis that refuses it forks for a snapshot. So the primary is asked
- * before, with INFO, which ids it has: this node's position may be valid under several (it was a primary for a while and wrote
- * nothing, say), or under none that the primary has, but an earlier one would be. A Cairn primary is told all ids that
- * are valid at the position, as capabilities, and tells all that it has.
+ * <p>PSYNC names only one replication id and position, and Redis forks for a snapshot if it refuses them. The replica
+ * therefore first asks for the primary's ids with INFO. Its own position may be valid under several ids (for example if
+ * it was briefly a primary and wrote nothing), or only an earlier position may be valid under an id that the primary
+ * knows. A Cairn primary receives all ids that are valid at the position as capabilities, and replies with all of its
+ * own.
  *
  * <p><i>Confined to the link thread.</i>
  */
 final class Handshake {
-    /** An answer that ends the attempt. */
+    /** A reply that ends the connection attempt. */
     static final class RefusedException extends Exception {
         private static final long serialVersionUID = 1;
 
@@ -43,7 +44,7 @@ final class Handshake {
         INFO
     }
 
-    /** The Valkey whose snapshots are understood here. */
+    /** The Valkey version whose snapshots this node can load. */
     private static final String VALKEY_VERSION = "9.0.0";
 
     private final ReplicationSettings settings;
@@ -52,36 +53,36 @@ final class Handshake {
     private final List<String> ids;
     private final Queue<Step> awaited = new ArrayDeque<>();
     private boolean introduced;
-    private @Nullable LogIdentity toldIds;
+    private @Nullable LogIdentity reportedIds;
     private @Nullable PrimaryHistory primary;
 
     /**
-     * @param own replication ids of this node
-     * @param position where its log ends
+     * @param own this node's replication ids
+     * @param position the end of this node's WAL
      */
     Handshake(ReplicationSettings settings, LogIdentity own, long position) {
         this.settings = settings;
         this.own = own;
         this.position = position;
         List<String> valid = own.idsAt(position);
-        this.ids = valid.subList(Math.max(0, valid.size() - Capabilities.IDS_MOST), valid.size());
+        this.ids = valid.subList(Math.max(0, valid.size() - Capabilities.MAX_IDS), valid.size());
     }
 
-    /** The replication id to name in PSYNC. */
+    /** The replication id to send in PSYNC. */
     String id() {
         PrimaryHistory known = primary;
         String common = known == null ? null : known.idAt(own, position);
-        // Under the oldest the last byte was written: a primary that has the byte knows that id most likely.
+        // The last byte was written under the oldest id, so a primary that has the byte most likely knows that id.
         return common == null ? ids.get(ids.size() - 1) : common;
     }
 
     /**
-     * The position to which this node has to go back for the primary to go on from there; -1 if it need not, or if that
-     * would not help.
+     * The position to which this node must rewind to allow a partial resync, or -1 if rewinding is unnecessary or would
+     * not help.
      */
-    long partsFrom() {
+    long divergenceOffset() {
         PrimaryHistory known = primary;
-        long common = known == null ? -1 : known.partsFrom(own);
+        long common = known == null ? -1 : known.divergenceOffset(own);
         return common < position ? common : -1;
     }
 
@@ -90,35 +91,35 @@ final class Handshake {
         return command("PING");
     }
 
-    /** Takes an answer; returns what to send next (perhaps nothing). */
+    /** Handles a reply and returns the commands to send next, if any. */
     List<ByteBuffer> answered(String line) throws RefusedException, IOException {
         Step step = awaited.remove();
         boolean error = line.startsWith("-");
         switch (step) {
             case PING -> {
-                boolean authWanted = line.startsWith("-NOAUTH")
+                boolean authRequired = line.startsWith("-NOAUTH")
                         || line.startsWith("-NOPERM")
                         || line.toLowerCase(Locale.ROOT).startsWith("-err operation not permitted");
-                if (error && !authWanted) {
-                    throw new RefusedException("primary answers PING with " + line);
+                if (error && !authRequired) {
+                    throw new RefusedException("primary replied to PING with " + line);
                 }
                 introduced = true;
                 return introduction();
             }
             case AUTH -> {
                 if (error) {
-                    throw new RefusedException("primary refuses masterauth: " + line);
+                    throw new RefusedException("primary rejected masterauth: " + line);
                 }
             }
-            case REPLCONF -> { // an error means that the primary is too old to care
+            case REPLCONF -> { // an error means that the primary does not know the option
                 if (line.startsWith("+OK ")) {
-                    toldIds = PrimaryHistory.ids(line);
+                    reportedIds = PrimaryHistory.ids(line);
                 }
             }
-            case INFO -> { // an error means that this user may not ask
-                PrimaryHistory told = PrimaryHistory.of(line);
-                LogIdentity all = toldIds;
-                primary = told == null || all == null ? told : told.withIdentity(all);
+            case INFO -> { // an error means that this user may not run INFO
+                PrimaryHistory reported = PrimaryHistory.of(line);
+                LogIdentity all = reportedIds;
+                primary = reported == null || all == null ? reported : reported.withIdentity(all);
             }
         }
         return List.of();
@@ -142,12 +143,13 @@ final class Handshake {
             replconf(messages, "ip-address", ip);
         }
         replconf(messages, "capa", "eof", "capa", "psync2");
-        // Valkey 9 sends fields that expire only to those that say that they load them. A real Redis refuses the word,
-        // and what stands beside it.
+        // Valkey 9 sends hash field expiration only to replicas that announce a version that can load it. Redis rejects
+        // this option along with all others in the same command, so it is sent separately.
         replconf(messages, "version", VALKEY_VERSION);
         String nodeId = settings.clusterNodeId();
         if (nodeId != null) {
-            replconf(messages, "set-cluster-node-id", nodeId); // a replica without a name is not asked to take over
+            // A replica without a node id is never asked to take over.
+            replconf(messages, "set-cluster-node-id", nodeId);
         }
         replconf(messages, "capa", Capabilities.FIELD_EXPIRY, "capa", Capabilities.FORMER_IDS);
         if (ids.size() > 1) {
@@ -162,22 +164,22 @@ final class Handshake {
         return messages;
     }
 
-    private void replconf(List<ByteBuffer> messages, String... words) {
-        String[] all = new String[words.length + 1];
+    private void replconf(List<ByteBuffer> messages, String... arguments) {
+        String[] all = new String[arguments.length + 1];
         all[0] = "REPLCONF";
-        System.arraycopy(words, 0, all, 1, words.length);
+        System.arraycopy(arguments, 0, all, 1, arguments.length);
         awaited.add(Step.REPLCONF);
         messages.add(command(all));
     }
 
-    static ByteBuffer command(String... words) {
+    static ByteBuffer command(String... arguments) {
         StringBuilder text = new StringBuilder();
-        text.append('*').append(words.length).append("\r\n");
-        for (String word : words) {
+        text.append('*').append(arguments.length).append("\r\n");
+        for (String argument : arguments) {
             text.append('$')
-                    .append(word.getBytes(StandardCharsets.UTF_8).length)
+                    .append(argument.getBytes(StandardCharsets.UTF_8).length)
                     .append("\r\n")
-                    .append(word)
+                    .append(argument)
                     .append("\r\n");
         }
         return ByteBuffer.wrap(text.toString().getBytes(StandardCharsets.UTF_8));

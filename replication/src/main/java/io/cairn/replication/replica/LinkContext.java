@@ -9,16 +9,16 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
- * What links to primaries are made with.
+ * The dependencies of a {@link ReplicaLink}.
  *
  * <p><i>Immutable.</i>
  *
- * @param engine the keyspace that a link feeds
- * @param executor runs the stream's commands
+ * @param engine the engine that receives the replicated data
+ * @param executor executes the stream's commands
  * @param batch the link thread's batch
- * @param connector opens connections and is the link thread
- * @param snapshots runs tasks that receive snapshots, each on a thread of its own
- * @param settings what is configured, asked each time
+ * @param connector opens connections and provides the link thread
+ * @param snapshots runs tasks that receive snapshots, each on its own thread
+ * @param settings supplies the current settings
  * @param wallMillis wall clock
  * @param random uniformly random longs, for jitter
  */

@@ -6,34 +6,34 @@ import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a link has received and not consumed yet.
+ * Buffers the bytes that a link has received but not yet consumed.
  *
  * <p><i>Confined to the link thread.</i>
  */
 final class LinkInput {
-    private static final ByteBuffer NOTHING = ByteBuffer.allocate(0);
+    private static final ByteBuffer EMPTY = ByteBuffer.allocate(0);
     private static final int LINE_BYTES_MAX = 16 << 10;
     private static final int ANSWER_BYTES_MAX = 1 << 20;
 
-    private ByteBuffer unread = NOTHING;
+    private ByteBuffer unread = EMPTY;
 
-    /** The bytes; reading moves the position. */
+    /** The unconsumed bytes. Reading from the buffer consumes them. */
     ByteBuffer unread() {
         return unread;
     }
 
-    /** All bytes, behind others that came before them; then there are none. */
-    ByteBuffer takeBehind(ByteBuffer earlier) {
+    /** Returns {@code earlier} followed by all unconsumed bytes, and clears this buffer. */
+    ByteBuffer takeAfter(ByteBuffer earlier) {
         ByteBuffer all = joined(earlier, unread);
         clear();
         return all;
     }
 
     void clear() {
-        unread = NOTHING;
+        unread = EMPTY;
     }
 
-    /** Appends to what was not consumed yet. */
+    /** Appends received bytes. */
     void append(ByteBuffer bytes) {
         unread = joined(unread, bytes);
     }
@@ -45,7 +45,7 @@ final class LinkInput {
                 .flip();
     }
 
-    /** The next answer, or null if it is not there in full: a line, or what a bulk string holds. Keepalives are none. */
+    /** The next reply (a line or the content of a bulk string), or null if it is incomplete. Keepalives are skipped. */
     @Nullable
     String answer() throws IOException {
         int from;
@@ -61,10 +61,10 @@ final class LinkInput {
         try {
             length = Integer.parseInt(line.substring(1));
         } catch (NumberFormatException e) {
-            throw new IOException("primary announces an answer with \"" + line + "\"", e);
+            throw new IOException("invalid bulk length from primary: \"" + line + "\"", e);
         }
         if (length < 0 || length > ANSWER_BYTES_MAX) {
-            throw new IOException("primary answers with " + length + " bytes");
+            throw new IOException("invalid reply length from primary: " + length + " bytes");
         }
         if (unread.remaining() < length + 2) {
             unread.position(from);
@@ -76,7 +76,7 @@ final class LinkInput {
         return new String(bytes, StandardCharsets.UTF_8);
     }
 
-    /** The next line without its end, or null if it is not there in full; empty lines are keepalives. */
+    /** The next line without its terminator, or null if it is incomplete. Empty lines are keepalives. */
     @Nullable
     String line() throws IOException {
         for (int at = unread.position(); at < unread.limit(); at++) {
@@ -89,7 +89,7 @@ final class LinkInput {
             }
         }
         if (unread.remaining() > LINE_BYTES_MAX) {
-            throw new IOException("primary sends a line of more than " + LINE_BYTES_MAX + " bytes");
+            throw new IOException("primary sent a line longer than " + LINE_BYTES_MAX + " bytes");
         }
         return null;
     }

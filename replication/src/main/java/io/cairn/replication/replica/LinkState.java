@@ -1,27 +1,27 @@
 package io.cairn.replication.replica;
 
 /**
- * States of the link to a primary.
+ * The states of the link to a primary.
  *
  * <p><i>Immutable.</i>
  */
 public enum LinkState {
     /** No primary is set. */
     NONE("none"),
-    /** Waiting to connect, for the first time or again. */
+    /** Waiting to connect or reconnect. */
     CONNECT("connect"),
     CONNECTING("connecting"),
     HANDSHAKE("handshake"),
-    /** This node goes back to where its history parts from the primary's; without a connection. */
+    /** Disconnected while this node rewinds to the point where its history diverges from the primary's. */
     GO_BACK("connect"),
-    /** PSYNC is sent, its answer awaited. */
+    /** PSYNC was sent; waiting for the reply. */
     PSYNC("handshake"),
     /** A snapshot is being received. */
     TRANSFER("sync"),
-    /** The snapshot is received and being put in place. */
+    /** The received snapshot is being installed. */
     INSTALL("sync"),
     CONNECTED("connected"),
-    /** The stream holds what cannot be run here: an operator must decide. */
+    /** The stream contains a command that cannot be applied here. An operator must intervene. */
     STOPPED("connect");
 
     private final String roleName;
@@ -30,7 +30,7 @@ public enum LinkState {
         this.roleName = roleName;
     }
 
-    /** Name in the reply of ROLE. */
+    /** The name shown in the reply to ROLE. */
     public String roleName() {
         return roleName;
     }

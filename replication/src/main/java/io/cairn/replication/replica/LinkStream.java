@@ -10,16 +10,17 @@ import java.util.function.BooleanSupplier;
 import java.util.function.LongConsumer;
 
 /**
- * What a link does with the stream of one connection, from the moment that it is in step.
+ * Consumes the replication stream of one connection after the resync has completed.
  *
  * <p><i>Confined to the link thread.</i>
  */
 interface LinkStream {
     /**
-     * The stream that goes on where this node's ends: through the log where there is one.
+     * Opens a stream that continues at this node's offset. It goes through the WAL if there is one.
      *
-     * @param isCurrent whether the connection still decides on the keyspace; asked while no role and no keyspace changes
-     * @param acknowledge sends an offset to the primary; where there is no log, for the applier asks otherwise
+     * @param isCurrent whether this connection may still modify the keyspace; called while neither the role nor the
+     *     keyspace can change
+     * @param acknowledge sends an offset to the primary; used only without a WAL, since the applier does this otherwise
      */
     static LinkStream open(LinkContext context, BooleanSupplier isCurrent, LongConsumer acknowledge)
             throws IOException {
@@ -46,16 +47,16 @@ interface LinkStream {
     }
 
     /**
-     * Takes all of the bytes.
+     * Consumes all given bytes.
      *
-     * @throws io.cairn.engine.replay.StreamEndedException if the stream is not wanted any more
-     * @throws io.cairn.engine.resp.ProtocolException if they are no commands; what precedes is kept
+     * @throws io.cairn.engine.replay.StreamEndedException if this node no longer follows the stream
+     * @throws io.cairn.engine.resp.ProtocolException if the bytes are not valid commands; earlier commands are kept
      */
     void take(ByteBuffer bytes) throws IOException;
 
-    /** No more has arrived for now. */
+    /** Flushes buffered commands, because no more input is available for now. */
     void settle();
 
-    /** The connection ended: forgets the unit under way. */
+    /** Discards any incomplete command or transaction after the connection was closed. */
     void close();
 }

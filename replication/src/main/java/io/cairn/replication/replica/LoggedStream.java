@@ -6,35 +6,36 @@ import io.cairn.engine.resp.ProtocolException;
 import java.nio.ByteBuffer;
 
 /**
- * Appends the stream to the log as it comes, in records of whole units; running it is the applier's work.
+ * Appends the stream to the WAL as it arrives; the applier executes it later. Each record holds only complete units,
+ * where a unit is a single command or a MULTI/EXEC transaction.
  *
- * <p>Units are gathered while they arrive, up to 1 MiB a record. A unit that is larger goes to the log in parts, so no more
- * than that is ever held here.
+ * <p>Units are batched into records of up to 1 MiB. A larger unit is written in parts, so no more than 1 MiB is ever
+ * buffered.
  *
  * <p><i>Confined to the link thread.</i>
  */
 final class LoggedStream implements LinkStream {
     private static final int RECORD_BYTES = 1 << 20;
 
-    private final ReplicaLogWriter intake;
+    private final ReplicaLogWriter writer;
     private final StreamScanner scanner;
-    private final ByteBuffer gathered = ByteBuffer.allocate(RECORD_BYTES);
-    private int scanned; // so much of what is gathered
-    private int unitEnd; // of the last whole unit in that
+    private final ByteBuffer buffer = ByteBuffer.allocate(RECORD_BYTES);
+    private int scanned; // number of buffered bytes that were scanned
+    private int unitEnd; // end of the last complete unit in the buffer
     private int unitDb;
     private boolean inParts;
 
-    /** @param db database that the stream has selected where it goes on, -1 for none */
-    LoggedStream(ReplicaLogWriter intake, int db) {
-        this.intake = intake;
+    /** @param db database selected in the stream where it continues, or -1 for none */
+    LoggedStream(ReplicaLogWriter writer, int db) {
+        this.writer = writer;
         this.scanner = new StreamScanner(db);
     }
 
     @Override
     public void take(ByteBuffer bytes) {
         while (bytes.hasRemaining()) {
-            int length = Math.min(bytes.remaining(), gathered.remaining());
-            gathered.put(bytes.slice(bytes.position(), length));
+            int length = Math.min(bytes.remaining(), buffer.remaining());
+            buffer.put(bytes.slice(bytes.position(), length));
             bytes.position(bytes.position() + length);
             try {
                 scan();
@@ -42,14 +43,14 @@ final class LoggedStream implements LinkStream {
                 append();
                 throw e;
             }
-            if (!gathered.hasRemaining()) {
-                makeRoom();
+            if (!buffer.hasRemaining()) {
+                flushFullBuffer();
             }
         }
     }
 
     private void scan() {
-        ByteBuffer unscanned = gathered.duplicate().flip().position(scanned);
+        ByteBuffer unscanned = buffer.duplicate().flip().position(scanned);
         try {
             scanner.scan(unscanned);
         } finally {
@@ -70,35 +71,35 @@ final class LoggedStream implements LinkStream {
         if (unitEnd == 0) {
             return;
         }
-        ByteBuffer units = gathered.duplicate().flip().limit(unitEnd);
+        ByteBuffer units = buffer.duplicate().flip().limit(unitEnd);
         if (inParts) {
-            intake.part(units, 0);
-            intake.complete(unitDb);
+            writer.part(units, 0);
+            writer.complete(unitDb);
             inParts = false;
         } else {
-            intake.append(units, unitDb);
+            writer.append(units, unitDb);
         }
         keepFrom(unitEnd);
         unitEnd = 0;
     }
 
     private void keepFrom(int index) {
-        gathered.flip().position(index);
-        gathered.compact();
+        buffer.flip().position(index);
+        buffer.compact();
         scanned -= index;
     }
 
-    private void makeRoom() {
+    private void flushFullBuffer() {
         append();
-        if (!gathered.hasRemaining()) {
+        if (!buffer.hasRemaining()) {
             inParts = true;
-            intake.part(gathered.duplicate().flip().limit(scanned), scanner.moreAtLeast());
+            writer.part(buffer.duplicate().flip().limit(scanned), scanner.moreAtLeast());
             keepFrom(scanned);
         }
     }
 
     @Override
     public void close() {
-        intake.drop();
+        writer.drop();
     }
 }

@@ -7,21 +7,20 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a primary tells of its history before it is asked to synchronize.
+ * The replication history that a primary reports before PSYNC.
  *
  * <p><i>Immutable.</i>
  *
- * @param identity its replication ids: a real Redis tells one former id, a Cairn all
- * @param start oldest position from which it can go on
+ * @param identity its replication ids; Redis reports one former id, Cairn reports all
+ * @param start oldest position from which it can serve a partial resync
  */
 record PrimaryHistory(LogIdentity identity, long start) {
-    /** Reads the section Replication of INFO; null if it does not say it. */
+    /** Parses the Replication section of INFO, or returns null if the fields are missing or invalid. */
     static @Nullable PrimaryHistory of(String info) {
         String id = field(info, "master_replid:");
         String former = field(info, "master_replid2:");
         try {
-            long end =
-                    Long.parseLong(field(info, "second_repl_offset:")) - 1; // there it is the first that is not valid
+            long end = Long.parseLong(field(info, "second_repl_offset:")) - 1; // INFO reports the first invalid offset
             long start = Long.parseLong(field(info, "repl_backlog_first_byte_offset:")) - 1;
             boolean hasFormer = end >= 0 && !former.isEmpty();
             return new PrimaryHistory(
@@ -39,7 +38,7 @@ record PrimaryHistory(LogIdentity identity, long start) {
                 .orElse("");
     }
 
-    /** Reads the ids behind the first word of an answer: the present one, then former ones with their ends. */
+    /** Parses the ids after the first word of a reply: the current id, then each former id with its end. */
     static LogIdentity ids(String line) throws IOException {
         List<String> words = List.of(line.split(" ", -1));
         try {
@@ -51,15 +50,15 @@ record PrimaryHistory(LogIdentity identity, long start) {
             }
             return new LogIdentity(words.get(1), formers);
         } catch (IllegalArgumentException e) {
-            throw new IOException("primary tells its ids with \"" + line + "\"", e);
+            throw new IOException("invalid replication ids from primary: \"" + line + "\"", e);
         }
     }
 
-    PrimaryHistory withIdentity(LogIdentity told) {
-        return new PrimaryHistory(told, start);
+    PrimaryHistory withIdentity(LogIdentity reported) {
+        return new PrimaryHistory(reported, start);
     }
 
-    /** The id under which the primary has the bytes up to a position, too; null if there is none. */
+    /** An id under which both nodes have the same bytes up to a position, or null if there is none. */
     @Nullable
     String idAt(LogIdentity own, long position) {
         return identity.idsAt(position).stream()
@@ -68,8 +67,11 @@ record PrimaryHistory(LogIdentity identity, long start) {
                 .orElse(null);
     }
 
-    /** Where a log of this node's parts from the primary's; -1 if the primary cannot go on from there. */
-    long partsFrom(LogIdentity own) {
+    /**
+     * The position where this node's history diverges from the primary's, or -1 if the primary cannot stream from
+     * there.
+     */
+    long divergenceOffset(LogIdentity own) {
         long common = own.commonEnd(identity);
         return common < start ? -1 : common;
     }

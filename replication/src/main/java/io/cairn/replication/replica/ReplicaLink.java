@@ -21,14 +21,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The link to one primary, from {@link #start} to {@link #stop}.
- * {@code docs/replication.md} ("As a replica") lists what leads from one state to the next.
+ * The replica's connection to one primary, from {@link #start} to {@link #stop}. {@code docs/replication.md} ("As a
+ * replica") lists the state transitions.
  *
- * <p>Stream bytes are logged verbatim, under the same offsets, in whole units, as they come; the applier runs them behind
- * ({@link io.cairn.engine.Applier}). What is applied is acknowledged each second and when the primary asks. When too much
- * is logged and not applied, no more is read. Until a snapshot is stored in full the old keyspace stays as it was.
+ * <p>Complete commands and transactions are appended to the WAL verbatim as they arrive, at the primary's offsets, and
+ * the {@link io.cairn.engine.Applier} executes them asynchronously. The applied offset is acknowledged every second and
+ * on request. Reading pauses while too much of the WAL is unapplied. During a full resync the old keyspace stays
+ * unchanged until the snapshot is completely stored.
  *
- * <p>What is said to be readable by all may be read by any thread.
+ * <p>The accessors marked as readable by all threads may be called from any thread.
  *
  * <p><i>Confined to the link thread.</i>
  */
@@ -63,20 +64,21 @@ public final class ReplicaLink {
     private final LinkInput input = new LinkInput();
     private final Acknowledgements acknowledgements;
     private @Nullable LinkStream stream;
-    private final RepeatedDamage damage = new RepeatedDamage();
+    private final ProtocolErrorCounter protocolErrors = new ProtocolErrorCounter();
     private TakeOver takeOver = new TakeOver(null);
     private final Backpressure backpressure;
     private final SnapshotSpace space;
-    private boolean askForAll;
-    private boolean cannotGoBack; // since the link was last in step
+    private boolean needsFullResync;
+    private boolean rewindFailed; // a rewind failed since the link was last in sync
 
     /**
-     * A link that is not started yet.
+     * Creates a link without starting it.
      *
-     * @param anew ask for everything, whatever this node has
-     * @param historyChanged told why this node's own replicas must ask again; on the link thread
+     * @param forceFullResync whether to request a full resync regardless of this node's data
+     * @param historyChanged called on the link thread with the reason why this node's own replicas must resynchronize
      */
-    public ReplicaLink(String host, int port, boolean anew, LinkContext context, Consumer<String> historyChanged) {
+    public ReplicaLink(
+            String host, int port, boolean forceFullResync, LinkContext context, Consumer<String> historyChanged) {
         this.host = host;
         this.port = port;
         this.engine = context.engine();
@@ -89,7 +91,7 @@ public final class ReplicaLink {
         this.backpressure = new Backpressure(engine, settings);
         this.space = new SnapshotSpace(context);
         this.historyChanged = historyChanged;
-        this.askForAll = anew;
+        this.needsFullResync = forceFullResync;
         this.downSinceMillis = wallMillis.getAsLong();
     }
 
@@ -105,93 +107,101 @@ public final class ReplicaLink {
         return port;
     }
 
-    /** Whether it is the link to that primary, and was not told to end. */
+    /** Whether this link points to the given primary and has not been stopped. */
     public boolean isTo(String toHost, int toPort) {
         return !stopped && host.equals(toHost) && port == toPort;
     }
 
-    /** State. */
+    /** The current state. */
     public LinkState state() {
         return state;
     }
 
-    /** Wall clock of the last bytes from the primary. */
+    /** The wall-clock time at which data was last received from the primary. */
     public long heardMillis() {
         return heardMillis;
     }
 
-    /** Wall clock since when the link is down; meaningless while it is up. */
+    /** The wall-clock time at which the link went down; meaningless while it is up. */
     public long downSinceMillis() {
         return downSinceMillis;
     }
 
-    /** Length of the snapshot under way, -1 if the primary did not tell. */
+    /** The length of the snapshot being received, or -1 if the primary did not announce it. */
     public long transferTotalBytes() {
         SnapshotDownload current = transfer;
         return current == null ? -1 : current.totalBytes();
     }
 
-    /** Bytes received of the snapshot under way. */
+    /** The number of bytes received of the current snapshot. */
     public long transferReadBytes() {
         SnapshotDownload current = transfer;
         return current == null ? 0 : current.readBytes();
     }
 
-    /** Times that this link continued where it was. */
+    /** The number of partial resyncs that this link has completed. */
     public long partials() {
         return partials.get();
     }
 
-    /** Times that this link received everything. */
+    /** The number of full resyncs that this link has completed. */
     public long fulls() {
         return fulls.get();
     }
 
-    /** Times that it began to receive everything: since it had asked for that, or since the primary could not go on where it was. */
-    public long begun(boolean hadAsked) {
-        return (hadAsked ? requested : refused).get();
+    /**
+     * The number of full resyncs started: those that this link requested if {@code wasRequested}, otherwise those that
+     * followed a refused partial resync.
+     */
+    public long begun(boolean wasRequested) {
+        return (wasRequested ? requested : refused).get();
     }
 
-    /** The last partial resynchronization that the primary refused, in the words of INFO; null if there was none. */
+    /** The last partial resync that the primary refused, formatted for INFO, or null if there was none. */
     public @Nullable String lastRefused() {
         return lastRefused;
     }
 
-    /** Whether it does not read because too much waits to be applied, or the disk is nearly full. */
+    /** Whether reading is paused because the apply lag is too large or the disk is nearly full. */
     public boolean held() {
         return backpressure.isOn();
     }
 
-    /** Bytes that must be free on the disk before it asks for a snapshot again; 0 if it does not wait for that. */
+    /** The free disk space required before the link requests a snapshot again, or 0 if it is not waiting for space. */
     public long neededBytes() {
         return space.neededBytes();
     }
 
-    // ---- life
+    // ---- life cycle
 
-    /** Has the other node, a replica of this one, take over before this one follows it; before {@link #start}. */
-    public void askToTakeOver(@Nullable Successor successor) {
+    /**
+     * Asks the other node, a replica of this one, to take over as primary first. Must be called before {@link #start}.
+     */
+    public void askToTakeOver(@Nullable TakeOverListener successor) {
         takeOver = new TakeOver(successor);
     }
 
-    /** Begins; any thread. */
+    /** Starts connecting. May be called from any thread. */
     public void start() {
         engine.applier().listen(new Applied());
         connector.execute(this::connect);
     }
 
-    /** Ends for good; any thread. What is under way is thrown away, what was logged stays. */
+    /**
+     * Stops the link permanently. Work in progress is discarded; data in the WAL is kept. May be called from any
+     * thread.
+     */
     public void stop() {
         stopped = true;
-        connector.execute(() -> disconnect("replication of this primary ended"));
+        connector.execute(() -> disconnect("replication from this primary was stopped"));
     }
 
-    /** Cuts the connection; it is made again; any thread. */
+    /** Closes the current connection, after which the link reconnects. May be called from any thread. */
     public void cut(String reason) {
         connector.execute(() -> disconnect(reason));
     }
 
-    /** Time passes; on the link thread. */
+    /** Runs periodic work: reconnects, timeouts and acknowledgements. Called on the link thread. */
     public void tick() {
         if (stopped) {
             return;
@@ -199,26 +209,26 @@ public final class ReplicaLink {
         long now = wallMillis.getAsLong();
         switch (state) {
             case CONNECT -> {
-                if (now >= connectAtMillis && space.isThere()) {
+                if (now >= connectAtMillis && space.mayRetry()) {
                     connect();
                 }
             }
             case CONNECTING, HANDSHAKE, PSYNC, TRANSFER -> {
                 SnapshotDownload current = transfer;
                 if (current != null && !current.isStarved()) {
-                    heardMillis = now; // it has more than it has stored yet
+                    heardMillis = now; // received data is still being stored
                 }
-                if (!isTooLate(now) && state == LinkState.TRANSFER) {
+                if (!disconnectIfTimedOut(now) && state == LinkState.TRANSFER) {
                     keepAlive(now);
                 }
             }
             case INSTALL -> keepAlive(now);
             case CONNECTED -> {
                 if (backpressure.isOn()) {
-                    heardMillis = now; // silence is this node's own doing
-                    release();
+                    heardMillis = now; // this node paused reading, so the primary is not at fault
+                    resumeReading();
                 }
-                if (!isTooLate(now) && acknowledgements.hasNews(now)) {
+                if (!disconnectIfTimedOut(now) && acknowledgements.shouldSend(now)) {
                     acknowledge(engine.applied());
                 }
             }
@@ -226,13 +236,13 @@ public final class ReplicaLink {
         }
     }
 
-    private boolean isTooLate(long now) {
+    private boolean disconnectIfTimedOut(long now) {
         long timeout = settings.get().timeoutMillis();
-        boolean late = now - heardMillis > timeout;
-        if (late) {
-            disconnect("nothing heard from the primary for " + timeout + " ms");
+        boolean timedOut = now - heardMillis > timeout;
+        if (timedOut) {
+            disconnect("no data received from the primary for " + timeout + " ms");
         }
-        return late;
+        return timedOut;
     }
 
     private void keepAlive(long now) {
@@ -258,7 +268,7 @@ public final class ReplicaLink {
                 if (current != attempt || stopped) {
                     opened.close();
                 } else {
-                    shakeHands(opened);
+                    startHandshake(opened);
                 }
             }
 
@@ -287,17 +297,17 @@ public final class ReplicaLink {
 
     private void disconnect(String reason) {
         if (state == LinkState.GO_BACK && !stopped) {
-            return; // there is no connection, and will be one as soon as possible
+            return; // there is no connection, and the link reconnects after the rewind
         }
-        attempt++; // what the old connection still says is not heard
+        attempt++; // later events of the old connection are ignored
         PeerChannel open = channel;
         channel = null;
         if (open != null) {
             open.close();
         }
         SnapshotDownload interrupted = transfer;
-        boolean whole = interrupted != null && !stopped && interrupted.isWhole();
-        if (interrupted != null && !whole) {
+        boolean complete = interrupted != null && !stopped && interrupted.isComplete();
+        if (interrupted != null && !complete) {
             transfer = null;
             interrupted.cancel();
         }
@@ -316,9 +326,9 @@ public final class ReplicaLink {
             state(LinkState.NONE, reason);
             return;
         }
-        if (whole) {
+        if (complete) {
             LOG.info(
-                    "connection ended, the snapshot is whole and is put in place first primary={}:{} reason=\"{}\"",
+                    "connection closed after the complete snapshot was received; installing it primary={}:{} reason=\"{}\"",
                     host,
                     port,
                     reason);
@@ -332,9 +342,9 @@ public final class ReplicaLink {
         state(LinkState.CONNECT, reason);
     }
 
-    /** Whether what is logged cannot be applied, and nobody has said that everything is to be had anew. */
+    /** Whether the WAL contains a command that cannot be applied, and no full resync has been requested. */
     private boolean isHalted() {
-        return engine.applier().stopped() != null && !askForAll;
+        return engine.applier().stopped() != null && !needsFullResync;
     }
 
     private void state(LinkState next, String reason) {
@@ -361,7 +371,7 @@ public final class ReplicaLink {
 
     // ---- handshake
 
-    private void shakeHands(PeerChannel opened) {
+    private void startHandshake(PeerChannel opened) {
         channel = opened;
         heardMillis = wallMillis.getAsLong();
         Handshake begun = new Handshake(settings.get(), engine.identity(), engine.offset());
@@ -388,7 +398,7 @@ public final class ReplicaLink {
                 current.receive(bytes);
             }
             input.append(bytes);
-            digest();
+            processInput();
         });
     }
 
@@ -406,24 +416,24 @@ public final class ReplicaLink {
         try {
             work.run();
         } catch (Handshake.RefusedException e) {
-            LOG.warn("primary refuses this replica primary={}:{} reason=\"{}\"", host, port, e.getMessage());
+            LOG.warn("primary rejected this replica primary={}:{} reason=\"{}\"", host, port, e.getMessage());
             disconnect(String.valueOf(e.getMessage()));
         } catch (StreamEndedException e) {
             stop();
         } catch (ProtocolException e) {
-            damaged(e);
+            onProtocolError(e);
         } catch (UnitFailedException e) {
             engine.applier().stop(e.command(), String.valueOf(e.getMessage()));
         } catch (IOException e) {
             disconnect(e.toString());
         } catch (RuntimeException e) {
-            LOG.error("stream cannot be taken primary={}:{} offset={}", host, port, engine.offset(), e);
-            backoff.lengthen(); // it will most likely fail again
+            LOG.error("cannot process the replication stream primary={}:{} offset={}", host, port, engine.offset(), e);
+            backoff.lengthen(); // the failure is likely to recur
             disconnect(String.valueOf(e.getMessage()));
         }
     }
 
-    private void digest() throws IOException, Handshake.RefusedException {
+    private void processInput() throws IOException, Handshake.RefusedException {
         while (state == LinkState.HANDSHAKE
                 || state == LinkState.PSYNC
                 || (state == LinkState.TRANSFER && transfer != null && !transfer.hasBegun())) {
@@ -443,16 +453,18 @@ public final class ReplicaLink {
     }
 
     private void answered(String line) throws IOException, Handshake.RefusedException {
-        Handshake shaking = handshake;
-        if (state == LinkState.HANDSHAKE && shaking != null) {
-            shaking.answered(line).forEach(this::send);
-            if (shaking.isDone()) {
+        Handshake currentHandshake = handshake;
+        if (state == LinkState.HANDSHAKE && currentHandshake != null) {
+            currentHandshake.answered(line).forEach(this::send);
+            if (currentHandshake.isDone()) {
                 handshake = null;
-                long parting = askForAll || cannotGoBack || engine.wal() == null ? -1 : shaking.partsFrom();
-                if (parting >= 0) {
-                    rewind(parting);
+                long commonOffset = needsFullResync || rewindFailed || engine.wal() == null
+                        ? -1
+                        : currentHandshake.divergenceOffset();
+                if (commonOffset >= 0) {
+                    rewind(commonOffset);
                 } else {
-                    synchronize(shaking.id());
+                    synchronize(currentHandshake.id());
                 }
             }
         } else if (state == LinkState.PSYNC) {
@@ -462,18 +474,18 @@ public final class ReplicaLink {
         }
     }
 
-    /** What this node has beyond the primary is given up, beside the others, so that what both have need not be sent. */
-    private void rewind(long parting) {
-        disconnect("the primary lacks what is logged here behind offset " + parting);
-        state(LinkState.GO_BACK, "offset=" + parting);
-        historyChanged.accept("this node goes back to offset " + parting);
-        context.snapshots().execute(new ReturnToCommonPoint(context, parting, this::isFollowed, this::wentBack));
+    /** Discards, in the background, the writes that the primary does not have, so that a partial resync is possible. */
+    private void rewind(long commonOffset) {
+        disconnect("the primary does not have this node's writes after offset " + commonOffset);
+        state(LinkState.GO_BACK, "offset=" + commonOffset);
+        historyChanged.accept("this node is rewinding to offset " + commonOffset);
+        context.snapshots().execute(new RewindTask(context, commonOffset, this::isFollowed, this::rewindFinished));
     }
 
-    private void wentBack(boolean done) {
+    private void rewindFinished(boolean done) {
         if (state == LinkState.GO_BACK) {
-            cannotGoBack = !done;
-            state(LinkState.CONNECT, done ? "went back" : "cannot go back");
+            rewindFailed = !done;
+            state(LinkState.CONNECT, done ? "rewind completed" : "cannot rewind");
             connect();
         }
     }
@@ -481,7 +493,7 @@ public final class ReplicaLink {
     private void synchronize(String id) {
         state(LinkState.PSYNC, "handshake done");
         String[] position =
-                askForAll ? new String[] {"?", "-1"} : new String[] {id, Long.toString(engine.offset() + 1)};
+                needsFullResync ? new String[] {"?", "-1"} : new String[] {id, Long.toString(engine.offset() + 1)};
         send(
                 takeOver.isWanted()
                         ? takeOver.request(engine.identity(), engine.offset())
@@ -489,35 +501,39 @@ public final class ReplicaLink {
     }
 
     private void psyncAnswered(String line) throws IOException, Handshake.RefusedException {
+        // The next attempt finds the common offset.
         if (takeOver.isAnswered(line) && !line.startsWith("+CONTINUE")) {
-            disconnect(
-                    "replica answers PSYNC FAILOVER with " + line); // what both have is found out with the next attempt
+            disconnect("replica replied to PSYNC FAILOVER with " + line);
             return;
         }
         String[] words = line.split(" ", -1);
         switch (words[0].toUpperCase(Locale.ROOT)) {
-            case "+CONTINUE" -> continues(words.length > 1 ? PrimaryHistory.ids(line) : null);
+            case "+CONTINUE" -> partialResync(words.length > 1 ? PrimaryHistory.ids(line) : null);
             case "+FULLRESYNC" -> fullResync(SnapshotPoint.of(line));
-            case "-NOMASTERLINK", "-LOADING", "-MASTERDOWN" -> disconnect("primary answers PSYNC with " + line);
+            case "-NOMASTERLINK", "-LOADING", "-MASTERDOWN" -> disconnect("primary replied to PSYNC with " + line);
             default -> {
                 if (line.startsWith("-NOAUTH") || line.startsWith("-NOPERM")) {
-                    throw new Handshake.RefusedException("primary wants other credentials, see masterauth and"
-                            + " masteruser: it answers PSYNC with " + line);
+                    throw new Handshake.RefusedException("primary requires different credentials, check masterauth and"
+                            + " masteruser: it replied to PSYNC with " + line);
                 }
                 if (line.contains("NOMASTERLINK")) {
-                    disconnect("primary answers PSYNC with " + line);
+                    disconnect("primary replied to PSYNC with " + line);
                 } else if (line.startsWith("-")) {
-                    LOG.warn("primary has no PSYNC, sending SYNC primary={}:{} answer=\"{}\"", host, port, line);
+                    LOG.warn(
+                            "primary does not support PSYNC, sending SYNC primary={}:{} answer=\"{}\"",
+                            host,
+                            port,
+                            line);
                     beginTransfer(new SnapshotPoint(engine.options().newId().get(), 0));
                     send(Handshake.command("SYNC"));
                 } else {
-                    throw new IOException("primary answers PSYNC with \"" + line + "\"");
+                    throw new IOException("primary replied to PSYNC with \"" + line + "\"");
                 }
             }
         }
     }
 
-    private void continues(@Nullable LogIdentity primary) throws IOException {
+    private void partialResync(@Nullable LogIdentity primary) throws IOException {
         if (primary != null && !primary.id().equals(engine.identity().id())) {
             if (!engine.adopt(primary, this::isFollowed)) {
                 return;
@@ -528,15 +544,15 @@ public final class ReplicaLink {
         goOnline("partial resynchronization");
     }
 
-    /** Whether this link still decides on the keyspace: the role may change while an answer is dealt with. */
+    /** Whether this link may still modify the keyspace. The role can change while a reply is being handled. */
     private boolean isFollowed() {
         return !stopped && engine.isReplica();
     }
 
     private void goOnline(String reason) throws IOException {
         backoff.reset();
-        askForAll = false;
-        cannotGoBack = false;
+        needsFullResync = false;
+        rewindFailed = false;
         int current = attempt;
         stream = LinkStream.open(context, () -> current == attempt && isFollowed(), this::acknowledge);
         state(LinkState.CONNECTED, reason);
@@ -548,9 +564,9 @@ public final class ReplicaLink {
     private void fullResync(SnapshotPoint point) throws IOException {
         String positions = host + ":" + port + ",id=" + point.id() + ",offset=" + point.offset() + ",own_id="
                 + engine.identity().id() + ",own_offset=" + engine.offset();
-        LOG.info("full resynchronization primary={} reason={}", positions, askForAll ? "requested" : "refused");
-        (askForAll ? requested : refused).incrementAndGet();
-        if (!askForAll) {
+        LOG.info("full resynchronization primary={} reason={}", positions, needsFullResync ? "requested" : "refused");
+        (needsFullResync ? requested : refused).incrementAndGet();
+        if (!needsFullResync) {
             lastRefused = "master=" + positions;
         }
         beginTransfer(point);
@@ -559,7 +575,7 @@ public final class ReplicaLink {
     private void beginTransfer(SnapshotPoint point) throws IOException {
         space.require(0);
         transfer = new SnapshotDownload(context, point, space, new Received());
-        state(LinkState.TRANSFER, "snapshot awaited");
+        state(LinkState.TRANSFER, "waiting for the snapshot");
     }
 
     private final class Received implements SnapshotDownload.Events {
@@ -583,14 +599,14 @@ public final class ReplicaLink {
         @Override
         public void failed(Exception cause) {
             LOG.error(
-                    "snapshot refused, the old data stays primary={}:{} reason=\"{}\"",
+                    "snapshot rejected, keeping the old data primary={}:{} reason=\"{}\"",
                     host,
                     port,
                     cause.getMessage(),
                     cause);
             backoff.lengthen();
             transfer = null;
-            disconnect("snapshot refused: " + cause.getMessage());
+            disconnect("snapshot rejected: " + cause.getMessage());
             space.failed(cause);
         }
     }
@@ -604,26 +620,26 @@ public final class ReplicaLink {
                 return;
             }
         } catch (IOException | RuntimeException | Error e) {
-            LOG.error("snapshot could not be put in place primary={}:{}", host, port, e);
+            LOG.error("cannot install the snapshot primary={}:{}", host, port, e);
             staging.close();
-            disconnect("snapshot could not be put in place: " + e.getMessage());
+            disconnect("cannot install the snapshot: " + e.getMessage());
             return;
         }
         fulls.incrementAndGet();
         if (channel == null) {
-            askForAll = false;
+            needsFullResync = false;
             backoff.reset();
-            disconnect("the connection ended while the snapshot was put in place");
+            disconnect("the connection was closed while the snapshot was being installed");
             return;
         }
-        ByteBuffer behind = input.takeBehind(rest);
+        ByteBuffer streamBytes = input.takeAfter(rest);
         guarded(() -> goOnline("full resynchronization"));
         PeerChannel open = channel;
-        if (open != null) { // it may have been cut meanwhile
+        if (open != null) { // the connection may have been closed meanwhile
             open.reading(true);
         }
-        if (behind.hasRemaining()) {
-            take(behind);
+        if (streamBytes.hasRemaining()) {
+            take(streamBytes);
             settle();
         }
     }
@@ -634,13 +650,13 @@ public final class ReplicaLink {
         send(acknowledgements.of(offset, wallMillis.getAsLong()));
     }
 
-    private void tellNews() {
-        if (state == LinkState.CONNECTED && acknowledgements.hasNews(wallMillis.getAsLong())) {
+    private void acknowledgeProgress() {
+        if (state == LinkState.CONNECTED && acknowledgements.shouldSend(wallMillis.getAsLong())) {
             acknowledge(engine.applied());
         }
     }
 
-    private void release() {
+    private void resumeReading() {
         if (backpressure.end(channel)) {
             heardMillis = wallMillis.getAsLong();
         }
@@ -653,7 +669,7 @@ public final class ReplicaLink {
         }
     }
 
-    /** Comes from the applier's thread to the link's. */
+    /** Forwards events from the applier thread to the link thread. */
     private final class Applied implements Applier.Listener {
         @Override
         public void acknowledgementWanted(long offset, boolean isSynced) {
@@ -661,7 +677,7 @@ public final class ReplicaLink {
                 if (state == LinkState.CONNECTED) {
                     acknowledge(offset);
                     if (isSynced) {
-                        acknowledgements.sync(offset, () -> connector.execute(ReplicaLink.this::tellNews));
+                        acknowledgements.sync(offset, () -> connector.execute(ReplicaLink.this::acknowledgeProgress));
                     }
                 }
             });
@@ -670,7 +686,7 @@ public final class ReplicaLink {
         @Override
         public void applied() {
             if (backpressure.isOn()) {
-                connector.execute(ReplicaLink.this::release);
+                connector.execute(ReplicaLink.this::resumeReading);
             }
         }
 
@@ -680,17 +696,17 @@ public final class ReplicaLink {
         }
     }
 
-    /** Bytes that are no commands: tried again from the same offset, then everything anew. */
-    private void damaged(ProtocolException e) {
-        askForAll |= damage.isLasting(engine.offset());
+    /** Handles a protocol error: retries from the same offset, and requests a full resync if the error persists. */
+    private void onProtocolError(ProtocolException e) {
+        needsFullResync |= protocolErrors.isPersistent(engine.offset());
         LOG.error(
-                "stream is damaged primary={}:{} id={} offset={} ask_for_all={}",
+                "replication stream is corrupt primary={}:{} id={} offset={} full_resync={}",
                 host,
                 port,
                 engine.identity().id(),
                 engine.offset(),
-                askForAll,
+                needsFullResync,
                 e);
-        disconnect("stream is damaged: " + e.getMessage());
+        disconnect("replication stream is corrupt: " + e.getMessage());
     }
 }

@@ -9,22 +9,23 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One snapshot on its way from the primary: its announcement, its bytes, and what becomes of it.
+ * The link thread's side of one snapshot transfer: parses the length or EOF mark, forwards the bytes to a
+ * {@link SnapshotReception} and reports the result.
  *
- * <p>The figures may be read by any thread.
+ * <p>The byte counters may be read by any thread.
  *
  * <p><i>Confined to the link thread.</i>
  */
 final class SnapshotDownload {
-    /** What the link does about it; on the link thread, and not after {@link #cancel}. */
+    /** Callbacks to the link. They run on the link thread, and never after {@link #cancel}. */
     interface Events {
-        /** Reads on, or no further for now. */
+        /** Resumes or pauses reading from the connection. */
         void reading(boolean on);
 
-        /** All keys are stored durably; {@code rest} came behind the snapshot. */
+        /** All keys are stored durably. {@code rest} holds the bytes that followed the snapshot. */
         void received(Staging staging, ByteBuffer rest, long keys, long bytes);
 
-        /** It cannot be used. */
+        /** The snapshot cannot be used. */
         void failed(Exception cause);
     }
 
@@ -39,11 +40,11 @@ final class SnapshotDownload {
     private volatile long totalBytes = -1;
     private @Nullable SnapshotReception reception;
     private boolean cancelled;
-    private long leftBytes;
+    private long remainingBytes;
     private byte @Nullable [] mark;
-    private final byte[] newest = new byte[MARK_BYTES]; // the last bytes that came: where the mark stands at the end
+    private final byte[] newest = new byte[MARK_BYTES]; // the most recent bytes, to detect the EOF mark
 
-    /** A snapshot of that point, not announced yet. */
+    /** Creates a download that is waiting for the line that announces the snapshot. */
     SnapshotDownload(LinkContext context, SnapshotPoint point, SnapshotSpace space, Events events) {
         this.context = context;
         this.point = point;
@@ -51,7 +52,7 @@ final class SnapshotDownload {
         this.events = events;
     }
 
-    /** Length that was announced, -1 if it is told by a mark at the end. */
+    /** The announced length, or -1 if the snapshot ends with an EOF mark. */
     long totalBytes() {
         return totalBytes;
     }
@@ -60,36 +61,37 @@ final class SnapshotDownload {
         return readBytes.get();
     }
 
-    /** Whether it was announced, so that its bytes follow. */
+    /** Whether the snapshot was announced, so that the next bytes belong to it. */
     boolean hasBegun() {
         return reception != null;
     }
 
-    /** Whether it has stored all that came. */
+    /** Whether all received bytes have been processed. */
     boolean isStarved() {
         SnapshotReception receiving = reception;
         return receiving == null || receiving.isStarved();
     }
 
-    /** Takes the line that announces it. */
+    /** Handles the line that announces the snapshot. */
     void announced(String line) throws IOException {
         if (!line.startsWith("$")) {
-            throw new IOException("primary sends \"" + line + "\" instead of a snapshot");
+            throw new IOException("primary sent \"" + line + "\" instead of a snapshot");
         }
         if (line.startsWith("$EOF:")) {
             byte[] announced = line.substring(5).getBytes(StandardCharsets.US_ASCII);
             if (announced.length != MARK_BYTES) {
-                throw new IOException("primary announces a snapshot with a mark of " + announced.length + " bytes");
+                throw new IOException(
+                        "primary announced a snapshot with an EOF mark of " + announced.length + " bytes");
             }
             mark = announced;
-            leftBytes = Long.MAX_VALUE;
+            remainingBytes = Long.MAX_VALUE;
         } else {
             try {
-                leftBytes = Long.parseLong(line.substring(1));
+                remainingBytes = Long.parseLong(line.substring(1));
             } catch (NumberFormatException e) {
-                throw new IOException("primary sends \"" + line + "\" instead of a snapshot's length", e);
+                throw new IOException("primary sent \"" + line + "\" instead of the snapshot length", e);
             }
-            totalBytes = leftBytes;
+            totalBytes = remainingBytes;
             space.require(totalBytes);
         }
         SnapshotReception begun = new SnapshotReception(
@@ -103,43 +105,43 @@ final class SnapshotDownload {
         context.snapshots().execute(begun);
     }
 
-    /** Hands snapshot bytes on; what follows a snapshot of known length is left in the buffer. */
+    /** Forwards snapshot bytes. Bytes that follow a snapshot of known length are left in the buffer. */
     void receive(ByteBuffer bytes) throws IOException {
         SnapshotReception receiving = reception;
-        if (receiving == null || leftBytes == 0) {
+        if (receiving == null || remainingBytes == 0) {
             return;
         }
-        int mine = (int) Math.min(bytes.remaining(), leftBytes);
-        if (mine > 0) {
-            ByteBuffer part = bytes.slice(bytes.position(), mine);
-            bytes.position(bytes.position() + mine);
-            long before = readBytes.getAndAdd(mine);
-            if (before / SPACE_CHECK_BYTES != (before + mine) / SPACE_CHECK_BYTES) {
+        int length = (int) Math.min(bytes.remaining(), remainingBytes);
+        if (length > 0) {
+            ByteBuffer part = bytes.slice(bytes.position(), length);
+            bytes.position(bytes.position() + length);
+            long before = readBytes.getAndAdd(length);
+            if (before / SPACE_CHECK_BYTES != (before + length) / SPACE_CHECK_BYTES) {
                 space.requireRest();
             }
-            int kept = Math.min(mine, MARK_BYTES);
+            int kept = Math.min(length, MARK_BYTES);
             System.arraycopy(newest, kept, newest, 0, MARK_BYTES - kept);
-            part.get(mine - kept, newest, MARK_BYTES - kept, kept);
+            part.get(length - kept, newest, MARK_BYTES - kept, kept);
             if (totalBytes >= 0) {
-                leftBytes -= mine;
+                remainingBytes -= length;
             }
             if (!receiving.offer(part)) {
                 events.reading(false);
             }
         }
-        if (leftBytes == 0) {
+        if (remainingBytes == 0) {
             receiving.end();
-            events.reading(false); // the socket keeps what follows until the keyspace is in place
+            events.reading(false); // later bytes wait in the socket until the keyspace is installed
         }
     }
 
-    /** Whether all of it came: it can be put in place without the connection. */
-    boolean isWhole() {
+    /** Whether the entire snapshot was received, so that it can be installed without the connection. */
+    boolean isComplete() {
         byte[] expected = mark;
-        return hasBegun() && (expected == null ? leftBytes == 0 : Arrays.equals(expected, newest));
+        return hasBegun() && (expected == null ? remainingBytes == 0 : Arrays.equals(expected, newest));
     }
 
-    /** Nobody waits for it any more. */
+    /** Cancels the download and discards its result. */
     void cancel() {
         cancelled = true;
         SnapshotReception receiving = reception;
@@ -148,7 +150,7 @@ final class SnapshotDownload {
         }
     }
 
-    /** Comes back from the snapshot thread to the link thread. */
+    /** Forwards events from the snapshot thread to the link thread. */
     private final class Outcome implements SnapshotReception.Outcome {
         private void onLink(Runnable task, Runnable otherwise) {
             context.connector().execute(() -> {
@@ -164,7 +166,7 @@ final class SnapshotDownload {
         public void hasRoom() {
             onLink(
                     () -> {
-                        if (leftBytes > 0) {
+                        if (remainingBytes > 0) {
                             events.reading(true);
                         }
                     },

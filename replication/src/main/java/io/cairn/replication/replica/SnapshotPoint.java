@@ -4,15 +4,15 @@ import io.cairn.wal.LogIdentity;
 import java.io.IOException;
 
 /**
- * Where the snapshot stands that a primary is about to send.
+ * The replication id and offset of the snapshot that a primary is about to send.
  *
  * <p><i>Immutable.</i>
  *
- * @param id its replication id
- * @param offset position of the stream behind the last command in it
+ * @param id the replication id
+ * @param offset stream position after the last command that the snapshot includes
  */
 record SnapshotPoint(String id, long offset) {
-    /** Reads {@code +FULLRESYNC id offset}. */
+    /** Parses {@code +FULLRESYNC id offset}. */
     static SnapshotPoint of(String line) throws IOException {
         String[] words = line.split(" ", -1);
         try {
@@ -20,8 +20,8 @@ record SnapshotPoint(String id, long offset) {
                 return new SnapshotPoint(LogIdentity.of(words[1]).id(), Long.parseLong(words[2]));
             }
         } catch (IllegalArgumentException e) {
-            throw new IOException("primary answers PSYNC with \"" + line + "\"", e);
+            throw new IOException("primary replied to PSYNC with \"" + line + "\"", e);
         }
-        throw new IOException("primary answers PSYNC with \"" + line + "\"");
+        throw new IOException("primary replied to PSYNC with \"" + line + "\"");
     }
 }

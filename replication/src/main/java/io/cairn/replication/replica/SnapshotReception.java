@@ -16,29 +16,29 @@ import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Receives a snapshot: the link's thread puts bytes in, a snapshot thread parses them into a staging keyspace.
+ * Loads a snapshot: the link thread queues its bytes, and a snapshot thread parses them into a staging keyspace.
  *
- * <p>The queue between is bounded: the link stops reading from the socket while it is full. The snapshot thread, which is
- * the faster one of the two with most primaries, is woken for stretches worth waking it for, or after a moment.
+ * <p>The queue is bounded, and the link stops reading from the socket while it is full. The snapshot thread is faster
+ * than most primaries, so it is woken only when enough bytes are queued, and otherwise polls at a short interval.
  *
- * <p><i>Guarded by lock</i>; {@link #run} confined to a snapshot thread.
+ * <p><i>Guarded by lock</i>; {@link #run} is confined to a snapshot thread.
  */
 final class SnapshotReception implements Runnable {
-    /** What becomes of it; on the snapshot thread. */
+    /** Callbacks, which run on the snapshot thread. */
     interface Outcome {
-        /** The queue has room again. */
+        /** The queue can accept more bytes again. */
         void hasRoom();
 
-        /** All keys are stored durably; {@code rest} came behind the snapshot and its mark. */
+        /** All keys are stored durably. {@code rest} holds the bytes that followed the snapshot and its EOF mark. */
         void complete(Staging staging, ByteBuffer rest, long keys, long bytes);
 
-        /** It failed; what was received is thrown away. */
+        /** Loading failed, and the received data was discarded. */
         void failed(Exception cause);
     }
 
     private static final long QUEUE_BYTES = 4 << 20;
     private static final long WAKE_BYTES = 256 << 10;
-    private static final long MOMENT_NANOS = 1_000_000;
+    private static final long POLL_NANOS = 1_000_000;
     private static final int MARK_BYTES = 40;
 
     private final Engine engine;
@@ -57,7 +57,7 @@ final class SnapshotReception implements Runnable {
     private boolean cancelled;
     private boolean starved;
 
-    /** @param mark what follows the snapshot, or null if its length is known to the link */
+    /** @param mark the EOF mark that follows the snapshot, or null if the link knows its length */
     SnapshotReception(Engine engine, String id, long offset, byte @Nullable [] mark, int databases, Outcome outcome) {
         this.engine = engine;
         this.id = id;
@@ -67,7 +67,7 @@ final class SnapshotReception implements Runnable {
         this.outcome = outcome;
     }
 
-    /** Takes a copy of the bytes; false if the link should stop reading until {@link Outcome#hasRoom}. */
+    /** Queues a copy of the bytes. Returns false if the link should stop reading until {@link Outcome#hasRoom}. */
     boolean offer(ByteBuffer bytes) {
         ByteBuffer copy = ByteBuffer.allocate(bytes.remaining()).put(bytes).flip();
         lock.lock();
@@ -84,7 +84,7 @@ final class SnapshotReception implements Runnable {
         }
     }
 
-    /** Whether it waits for bytes; while not, silence is this node's own doing. */
+    /** Whether the loader is waiting for bytes. If it is not, an idle connection is not the primary's fault. */
     boolean isStarved() {
         lock.lock();
         try {
@@ -94,7 +94,7 @@ final class SnapshotReception implements Runnable {
         }
     }
 
-    /** No more bytes will come: the announced length is reached. */
+    /** Signals that the announced length has been reached. */
     void end() {
         lock.lock();
         try {
@@ -105,7 +105,7 @@ final class SnapshotReception implements Runnable {
         }
     }
 
-    /** The connection is gone: makes {@link #run} fail. */
+    /** Makes {@link #run} fail because the connection was closed. */
     void cancel() {
         lock.lock();
         try {
@@ -142,11 +142,11 @@ final class SnapshotReception implements Runnable {
         try {
             starved = queue.isEmpty();
             while (queue.isEmpty() && !ended && !cancelled) {
-                arrived.awaitNanos(MOMENT_NANOS);
+                arrived.awaitNanos(POLL_NANOS);
             }
             starved = false;
             if (cancelled) {
-                throw new IOException("connection to the primary ended within the snapshot");
+                throw new IOException("connection to the primary was closed during the snapshot transfer");
             }
             ByteBuffer first = queue.peek();
             if (first == null) {
@@ -165,7 +165,7 @@ final class SnapshotReception implements Runnable {
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw new IOException("interrupted while a snapshot was received", e);
+            throw new IOException("interrupted while receiving a snapshot", e);
         } finally {
             lock.unlock();
         }
@@ -185,7 +185,7 @@ final class SnapshotReception implements Runnable {
                 .put(rest);
         while (all.position() < MARK_BYTES) {
             if (take(all) < 0) {
-                throw new IOException("snapshot is not followed by its mark");
+                throw new IOException("snapshot is not followed by its EOF mark");
             }
         }
         all.flip();
@@ -193,15 +193,15 @@ final class SnapshotReception implements Runnable {
         all.get(found);
         if (!java.util.Arrays.equals(found, expected)) {
             throw new IOException("snapshot is followed by \"" + new String(found, StandardCharsets.ISO_8859_1)
-                    + "\" instead of its mark");
+                    + "\" instead of its EOF mark");
         }
         return all.slice();
     }
 
-    /** What an announced length covers is the snapshot, not stream: positions would be wrong from there on. */
+    /** Rejects extra bytes within the announced length. Treating them as stream data would shift all later offsets. */
     private void requireNoMore(ByteBuffer rest) throws IOException {
         if (rest.hasRemaining() || take(ByteBuffer.allocate(1)) >= 0) {
-            throw new IOException("snapshot ends before the length that was announced for it");
+            throw new IOException("snapshot is shorter than its announced length");
         }
     }
 }

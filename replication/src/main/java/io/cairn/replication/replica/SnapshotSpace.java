@@ -7,20 +7,21 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Looks for room on the disk before a snapshot is received and meanwhile: it is stored beside the keyspace in use.
+ * Checks for free disk space before and during a snapshot transfer, since the snapshot is stored next to the live
+ * keyspace.
  *
- * <p>Where there is not enough, the link does not ask again until there is, since each question costs the primary a snapshot; but now
- * and then it does, for the primary may have less to send.
+ * <p>If space is insufficient, the link does not retry until there is enough, because every attempt costs the primary a
+ * snapshot. It does retry every ten minutes, in case the primary's data has shrunk.
  *
- * <p><i>Confined to the link thread</i>, but for {@link #neededBytes}.
+ * <p><i>Confined to the link thread</i>, except for {@link #neededBytes}.
  */
 final class SnapshotSpace {
     private static final Logger LOG = LoggerFactory.getLogger(SnapshotSpace.class);
     private static final long RETRY_MILLIS = 600_000;
-    private static final long STEP_BYTES_LEAST = 64L << 20;
+    private static final long MIN_STEP_BYTES = 64L << 20;
 
     private final LinkContext context;
-    private long spareAtFirstBytes;
+    private long initialSpareBytes;
     private long retryAtMillis;
     private volatile long neededBytes;
 
@@ -28,7 +29,9 @@ final class SnapshotSpace {
         this.context = context;
     }
 
-    /** What must be free, beyond what is always kept free, before the link asks again; 0 if it does not wait for that. */
+    /**
+     * The free space, beyond the reserve, that is required before the link retries; 0 if it is not waiting for space.
+     */
     long neededBytes() {
         return neededBytes;
     }
@@ -38,53 +41,56 @@ final class SnapshotSpace {
     }
 
     /**
-     * Checks that a snapshot may begin.
+     * Throws if there is not enough space to start a transfer.
      *
-     * @param lengthBytes its length, 0 if that is not known
+     * @param lengthBytes the snapshot's length, or 0 if unknown
      */
     void require(long lengthBytes) throws IOException {
-        spareAtFirstBytes = spareBytes();
-        if (spareAtFirstBytes <= lengthBytes) {
-            refuse(spareAtFirstBytes, Math.max(1, lengthBytes));
+        initialSpareBytes = spareBytes();
+        if (initialSpareBytes <= lengthBytes) {
+            refuse(initialSpareBytes, Math.max(1, lengthBytes));
         }
     }
 
-    /** Checks that it may go on; one whose length was not known needs more than there was. */
+    /** Throws if the transfer has used up the space. The next attempt then requires more than this one started with. */
     void requireRest() throws IOException {
         long spare = spareBytes();
         if (spare <= 0) {
-            refuse(spare, moreThanAtFirst());
+            refuse(spare, nextRequiredBytes());
         }
     }
 
-    /** Has the link wait if a snapshot failed because it filled the disk: what came is merged at the end, which takes room once more. */
+    /**
+     * Makes the link wait if a snapshot failed by filling the disk. The received data is compacted at the end, which
+     * needs additional space.
+     */
     void failed(Exception cause) {
         if (cause instanceof StoreFullException) {
-            await(spareBytes(), moreThanAtFirst());
+            await(spareBytes(), nextRequiredBytes());
         }
     }
 
-    private long moreThanAtFirst() {
-        return spareAtFirstBytes + Math.max(STEP_BYTES_LEAST, spareAtFirstBytes / 8);
+    private long nextRequiredBytes() {
+        return initialSpareBytes + Math.max(MIN_STEP_BYTES, initialSpareBytes / 8);
     }
 
     private void refuse(long spare, long needed) throws IOException {
         await(spare, needed);
-        throw new IOException("no room on the disk for a snapshot");
+        throw new IOException("not enough disk space for a snapshot");
     }
 
     private void await(long spare, long needed) {
         neededBytes = needed;
         retryAtMillis = context.wallMillis().getAsLong() + RETRY_MILLIS;
         LOG.error(
-                "no room on the disk for the primary's snapshot, the old data stays; it is asked for again when there is"
-                        + " room spare_bytes={} needed_bytes={}",
+                "not enough disk space for the primary's snapshot; keeping the old data and retrying when space is"
+                        + " available spare_bytes={} needed_bytes={}",
                 spare,
                 needed);
     }
 
-    /** Whether the link may ask. */
-    boolean isThere() {
+    /** Whether the link may make another attempt. */
+    boolean mayRetry() {
         if (neededBytes == 0) {
             return true;
         }
@@ -92,13 +98,13 @@ final class SnapshotSpace {
         try {
             spare = spareBytes();
         } catch (StorageException e) {
-            LOG.warn("the disk's free space is not known, the primary is asked anyway", e);
+            LOG.warn("cannot determine the free disk space; requesting a snapshot anyway", e);
             spare = Long.MAX_VALUE;
         }
         if (spare <= neededBytes && context.wallMillis().getAsLong() < retryAtMillis) {
             return false;
         }
-        LOG.info("a snapshot is asked for again spare_bytes={} needed_bytes={}", spare, neededBytes);
+        LOG.info("requesting a snapshot again spare_bytes={} needed_bytes={}", spare, neededBytes);
         neededBytes = 0;
         return true;
     }

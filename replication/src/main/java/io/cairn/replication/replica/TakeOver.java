@@ -5,18 +5,18 @@ import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The request of a primary that one of its replicas take over, until it is answered: {@code PSYNC id offset FAILOVER}.
+ * A primary's pending request that one of its replicas take over: {@code PSYNC id offset FAILOVER}.
  *
  * <p><i>Confined to the link thread.</i>
  */
 final class TakeOver {
     private static final String IS_PRIMARY = "can't be sent to a master";
 
-    private @Nullable Successor successor;
-    private int timesAsked;
+    private @Nullable TakeOverListener successor;
+    private int attempts;
 
-    /** @param successor told of the answer; null if there is nothing to ask */
-    TakeOver(@Nullable Successor successor) {
+    /** @param successor receives the result; null if no takeover is requested */
+    TakeOver(@Nullable TakeOverListener successor) {
         this.successor = successor;
     }
 
@@ -25,22 +25,23 @@ final class TakeOver {
     }
 
     ByteBuffer request(LogIdentity own, long end) {
-        timesAsked++;
+        attempts++;
         return Handshake.command("PSYNC", own.id(), Long.toString(end + 1), "FAILOVER");
     }
 
-    /** Takes the answer to PSYNC; false if it decides on something else, or on nothing yet. */
+    /** Handles the reply to PSYNC. Returns false if no request is pending or the reply is a temporary error. */
     boolean isAnswered(String line) {
-        Successor told = successor;
-        if (told == null || line.startsWith("-LOADING") || line.contains("NOMASTERLINK")) {
+        TakeOverListener listener = successor;
+        if (listener == null || line.startsWith("-LOADING") || line.contains("NOMASTERLINK")) {
             return false;
         }
         successor = null;
-        boolean isPrimarySince = timesAsked > 1 && line.contains(IS_PRIMARY); // an answer was lost
-        if (line.startsWith("-") && !isPrimarySince) {
-            told.refused("the replica refuses to take over: " + line);
+        // The reply to an earlier attempt was lost.
+        boolean isAlreadyPrimary = attempts > 1 && line.contains(IS_PRIMARY);
+        if (line.startsWith("-") && !isAlreadyPrimary) {
+            listener.refused("the replica refused to take over: " + line);
         } else {
-            told.tookOver();
+            listener.tookOver();
         }
         return true;
     }

@@ -1,6 +1,6 @@
 /**
- * This node as a replica: the link to its primary ({@link io.cairn.replication.replica.ReplicaLink}), from the handshake
- * through a snapshot or the missing bytes to the stream.
+ * The replica role. {@link io.cairn.replication.replica.ReplicaLink} connects to the primary, performs the handshake
+ * and a full or partial resync, and then appends the replication stream to the WAL.
  */
 @NullMarked
 package io.cairn.replication.replica;

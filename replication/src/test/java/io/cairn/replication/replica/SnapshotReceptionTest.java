@@ -99,7 +99,7 @@ class SnapshotReceptionTest {
         for (int pieceBytes : new int[] {snapshot().length, 1 << 20}) {
             Result result = receive(and(snapshot(), stream), pieceBytes, null);
             assertNotNull(result.failure);
-            assertEquals("snapshot ends before the length that was announced for it", result.failure.getMessage());
+            assertEquals("snapshot is shorter than its announced length", result.failure.getMessage());
         }
     }
 

@@ -121,12 +121,12 @@ final class Pipe {
         }
     }
 
-    private final KeyspaceLock world;
+    private final World world;
     private final End client;
     private final End server;
     private volatile boolean open = true;
 
-    Pipe(KeyspaceLock world, SimulatedNode from, SimulatedNode to) {
+    Pipe(World world, SimulatedNode from, SimulatedNode to) {
         this.world = world;
         client = new End(from);
         server = new End(to);

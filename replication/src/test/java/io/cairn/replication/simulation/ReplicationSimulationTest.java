@@ -43,7 +43,7 @@ class ReplicationSimulationTest {
     @Seeded(runs = 6, longRuns = 500)
     void nodesOfOneHistoryHoldTheSameBytes(long seed) throws IOException, InterruptedException {
         Random random = new Random(seed);
-        KeyspaceLock world = new KeyspaceLock(random);
+        World world = new World(random);
         for (int i = 0; i < NODES; i++) {
             nodes.add(new SimulatedNode(world, FIRST_PORT + i, directory.resolve("node-" + i), i % 2 == 1));
         }
@@ -65,7 +65,7 @@ class ReplicationSimulationTest {
         }
     }
 
-    private SimulatedNode step(KeyspaceLock world, Random random, SimulatedNode primary)
+    private SimulatedNode step(World world, Random random, SimulatedNode primary)
             throws IOException, InterruptedException {
         switch (random.nextInt(14)) {
             case 0, 1 -> world.cutOne();
@@ -94,7 +94,7 @@ class ReplicationSimulationTest {
     }
 
     /** A replica has logged what it has not applied when its link is cut, it dies, is promoted or gets another primary. */
-    private SimulatedNode withLag(KeyspaceLock world, Random random, SimulatedNode primary)
+    private SimulatedNode withLag(World world, Random random, SimulatedNode primary)
             throws IOException, InterruptedException {
         SimulatedNode node = nodes.get(random.nextInt(NODES));
         if (node == primary || !node.isUp() || !primary.isUp()) {
@@ -155,7 +155,7 @@ class ReplicationSimulationTest {
         }
     }
 
-    private void restart(KeyspaceLock world, int index, Random random) throws IOException, InterruptedException {
+    private void restart(World world, int index, Random random) throws IOException, InterruptedException {
         SimulatedNode node = nodes.get(index);
         if (node.isInMemory()) {
             return; // what it holds would be gone: a server saves a dump file for that
@@ -174,7 +174,7 @@ class ReplicationSimulationTest {
     }
 
     /** Any of those that are kept on disk, the primary too. */
-    private void losePower(KeyspaceLock world, Random random) throws IOException, InterruptedException {
+    private void losePower(World world, Random random) throws IOException, InterruptedException {
         SimulatedNode node = nodes.get(random.nextInt(NODES));
         if (!node.isInMemory() && node.isUp()) {
             node.losePower();
@@ -184,8 +184,7 @@ class ReplicationSimulationTest {
     }
 
     /** A node goes on with the data of another, which goes on too: as a primary for a while, or as a replica at once. */
-    private void copy(KeyspaceLock world, Random random, SimulatedNode primary)
-            throws IOException, InterruptedException {
+    private void copy(World world, Random random, SimulatedNode primary) throws IOException, InterruptedException {
         SimulatedNode node = nodes.get(random.nextInt(NODES));
         SimulatedNode other = nodes.get(random.nextInt(NODES));
         if (node == primary || node == other || node.isInMemory() || other.isInMemory()) {
@@ -219,7 +218,7 @@ class ReplicationSimulationTest {
         return next;
     }
 
-    private void heal(KeyspaceLock world, SimulatedNode primary) throws IOException, InterruptedException {
+    private void heal(World world, SimulatedNode primary) throws IOException, InterruptedException {
         for (SimulatedNode node : nodes) {
             node.stall(false);
             if (!node.isUp()) {

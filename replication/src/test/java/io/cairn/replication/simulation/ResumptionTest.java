@@ -19,12 +19,12 @@ class ResumptionTest {
     @TempDir
     private Path directory;
 
-    private KeyspaceLock world;
+    private World world;
     private SimulatedNode primary;
     private SimulatedNode replica;
 
     private void begin(long seed) throws IOException, InterruptedException {
-        world = new KeyspaceLock(new Random(seed));
+        world = new World(new Random(seed));
         primary = new SimulatedNode(world, PRIMARY, directory.resolve("primary"), false);
         replica = new SimulatedNode(world, REPLICA, directory.resolve("replica"), false);
         replica.follow(PRIMARY);

@@ -44,7 +44,7 @@ final class SimulatedNode {
     /** So little that earlier rows are kept again and again. */
     private static final long REPLAY_BYTES_MAX = 5_000;
 
-    private final KeyspaceLock world;
+    private final World world;
     private final int port;
     private final Path home;
     private final boolean memory;
@@ -59,7 +59,7 @@ final class SimulatedNode {
     private boolean stalled;
     private int followedPort;
 
-    SimulatedNode(KeyspaceLock world, int port, Path directory, boolean memory) throws IOException {
+    SimulatedNode(World world, int port, Path directory, boolean memory) throws IOException {
         this.world = world;
         this.port = port;
         this.home = directory;

@@ -15,7 +15,7 @@ import java.util.concurrent.atomic.AtomicLong;
  *
  * <p><i>Confined to the test's thread</i>, but for {@link #post}.
  */
-final class KeyspaceLock {
+final class World {
     private record Timed(long atMillis, long order, Runnable task) implements Comparable<Timed> {
         @Override
         public int compareTo(Timed other) {
@@ -36,7 +36,7 @@ final class KeyspaceLock {
     private final List<Pipe> pipes = new ArrayList<>();
     private long order;
 
-    KeyspaceLock(Random random) {
+    World(Random random) {
         this.random = random;
     }
 
