@@ -23,10 +23,13 @@ public final class PowerCut {
      * @return the end
      */
     public static long of(Path log, long durable, IntUnaryOperator choice) throws IOException {
-        Directory directory = FsDirectory.open(log);
+        return of(FsDirectory.open(log), durable, choice);
+    }
+
+    static long of(Directory directory, long durable, IntUnaryOperator choice) throws IOException {
         LogState state = LogState.read(directory);
         if (state == null) {
-            throw new IOException(log + " holds no log");
+            throw new IOException(directory + " holds no log");
         }
         long base =
                 directory.list().stream().mapToLong(SideFormat::baseOf).max().orElseThrow();
@@ -42,7 +45,10 @@ public final class PowerCut {
             first++;
         }
         int last = first + choice.applyAsInt(ends.size() - first);
-        truncate(directory, SideFormat.logName(base), ends.get(last) - base);
+        // A kill in the middle of a roll leaves the side file of the newest segment without its segment file.
+        if (directory.list().contains(SideFormat.logName(base))) {
+            truncate(directory, SideFormat.logName(base), ends.get(last) - base);
+        }
         truncate(directory, SideFormat.sideName(base), (last + 1L) * SideFormat.SLOT);
         new LogState(state.status(), state.policy(), state.start(), state.durable(), state.identity(), "another boot")
                 .write(directory);
