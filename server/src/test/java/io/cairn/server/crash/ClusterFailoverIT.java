@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.cairn.server.differential.Peer;
+import io.cairn.wal.simulation.Seeded;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -59,9 +60,9 @@ class ClusterFailoverIT {
     }
 
     /** Either side of a move fails over while a slot with many keys moves. */
-    @Test
-    void whileSlotsMove() throws Exception {
-        Random random = new Random();
+    @Seeded(runs = 1, longRuns = 10)
+    void whileSlotsMove(long seed) throws Exception {
+        Random random = new Random(seed);
         run(List.of(CAIRN, CAIRN, CAIRN, CAIRN, CAIRN), (cluster, round) -> {
             int from = cluster.owner(0);
             int to = cluster.primary(from % ProcessCluster.PRIMARIES == 0 ? 1 : 0);

@@ -8,11 +8,11 @@ import org.junit.jupiter.api.TestTemplate;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
- * Runs a test method with one {@code long} parameter, the seed, several times with fresh seeds (where the environment says
- * {@code CI=true}: with the same ones each time).
+ * Runs a test method with one {@code long} parameter, the seed, several times. The seeds are derived from the name of
+ * the test, so they are the same in every build.
  *
- * <p>The seed stands in the name of each run and in the message of its failure; {@code -Dseed=N} repeats that one run,
- * {@code -Dcairn.runs=N} makes that many fresh ones.
+ * <p>The seed appears in the name of each run and in its failure message. {@code -Dseed=N} repeats that one run, and
+ * {@code -Dcairn.runs=N} runs the test with N fresh seeds.
  *
  * <p><i>Immutable.</i>
  */
@@ -26,4 +26,7 @@ public @interface Seeded {
 
     /** Number of runs with {@code -Dcairn.long=true}. */
     int longRuns() default 2000;
+
+    /** Seeds that once exposed a fault. They run in addition to the derived ones. */
+    long[] regressions() default {};
 }

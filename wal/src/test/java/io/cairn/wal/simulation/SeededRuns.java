@@ -22,22 +22,24 @@ final class SeededRuns implements TestTemplateInvocationContextProvider {
     @Override
     public Stream<TestTemplateInvocationContext> provideTestTemplateInvocationContexts(ExtensionContext context) {
         Seeded seeded = context.getRequiredTestMethod().getAnnotation(Seeded.class);
-        Long fixed = Long.getLong("seed");
-        LongStream seeds = fixed != null
-                ? LongStream.of(fixed)
-                : origin(context).longs(Integer.getInteger("cairn.runs", declaredRuns(seeded)));
-        return seeds.mapToObj(Run::new);
+        return seeds(context, seeded).mapToObj(Run::new);
     }
 
-    /** Continuous integration draws the same seeds each time: there a red run must be of the change's making. */
-    private static SplittableRandom origin(ExtensionContext context) {
-        if (!Boolean.parseBoolean(System.getenv("CI"))) {
-            return new SplittableRandom();
+    private static LongStream seeds(ExtensionContext context, Seeded seeded) {
+        Long given = Long.getLong("seed");
+        if (given != null) {
+            return LongStream.of(given);
         }
+        Integer fresh = Integer.getInteger("cairn.runs");
+        if (fresh != null) {
+            return new SplittableRandom().longs(fresh);
+        }
+        // The same seeds in every build, so that a new failure is caused by the change under test.
         String name = context.getRequiredTestClass().getName()
                 + '#'
                 + context.getRequiredTestMethod().getName();
-        return new SplittableRandom(name.hashCode());
+        LongStream derived = new SplittableRandom(name.hashCode()).longs(declaredRuns(seeded));
+        return LongStream.concat(LongStream.of(seeded.regressions()), derived);
     }
 
     private static int declaredRuns(Seeded seeded) {
