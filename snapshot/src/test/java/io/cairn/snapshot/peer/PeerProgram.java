@@ -24,10 +24,13 @@ public final class PeerProgram {
         this.name = name;
     }
 
-    /** Where it is; where it cannot be had the test is skipped and says why. */
+    /** Returns its path. If it cannot be fetched, the test fails in CI and is skipped with the reason elsewhere. */
     public synchronized String path() throws IOException {
         if (path == null && missing == null) {
             find();
+        }
+        if (path == null && Boolean.parseBoolean(System.getenv("CI"))) {
+            throw new AssertionError(missing);
         }
         return path != null ? path : abort(missing);
     }
