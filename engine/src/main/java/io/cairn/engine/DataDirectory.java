@@ -8,6 +8,7 @@ import java.nio.channels.FileLock;
 import java.nio.channels.OverlappingFileLockException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.FileStore;
+import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
@@ -93,9 +94,10 @@ final class DataDirectory implements Closeable {
     /**
      * Locks the directory, making it if need be.
      *
-     * @throws IOException if another process has it, named with its pid where that is known
+     * @throws IOException if another process has it, named with its pid where that is known, or if the file system is unsuitable
      */
-    static DataDirectory open(Path root) throws IOException {
+    static DataDirectory open(EngineOptions options) throws IOException {
+        Path root = options.directory();
         Files.createDirectories(root);
         Path file = root.resolve("LOCK");
         FileChannel channel =
@@ -111,10 +113,44 @@ final class DataDirectory implements Closeable {
             channel.truncate(0);
             channel.write(
                     StandardCharsets.US_ASCII.encode(ProcessHandle.current().pid() + "\n"), 0);
+            if (!options.memory()) {
+                requireHardLinks(root, file);
+            }
             return new DataDirectory(root, channel);
         } catch (IOException | RuntimeException e) {
             channel.close();
             throw e;
+        }
+    }
+
+    /**
+     * RocksDB data needs hard links for every flush and checkpoint. Copying is no substitute, because a node that replicates takes a
+     * checkpoint of all its data every minute.
+     */
+    private static void requireHardLinks(Path root, Path existing) throws IOException {
+        Path probe = root.resolve(TEMPORARY + "link");
+        Files.deleteIfExists(probe);
+        try {
+            Files.createLink(probe, existing);
+        } catch (FileSystemException e) {
+            // A full disk also refuses the link, but must not prevent a start.
+            if (canCreate(probe)) {
+                throw new IOException(
+                        "the file system of data directory " + root + " does not support hard links ("
+                                + e.getReason() + "): use a directory on another file system, such as ext4 or XFS",
+                        e);
+            }
+        } finally {
+            Files.deleteIfExists(probe);
+        }
+    }
+
+    private static boolean canCreate(Path file) {
+        try {
+            Files.createFile(file);
+            return true;
+        } catch (IOException e) {
+            return false;
         }
     }
 

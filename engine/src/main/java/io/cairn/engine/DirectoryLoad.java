@@ -119,7 +119,7 @@ public final class DirectoryLoad implements LoadSteps, Closeable {
      */
     public static DirectoryLoad open(EngineOptions options, String input, boolean replaces, long keepMillis)
             throws IOException {
-        DataDirectory data = DataDirectory.open(options.directory());
+        DataDirectory data = DataDirectory.open(options);
         try {
             DataDirectory.@Nullable Current current = data.current();
             Note left = unfinished(data, current);

@@ -124,7 +124,7 @@ public final class DirectoryRestore implements Closeable {
      */
     public static DirectoryRestore open(EngineOptions options, String what) throws IOException {
         requireFree(options.directory());
-        DataDirectory data = DataDirectory.open(options.directory());
+        DataDirectory data = DataDirectory.open(options);
         try {
             Path file = data.root().resolve(FILE);
             String note = Files.exists(file) ? Files.readString(file, StandardCharsets.UTF_8) : "";

@@ -101,7 +101,7 @@ public final class Engine implements Closeable {
 
     /** Takes the data directory, and looks at it aside: {@link #recover} opens what it holds, or {@link #close} gives it up. */
     public static Engine take(EngineOptions options, CommandExecutor executor, StepObserver steps) throws IOException {
-        DataDirectory data = DataDirectory.open(options.directory());
+        DataDirectory data = DataDirectory.open(options);
         EngineContext handle = new EngineContext(steps);
         handle.limits(options.limits());
         AppliedState nothing = AppliedState.empty(LogIdentity.of(NO_ID), options.databases(), options.slots(), 0, -1);

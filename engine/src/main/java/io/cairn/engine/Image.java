@@ -9,6 +9,7 @@ import io.cairn.engine.rows.RowBatch;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowSink;
 import io.cairn.engine.rows.RowView;
+import io.cairn.wal.FsDirectory;
 import java.io.BufferedInputStream;
 import java.io.BufferedOutputStream;
 import java.io.Closeable;
@@ -112,7 +113,7 @@ final class Image implements Closeable {
         if (offset > position) {
             return false;
         }
-        Files.createLink(other.resolve(FILE), directory.resolve(FILE));
+        FsDirectory.open(directory).link(FILE, FsDirectory.open(other));
         return true;
     }
 

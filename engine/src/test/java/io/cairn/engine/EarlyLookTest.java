@@ -16,7 +16,7 @@ class EarlyLookTest {
 
     private String look() throws IOException {
         Path directory = temporary.resolve("data");
-        try (DataDirectory data = DataDirectory.open(directory)) {
+        try (DataDirectory data = DataDirectory.open(EngineOptions.defaults(directory))) {
             return EarlyLook.start(data, EngineOptions.defaults(directory)).whole();
         }
     }

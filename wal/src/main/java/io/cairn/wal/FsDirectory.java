@@ -5,6 +5,7 @@ import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.channels.FileLock;
 import java.nio.channels.OverlappingFileLockException;
+import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
@@ -85,7 +86,17 @@ public final class FsDirectory implements Directory {
 
     @Override
     public void link(String name, Directory other) throws IOException {
-        Files.createLink(((FsDirectory) other).path.resolve(name), path.resolve(name));
+        Path source = path.resolve(name);
+        Path target = ((FsDirectory) other).path.resolve(name);
+        try {
+            Files.createLink(target, source);
+        } catch (FileSystemException e) {
+            // If the cause is anything but a lack of hard links, the copy fails with it too.
+            Files.copy(source, target);
+            try (FileChannel copy = FileChannel.open(target, StandardOpenOption.READ)) {
+                copy.force(true);
+            }
+        }
     }
 
     @Override
