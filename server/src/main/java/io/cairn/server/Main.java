@@ -21,8 +21,9 @@ import org.slf4j.LoggerFactory;
 /**
  * The command line entry point of the server.
  *
- * <p>Ends with 0 after SHUTDOWN, SIGTERM and SIGINT, with 1 if it could not start, if SIGINT comes while it ends, and if a thread
- * ends that clients depend on. SIGHUP ends nothing, since it also says that a terminal has ended: the log file is opened again.
+ * <p>The exit status is 0 only after a clean shutdown that SHUTDOWN, SIGTERM or SIGINT requested. It is 1 if startup or shutdown
+ * fails, if SIGINT arrives during shutdown, and if a thread dies that clients depend on. SIGHUP reopens the log file and does not stop
+ * the server, because it is also sent when a terminal closes.
  *
  * <p><i>Confined to the main thread.</i>
  */
@@ -189,8 +190,8 @@ public final class Main {
         new Thread(() -> System.exit(0), "exit").start();
     }
 
+    /** The shutdown hook. Unless it fails, the process keeps the exit status that was passed to {@link System#exit}. */
     private static void end(Server server, @Nullable Path pidFile) {
-        int status = 0;
         Signals.on("INT", () -> Runtime.getRuntime().halt(1)); // the same after SHUTDOWN
         try {
             server.awaitReplicas();
@@ -200,9 +201,8 @@ public final class Main {
             }
         } catch (IOException | RuntimeException e) {
             LoggerFactory.getLogger(Main.class).error("Cairn did not end cleanly", e);
-            status = 1;
+            Runtime.getRuntime().halt(1);
         }
-        Runtime.getRuntime().halt(status); // a signal's own status would look like a failure
     }
 
     /** Writes the process id; a server without that file serves, too. */

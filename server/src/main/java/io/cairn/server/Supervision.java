@@ -5,7 +5,7 @@ import io.cairn.server.config.Configuration;
 import io.cairn.server.config.Directives;
 import io.netty.bootstrap.Bootstrap;
 import io.netty.buffer.Unpooled;
-import io.netty.channel.Channel;
+import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
@@ -32,6 +32,7 @@ import org.slf4j.LoggerFactory;
 final class Supervision {
     private static final Logger LOG = LoggerFactory.getLogger(Supervision.class);
     private static final String IN_BACKGROUND = "CAIRN_IN_BACKGROUND";
+    private static final long NOTIFY_TIMEOUT_MILLIS = 60_000;
 
     private Supervision() {}
 
@@ -65,7 +66,7 @@ final class Supervision {
         return true;
     }
 
-    /** Tells systemd that the server can be used, if it waits for that. */
+    /** Notifies systemd that the server is ready. A failure is only logged: the socket may be inherited and no longer exist. */
     static void ready(Configuration configuration) {
         String socket = notifySocket(configuration);
         if (socket == null) {
@@ -80,20 +81,23 @@ final class Supervision {
         String path = socket.startsWith("@") ? "\0" + socket.substring(1) : socket;
         EventLoopGroup group = new MultiThreadIoEventLoopGroup(1, EpollIoHandler.newFactory());
         try {
-            Channel channel = new Bootstrap()
+            ChannelFuture step = new Bootstrap()
                     .group(group)
                     .channel(EpollDomainDatagramChannel.class)
                     .handler(new ChannelInboundHandlerAdapter())
-                    .connect(new DomainSocketAddress(path))
-                    .sync()
-                    .channel();
-            byte[] state = "READY=1\n".getBytes(StandardCharsets.US_ASCII);
-            channel.writeAndFlush(Unpooled.wrappedBuffer(state)).sync();
-            channel.close().sync();
+                    .connect(new DomainSocketAddress(path));
+            if (step.await().isSuccess()) {
+                byte[] state = "READY=1\n".getBytes(StandardCharsets.US_ASCII);
+                step = step.channel().writeAndFlush(Unpooled.wrappedBuffer(state));
+            }
+            if (!step.await(NOTIFY_TIMEOUT_MILLIS) || !step.isSuccess()) {
+                LOG.warn(
+                        "could not notify systemd that the server is ready socket={} reason=\"{}\"",
+                        socket,
+                        step.isDone() ? String.valueOf(step.cause()) : "timeout");
+            }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-        } catch (RuntimeException e) {
-            LOG.warn("systemd could not be told that the server is ready socket={}", socket, e);
         } finally {
             group.shutdownGracefully();
         }
@@ -102,6 +106,7 @@ final class Supervision {
     private static @Nullable String notifySocket(Configuration configuration) {
         String supervised = configuration.text(Directives.SUPERVISED);
         boolean isWanted = supervised.equals("systemd") || supervised.equals("auto");
-        return isWanted ? System.getenv("NOTIFY_SOCKET") : null;
+        String socket = System.getenv("NOTIFY_SOCKET");
+        return isWanted && socket != null && !socket.isEmpty() ? socket : null;
     }
 }

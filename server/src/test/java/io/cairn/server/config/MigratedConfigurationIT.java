@@ -137,6 +137,23 @@ final class MigratedConfigurationIT {
         }
     }
 
+    @Test
+    void servesThoughTheNotifySocketIsGone() throws Exception {
+        int port = FreePort.find();
+        Process process = start(
+                "supervised auto\nbind 127.0.0.1\nport " + port + "\n",
+                "NOTIFY_SOCKET",
+                directory.resolve("gone").toString());
+        try (RawClient wire = connect(process, port)) {
+            Await.await("a warning or an exit", () -> !process.isAlive() || output().contains("could not notify"));
+            assertEquals("+PONG\r\n", wire.call("PING"), output());
+            process.destroy();
+            assertEquals(0, process.waitFor(), output());
+        } finally {
+            process.destroyForcibly().waitFor();
+        }
+    }
+
     private static Channel listen(EventLoopGroup group, Path socket, BlockingQueue<String> told)
             throws InterruptedException {
         return new Bootstrap()
