@@ -453,14 +453,22 @@ public final class Engine implements Closeable {
 
     /**
      * Puts what was received in place of the keyspace in use: durable, and seen by the next batch. Readers of the old log
-     * and of its checkpoints must have been told to stop.
+     * and of its checkpoints must have been told to stop. Local writes that the primary lacks are saved first, see {@link LostWrites}.
      *
+     * @param primary the primary's replication ids, or null if it did not report them
      * @param isWanted asked while nothing else is under way: the role, or the primary, may have changed since the
      *     keyspace was received
      * @return false if it is not wanted any more; what was received is thrown away then
      */
-    public boolean install(Staging staging, BooleanSupplier isWanted) throws IOException {
-        return install(loaded(staging), isWanted, (next, beside) -> Replay.all(beside, executor));
+    public boolean install(Staging staging, @Nullable LogIdentity primary, BooleanSupplier isWanted)
+            throws IOException {
+        return install(loaded(staging), isWanted, (next, beside) -> {
+            Replay.all(beside, executor);
+            if (isWanted.getAsBoolean()) {
+                String snapshotId = next.keyspace().state().identity().id();
+                LostWrites.keepBeforeFullResync(data, keyspace(), identity(), primary, snapshotId);
+            }
+        });
     }
 
     private Generation loaded(Staging staging) throws IOException {

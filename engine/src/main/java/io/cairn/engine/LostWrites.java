@@ -1,5 +1,6 @@
 package io.cairn.engine;
 
+import io.cairn.engine.keyspace.Keyspace;
 import io.cairn.engine.replay.LogTail;
 import io.cairn.wal.LogIdentity;
 import io.cairn.wal.Wal;
@@ -28,6 +29,9 @@ import org.slf4j.LoggerFactory;
  * which bytes of which history they were: {@code cut-off/FIRST-LAST-ID.resp}, with replication offsets. Of these files the newest
  * {@value #FILES_MOST} are kept. Without a write there is no file.
  *
+ * <p>If the primary does not report its replication ids, the point of divergence is unknown. The file then holds the most recent writes,
+ * some of which the primary may have, and its name starts with {@value #UNVERIFIED}.
+ *
  * <p><i>Confined to the calling thread.</i>
  */
 final class LostWrites implements LogTail.Changes, Closeable {
@@ -35,8 +39,10 @@ final class LostWrites implements LogTail.Changes, Closeable {
 
     private static final Logger LOG = LoggerFactory.getLogger(LostWrites.class);
     private static final int BUFFER_BYTES = 256 << 10;
+    private static final long UNVERIFIED_MAX_BYTES = 64 << 20;
+    private static final String UNVERIFIED = "unverified-";
     private static final String SUFFIX = ".resp";
-    private static final Pattern NAME = Pattern.compile("[0-9]+-([0-9]{1,18})-(.+)\\" + SUFFIX);
+    private static final Pattern NAME = Pattern.compile("(?:" + UNVERIFIED + ")?[0-9]+-([0-9]{1,18})-(.+)\\" + SUFFIX);
 
     private final Path directory;
     private final Path temporary;
@@ -53,11 +59,59 @@ final class LostWrites implements LogTail.Changes, Closeable {
 
     /** Keeps the writes that a log holds behind a position, and tells what else stands there. */
     static LogTail keep(DataDirectory data, Wal wal, long position, LogIdentity identity) throws IOException {
+        return keep(data, wal, position, identity, "");
+    }
+
+    /**
+     * Saves the writes that a full resynchronization is about to discard, or logs why that is not possible. A failure does not prevent the
+     * resynchronization.
+     *
+     * @param own replication ids of {@code keyspace}
+     * @param primary the primary's replication ids, or null if it did not report them
+     * @param snapshotId the primary's current replication id, which comes with every snapshot
+     */
+    static void keepBeforeFullResync(
+            DataDirectory data, Keyspace keyspace, LogIdentity own, @Nullable LogIdentity primary, String snapshotId) {
+        long end = keyspace.end();
+        long common = own.commonEnd(primary == null ? LogIdentity.of(snapshotId) : primary);
+        if (common >= end || common < 0 && keyspace.state().allKeys() == 0) {
+            return;
+        }
+        Wal wal = keyspace.wal();
+        try {
+            if (wal == null) {
+                warnDiscarded("the WAL is disabled, so they cannot be saved", own, end);
+            } else if (common >= 0) {
+                if (common < wal.start()) {
+                    warnDiscarded("those up to offset " + wal.start() + " are no longer in the WAL", own, end);
+                }
+                keep(data, wal, Math.max(common, wal.start()), own, "");
+            } else if (primary == null) {
+                warnDiscarded("grant +info to masteruser so that they can be identified", own, end);
+                keep(data, wal, Math.max(end - UNVERIFIED_MAX_BYTES, wal.start()), own, UNVERIFIED);
+            } else {
+                warnDiscarded("the primary has no replication history in common with this node", own, end);
+            }
+        } catch (IOException | RuntimeException e) {
+            warnDiscarded("saving them failed: " + e, own, end);
+        }
+    }
+
+    private static void warnDiscarded(String detail, LogIdentity own, long end) {
+        LOG.warn(
+                "full resync discards local writes that the primary may not have id={} offset={} detail=\"{}\"",
+                own.id(),
+                end,
+                detail);
+    }
+
+    private static LogTail keep(DataDirectory data, Wal wal, long position, LogIdentity identity, String prefix)
+            throws IOException {
         long end = wal.end();
         deleteUnfinished(data.cutOffWrites(), identity, end);
         try (LostWrites writes = new LostWrites(data.cutOffWrites(), data.temporary("cut-off"))) {
             LogTail tail = LogTail.read(wal, position, writes);
-            writes.keep(identity.id(), tail.position(), end);
+            writes.keep(prefix, identity.id(), tail.position(), end);
             return tail;
         }
     }
@@ -147,7 +201,7 @@ final class LostWrites implements LogTail.Changes, Closeable {
      * @param position after which the writes stood in the log
      * @param end where the log ended
      */
-    void keep(String id, long position, long end) throws IOException {
+    private void keep(String prefix, String id, long position, long end) throws IOException {
         FileOutputStream file = disk;
         OutputStream open = out;
         if (file == null || open == null) {
@@ -156,11 +210,12 @@ final class LostWrites implements LogTail.Changes, Closeable {
         open.flush();
         file.getChannel().force(true);
         Files.createDirectories(directory);
-        Path named = directory.resolve((position + 1) + "-" + end + "-" + id + SUFFIX);
+        Path named = directory.resolve(prefix + (position + 1) + "-" + end + "-" + id + SUFFIX);
         Files.move(temporary, named, StandardCopyOption.ATOMIC_MOVE);
         DataDirectory.syncDirectory(directory);
         LOG.warn(
-                "writes that the new primary never had are kept in a file, commands={} id={} offset={} end={} file={}",
+                "{} are kept in a file, commands={} id={} offset={} end={} file={}",
+                prefix.isEmpty() ? "writes that the new primary never had" : "the most recent writes",
                 commands,
                 id,
                 position,

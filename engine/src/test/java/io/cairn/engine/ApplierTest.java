@@ -513,7 +513,7 @@ class ApplierTest {
             applyAll(engine);
             try (Staging staging = engine.stage("e".repeat(40), 5_000)) {
                 staging.sink().string(0, "new".getBytes(US_ASCII), -1, "1".getBytes(US_ASCII));
-                assertTrue(engine.install(staging, () -> true));
+                assertTrue(engine.install(staging, null, () -> true));
             }
             assertNull(engine.applier().stopped());
             intake(engine).append(bytes(SET_A), 0);

@@ -259,7 +259,7 @@ class EngineTest {
             engine.follow();
             Staging staging = engine.stage("b".repeat(40), 0);
             staging.sink().string(0, "k".getBytes(US_ASCII), -1, "v".getBytes(US_ASCII));
-            assertTrue(engine.install(staging, () -> true));
+            assertTrue(engine.install(staging, null, () -> true));
             engine.promote();
             run(engine, 0, "SET", "more", "1");
         }
@@ -314,7 +314,7 @@ class EngineTest {
             Staging staging = engine.stage(id, 5000);
             staging.sink().string(1, "new".getBytes(US_ASCII), 3_000_000, "v".getBytes(US_ASCII));
             staging.complete(1);
-            assertTrue(engine.install(staging, () -> true));
+            assertTrue(engine.install(staging, null, () -> true));
             assertEquals(id, engine.identity().id());
             assertEquals(5000, engine.offset());
             assertEquals(Map.of("1:new", "v@3000000"), contents(engine));
@@ -339,7 +339,7 @@ class EngineTest {
             assertFalse(modified.get());
             Staging staging = engine.stage("b".repeat(40), 5000);
             staging.sink().string(0, "k".getBytes(US_ASCII), -1, "2".getBytes(US_ASCII));
-            assertTrue(engine.install(staging, () -> true));
+            assertTrue(engine.install(staging, null, () -> true));
             assertTrue(modified.get(), "a transaction that follows would be run on another value than was read");
         }
     }
@@ -380,7 +380,7 @@ class EngineTest {
             LogIdentity promoted = engine.identity();
             run(engine, 0, "SET", "acknowledged", "2");
 
-            assertFalse(engine.install(staging, engine::isReplica));
+            assertFalse(engine.install(staging, null, engine::isReplica));
             assertFalse(engine.adopt(LogIdentity.of("c".repeat(40)), engine::isReplica));
             assertEquals(promoted, engine.identity());
             assertEquals(Map.of("0:own", "1@-1", "0:acknowledged", "2@-1"), contents(engine));

@@ -99,7 +99,7 @@ class UnfinishedTest {
         try (Engine engine = open()) {
             Staging staging = engine.stage("b".repeat(40), 500);
             staging.sink().string(0, "key".getBytes(StandardCharsets.US_ASCII), -1, new byte[3]);
-            assertFalse(engine.install(staging, () -> false));
+            assertFalse(engine.install(staging, null, () -> false));
             staging.close();
             assertEquals(0, engine.keyspace().state().keys(0));
             assertEquals(0, engine.offset());

@@ -86,6 +86,13 @@ final class Handshake {
         return common < position ? common : -1;
     }
 
+    /** The primary's replication ids, or null if it did not report them. */
+    @Nullable
+    LogIdentity primaryIds() {
+        PrimaryHistory known = primary;
+        return known == null ? null : known.identity();
+    }
+
     ByteBuffer ping() {
         awaited.add(Step.PING);
         return command("PING");
@@ -119,7 +126,8 @@ final class Handshake {
             case INFO -> { // an error means that this user may not run INFO
                 PrimaryHistory reported = PrimaryHistory.of(line);
                 LogIdentity all = reportedIds;
-                primary = reported == null || all == null ? reported : reported.withIdentity(all);
+                // Without INFO the start of the backlog is unknown; the reply to PSYNC will show whether it suffices.
+                primary = all == null ? reported : new PrimaryHistory(all, reported == null ? 0 : reported.start());
             }
         }
         return List.of();

@@ -54,10 +54,6 @@ record PrimaryHistory(LogIdentity identity, long start) {
         }
     }
 
-    PrimaryHistory withIdentity(LogIdentity reported) {
-        return new PrimaryHistory(reported, start);
-    }
-
     /** An id under which both nodes have the same bytes up to a position, or null if there is none. */
     @Nullable
     String idAt(LogIdentity own, long position) {

@@ -61,6 +61,7 @@ public final class ReplicaLink {
     private long connectAtMillis;
     private final Backoff backoff;
     private @Nullable Handshake handshake;
+    private @Nullable LogIdentity primaryIds; // as reported in the last handshake
     private final LinkInput input = new LinkInput();
     private final Acknowledgements acknowledgements;
     private @Nullable LinkStream stream;
@@ -458,6 +459,7 @@ public final class ReplicaLink {
             currentHandshake.answered(line).forEach(this::send);
             if (currentHandshake.isDone()) {
                 handshake = null;
+                primaryIds = currentHandshake.primaryIds();
                 long commonOffset = needsFullResync || rewindFailed || engine.wal() == null
                         ? -1
                         : currentHandshake.divergenceOffset();
@@ -616,7 +618,7 @@ public final class ReplicaLink {
         state(LinkState.INSTALL, "keys=" + keys + " bytes=" + bytes);
         try {
             historyChanged.accept("keyspace replaced by a full resynchronization");
-            if (!engine.install(staging, this::isFollowed)) {
+            if (!engine.install(staging, primaryIds, this::isFollowed)) {
                 return;
             }
         } catch (IOException | RuntimeException | Error e) {

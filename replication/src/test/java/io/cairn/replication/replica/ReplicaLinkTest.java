@@ -21,10 +21,14 @@ import io.cairn.wal.Region;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.Queue;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -280,6 +284,87 @@ class ReplicaLinkTest {
         onSnapshot.remove().run();
         run();
         assertEquals(psync(id, next), synchronize(history(PRIMARY, id, common + 1)));
+    }
+
+    @Test
+    void savesUnreplicatedWritesThatThePrimarysBacklogDoesNotReach() throws IOException {
+        write();
+        String id = engine.identity().id();
+        long common = engine.offset();
+        write();
+        long end = engine.offset();
+        follow();
+        synchronize(history(PRIMARY, id, common + 1).replace("byte_offset:1\r", "byte_offset:4000\r"));
+        fullResync(PRIMARY);
+        assertEquals(Map.of((common + 1) + "-" + end + "-" + id + ".resp", 1), savedWrites());
+    }
+
+    /** Redis reports its former replication id only in INFO. */
+    @Test
+    void savesTheMostRecentWritesIfThePrimaryRefusesInfo() throws IOException {
+        write();
+        write();
+        String name = "unverified-1-" + engine.offset() + "-" + engine.identity().id() + ".resp";
+        follow();
+        synchronizeWithoutInfo("+OK");
+        fullResync(PRIMARY);
+        assertEquals(Map.of(name, 2), savedWrites());
+    }
+
+    @Test
+    void savesNothingIfTheSnapshotContinuesItsOwnHistory() throws IOException {
+        write();
+        follow();
+        synchronizeWithoutInfo("+OK");
+        fullResync(engine.identity().id());
+        assertEquals(Map.of(), savedWrites());
+    }
+
+    /** Cairn also reports its replication ids in reply to REPLCONF. */
+    @Test
+    void findsTheDivergenceFromACairnPrimaryWithoutInfo() throws IOException {
+        write();
+        String id = engine.identity().id();
+        long common = engine.offset();
+        write();
+        Map<String, Integer> lost = Map.of((common + 1) + "-" + engine.offset() + "-" + id + ".resp", 1);
+        follow();
+        String ids = "+OK " + PRIMARY + " " + id + ":" + common;
+        synchronizeWithoutInfo(ids);
+        assertEquals(LinkState.GO_BACK, link.state());
+        onSnapshot.remove().run();
+        run();
+        assertEquals(lost, savedWrites());
+        synchronizeWithoutInfo(ids); // there is no checkpoint to roll back to
+        fullResync(PRIMARY);
+        assertEquals(lost, savedWrites());
+    }
+
+    private void synchronizeWithoutInfo(String lastReplconfReply) {
+        clock.addAndGet(10_000);
+        link.tick();
+        run();
+        int answers = answer("+PONG\r\n").split("REPLCONF", -1).length - 1;
+        answer("+OK\r\n".repeat(answers - 1) + lastReplconfReply + "\r\n-NOPERM no permissions to run 'info'\r\n");
+    }
+
+    private void fullResync(String id) throws IOException {
+        String snapshot = snapshot();
+        answer("+FULLRESYNC " + id + " 5000\r\n$" + snapshot.length() + "\r\n" + snapshot);
+        onSnapshot.remove().run();
+        run();
+        assertEquals(1, link.fulls());
+    }
+
+    /** The number of SET commands in each file of saved writes. */
+    private Map<String, Integer> savedWrites() throws IOException {
+        Map<String, Integer> writes = new HashMap<>();
+        try (Stream<Path> files = Files.list(Files.createDirectories(directory.resolve("cut-off")))) {
+            for (Path file : files.toList()) {
+                writes.put(file.getFileName().toString(), Files.readString(file).split("\nSET\r", -1).length - 1);
+            }
+        }
+        return writes;
     }
 
     private void message() {
