@@ -5,6 +5,7 @@ import io.cairn.engine.rows.Refusal;
 import io.cairn.server.stats.LatencyHistogram;
 import java.lang.management.ManagementFactory;
 import java.math.BigDecimal;
+import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -36,14 +37,11 @@ final class CairnMetrics {
 
     void add(Health health, LatencyHistogram latencies, double commandSeconds) {
         add("cairn_ready", health.reasonsAgainstReading().isEmpty() ? 1 : 0);
+        Set<String> reported = new HashSet<>();
         for (Health.Problem problem : health.problems()) {
-            add(
-                    "cairn_problem",
-                    1,
-                    "problem",
-                    problem.code(),
-                    "severity",
-                    problem.severity().code());
+            if (reported.add(problem.code())) { // several replicas can have the same problem
+                add("cairn_problem", 1, "problem", problem.code(), "severity", problem.severity().code());
+            }
         }
         String refused = figures.text("writes_refused_reason");
         if (refused.isEmpty()) {

@@ -1,10 +1,16 @@
 package io.cairn.server.monitoring;
 
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.StringJoiner;
 
 /**
  * Prometheus's text format, version 0.0.4: samples stand together by metric, whatever the order in which they come.
+ *
+ * <p>No series appears twice, because Prometheus would drop the repeated sample or the whole scrape. Label values that come from outside
+ * can be equal, such as the addresses of two replicas behind NAT: from the second on, such samples get the label {@code duplicate}
+ * with their number.
  *
  * <p><i>Confined to the calling thread.</i>
  */
@@ -12,6 +18,7 @@ final class Exposition {
     static final String TYPE = "text/plain; version=0.0.4; charset=utf-8";
 
     private final Map<Metric, StringBuilder> families = new LinkedHashMap<>();
+    private final Map<String, Integer> occurrences = new HashMap<>();
 
     /** Adds a sample; {@code labels} are names and values by turns. */
     void add(Metric metric, Number value, String... labels) {
@@ -20,13 +27,16 @@ final class Exposition {
 
     /** Adds a sample whose name ends in {@code suffix}: sum and count of a summary. */
     void add(Metric metric, String suffix, Number value, String... labels) {
-        StringBuilder text = families.computeIfAbsent(metric, Exposition::heading);
-        text.append(metric.name()).append(suffix);
+        StringJoiner pairs = new StringJoiner(",", "{", "}").setEmptyValue("");
         for (int i = 0; i < labels.length; i += 2) {
-            text.append(i == 0 ? '{' : ',').append(labels[i]).append("=\"");
-            text.append(escaped(labels[i + 1])).append('"');
+            pairs.add(labels[i] + "=\"" + escaped(labels[i + 1]) + '"');
         }
-        text.append(labels.length == 0 ? " " : "} ").append(number(value)).append('\n');
+        int occurrence = occurrences.merge(metric.name() + suffix + pairs, 1, Integer::sum);
+        if (occurrence > 1) {
+            pairs.add("duplicate=\"" + occurrence + '"');
+        }
+        families.computeIfAbsent(metric, Exposition::heading)
+                .append(metric.name() + suffix + pairs + ' ' + number(value) + '\n');
     }
 
     private static StringBuilder heading(Metric metric) {

@@ -5,9 +5,11 @@ import io.cairn.server.stats.CommandLog;
 import io.cairn.server.stats.Counters;
 import io.cairn.server.stats.LatencyEvents;
 import io.cairn.server.stats.LatencyHistogram;
+import java.math.BigDecimal;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -109,9 +111,13 @@ final class MetricsPage {
         String latency = figures.text("latency_percentiles_usec_" + name);
         if (!latency.isEmpty()) {
             Metric summary = Metrics.named("redis_latency_percentiles_usec");
+            // Prometheus compares quantiles as numbers, so "50" and "50.0" would be the same series.
+            Map<BigDecimal, String> quantiles = new TreeMap<>();
             Figures.parts(latency)
-                    .forEach((percentile, value) -> page.add(
-                            summary, Double.parseDouble(value), "cmd", name, "quantile", percentile.substring(1)));
+                    .forEach((percentile, value) ->
+                            quantiles.put(BigDecimal.valueOf(Double.parseDouble(percentile.substring(1))), value));
+            quantiles.forEach((quantile, value) -> page.add(
+                    summary, Double.parseDouble(value), "cmd", name, "quantile", quantile.stripTrailingZeros().toPlainString()));
             page.add(summary, "_sum", micros, "cmd", name);
             page.add(summary, "_count", Double.parseDouble(parts.getOrDefault("calls", "0")), "cmd", name);
         }

@@ -3,6 +3,7 @@ package io.cairn.server.monitoring;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.cairn.server.command.CommandTable;
 import io.cairn.server.stats.CommandCounters;
 import io.cairn.server.stats.Counters;
 import java.util.List;
@@ -29,6 +30,42 @@ class FiguresTest {
                 # TYPE b gauge
                 b +Inf
                 """, page.text());
+    }
+
+    @Test
+    void noSeriesAppearsTwice() {
+        String replica = "ip=127.0.0.1,port=6379,state=online,offset=1,lag=0,lag_millis=70000,lag_bytes=";
+        Figures figures = new Figures(Map.of(
+                "slave0", replica + 10,
+                "slave1", replica + 20,
+                "cmdstat_get", "calls=1,usec=1",
+                "latency_percentiles_usec_get", "p50=1.000,p50.0=1.000,p99.9=2.000"));
+        List<String> samples = new MetricsPage(figures, new Counters(), new CommandTable(List.of()), 1)
+                .text(0)
+                .lines()
+                .filter(line -> !line.startsWith("#"))
+                .toList();
+        List<String> series = samples.stream()
+                .map(line -> line.substring(0, line.lastIndexOf(' ')))
+                .toList();
+        assertEquals(series.stream().distinct().toList(), series);
+        assertEquals(
+                List.of(
+                        "cairn_replica_lag_bytes{replica=\"127.0.0.1:6379\"} 10",
+                        "cairn_replica_lag_bytes{replica=\"127.0.0.1:6379\",duplicate=\"2\"} 20"),
+                startingWith("cairn_replica_lag_bytes", samples));
+        assertEquals(
+                List.of("cairn_problem{problem=\"replica_lags\",severity=\"warning\"} 1"),
+                startingWith("cairn_problem", samples));
+        assertEquals(
+                List.of(
+                        "redis_latency_percentiles_usec{cmd=\"get\",quantile=\"50\"} 1",
+                        "redis_latency_percentiles_usec{cmd=\"get\",quantile=\"99.9\"} 2"),
+                startingWith("redis_latency_percentiles_usec{", samples));
+    }
+
+    private static List<String> startingWith(String prefix, List<String> lines) {
+        return lines.stream().filter(line -> line.startsWith(prefix)).toList();
     }
 
     @Test
