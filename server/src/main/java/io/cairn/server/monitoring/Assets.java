@@ -2,14 +2,15 @@ package io.cairn.server.monitoring;
 
 import java.io.IOException;
 import java.io.InputStream;
-import java.io.UncheckedIOException;
 import java.util.Map;
-import java.util.Properties;
 import org.jspecify.annotations.Nullable;
 
 /** The files that the status page needs. They come with the server, so the page needs no other network. */
 final class Assets {
     private static final String SCRIPT = "text/javascript; charset=utf-8";
+
+    /** Must equal {@code chartjs.version} in the build. The packaged jar has no Maven metadata to read it from. */
+    private static final String CHART_VERSION = "4.5.1";
 
     private record Asset(String file, String type) {}
 
@@ -19,24 +20,9 @@ final class Assets {
             "/page.js",
             new Asset("page.js", SCRIPT),
             "/chart.js",
-            new Asset("/META-INF/resources/webjars/chart.js/" + chartVersion() + "/dist/chart.umd.js", SCRIPT));
+            new Asset("/META-INF/resources/webjars/chart.js/" + CHART_VERSION + "/dist/chart.umd.js", SCRIPT));
 
     private Assets() {}
-
-    /** The library's own files say which version it is. */
-    private static String chartVersion() {
-        Properties properties = new Properties();
-        try (@Nullable
-                InputStream file =
-                        Assets.class.getResourceAsStream("/META-INF/maven/org.webjars.npm/chart.js/pom.properties")) {
-            if (file != null) {
-                properties.load(file);
-            }
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
-        return properties.getProperty("version", "");
-    }
 
     static Page page(String path) {
         Asset asset = ALL.get(path);
