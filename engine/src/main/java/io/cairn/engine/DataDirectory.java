@@ -136,8 +136,8 @@ final class DataDirectory implements Closeable {
             // A full disk also refuses the link, but must not prevent a start.
             if (canCreate(probe)) {
                 throw new IOException(
-                        "the file system of data directory " + root + " does not support hard links ("
-                                + e.getReason() + "): use a directory on another file system, such as ext4 or XFS",
+                        "the file system of data directory " + root + " does not support hard links (" + e.getReason()
+                                + "): use a directory on another file system, such as ext4 or XFS",
                         e);
             }
         } finally {

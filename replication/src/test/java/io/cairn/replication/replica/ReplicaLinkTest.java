@@ -304,7 +304,8 @@ class ReplicaLinkTest {
     void savesTheMostRecentWritesIfThePrimaryRefusesInfo() throws IOException {
         write();
         write();
-        String name = "unverified-1-" + engine.offset() + "-" + engine.identity().id() + ".resp";
+        String name =
+                "unverified-1-" + engine.offset() + "-" + engine.identity().id() + ".resp";
         follow();
         synchronizeWithoutInfo("+OK");
         fullResync(PRIMARY);

@@ -40,7 +40,13 @@ final class CairnMetrics {
         Set<String> reported = new HashSet<>();
         for (Health.Problem problem : health.problems()) {
             if (reported.add(problem.code())) { // several replicas can have the same problem
-                add("cairn_problem", 1, "problem", problem.code(), "severity", problem.severity().code());
+                add(
+                        "cairn_problem",
+                        1,
+                        "problem",
+                        problem.code(),
+                        "severity",
+                        problem.severity().code());
             }
         }
         String refused = figures.text("writes_refused_reason");

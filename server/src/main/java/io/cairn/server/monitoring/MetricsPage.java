@@ -117,7 +117,12 @@ final class MetricsPage {
                     .forEach((percentile, value) ->
                             quantiles.put(BigDecimal.valueOf(Double.parseDouble(percentile.substring(1))), value));
             quantiles.forEach((quantile, value) -> page.add(
-                    summary, Double.parseDouble(value), "cmd", name, "quantile", quantile.stripTrailingZeros().toPlainString()));
+                    summary,
+                    Double.parseDouble(value),
+                    "cmd",
+                    name,
+                    "quantile",
+                    quantile.stripTrailingZeros().toPlainString()));
             page.add(summary, "_sum", micros, "cmd", name);
             page.add(summary, "_count", Double.parseDouble(parts.getOrDefault("calls", "0")), "cmd", name);
         }

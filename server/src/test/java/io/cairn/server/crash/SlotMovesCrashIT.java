@@ -100,9 +100,19 @@ class SlotMovesCrashIT {
         }
     }
 
+    /** The first two nodes authenticate to each other as a user with just the permissions that Valkey needs for a migration. */
+    private static void useMinimalPermissions(ProcessCluster cluster) throws IOException {
+        for (int node = 0; node < 2; node++) {
+            String user = "ACL SETUSER mover on >pw +cluster|syncslots +select +@write ~*";
+            assertEquals("OK", cluster.ask(node, (Object[]) user.split(" ")));
+            assertEquals("OK", cluster.ask(node, "CONFIG", "SET", "masteruser", "mover", "masterauth", "pw"));
+        }
+    }
+
     /** Slots go from the first node to the second, and back. */
     private void thereAndBack(String... programs) throws Exception {
         underLoad(List.of(programs), (cluster, writers) -> {
+            useMinimalPermissions(cluster);
             for (int round = 0; round < 2; round++) {
                 awaitWrites(writers);
                 begin(cluster, 0, 1, 0);

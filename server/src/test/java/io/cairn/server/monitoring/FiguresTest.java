@@ -36,10 +36,14 @@ class FiguresTest {
     void noSeriesAppearsTwice() {
         String replica = "ip=127.0.0.1,port=6379,state=online,offset=1,lag=0,lag_millis=70000,lag_bytes=";
         Figures figures = new Figures(Map.of(
-                "slave0", replica + 10,
-                "slave1", replica + 20,
-                "cmdstat_get", "calls=1,usec=1",
-                "latency_percentiles_usec_get", "p50=1.000,p50.0=1.000,p99.9=2.000"));
+                "slave0",
+                replica + 10,
+                "slave1",
+                replica + 20,
+                "cmdstat_get",
+                "calls=1,usec=1",
+                "latency_percentiles_usec_get",
+                "p50=1.000,p50.0=1.000,p99.9=2.000"));
         List<String> samples = new MetricsPage(figures, new Counters(), new CommandTable(List.of()), 1)
                 .text(0)
                 .lines()

@@ -156,7 +156,7 @@ public final class ClusterCommands {
         addReads(all);
         addSlots(all);
         addNodes(all);
-        SlotMigration.add(all, () -> node().moves());
+        SlotMigration.add(all, () -> node().moves(), call -> node().replies().nodes(isSecure(call)));
         return all.sub(Command.of("help", 2, call -> help()).flags(LOADING, STALE))
                 .build();
     }

@@ -21,6 +21,7 @@ import java.util.LinkedHashMap;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
@@ -31,14 +32,16 @@ import java.util.function.Supplier;
  */
 final class SlotMigration {
     private final Supplier<MoveService> service;
+    private final Function<Call, Reply> nodes;
 
-    private SlotMigration(Supplier<MoveService> service) {
+    private SlotMigration(Supplier<MoveService> service, Function<Call, Reply> nodes) {
         this.service = service;
+        this.nodes = nodes;
     }
 
-    /** Adds the subcommands; {@code service} throws where there is no cluster. */
-    static void add(Command.Builder all, Supplier<MoveService> service) {
-        SlotMigration commands = new SlotMigration(service);
+    /** Adds the subcommands; {@code service} throws where there is no cluster, and {@code nodes} answers CLUSTER NODES. */
+    static void add(Command.Builder all, Supplier<MoveService> service, Function<Call, Reply> nodes) {
+        SlotMigration commands = new SlotMigration(service, nodes);
         all.sub(commands.declare("migration", -4, SlotMigration::migration))
                 .sub(commands.declare("migrateslots", -4, commands::migrateSlots)
                         .flags(OFF_LOOP))
@@ -76,6 +79,13 @@ final class SlotMigration {
     private Reply syncSlots(Call call) {
         if (call.is(2, "capa")) {
             return Reply.SILENT;
+        }
+        // A source needs these two to resolve an interrupted handover, and may have no other CLUSTER permission.
+        if (call.is(2, "nodes")) {
+            return nodes.apply(call);
+        }
+        if (call.is(2, "getslotmigrations")) {
+            return service.get().moves().told();
         }
         if (!call.is(2, "establish")) {
             throw new CommandException("ERR this connection has no slots on their way");

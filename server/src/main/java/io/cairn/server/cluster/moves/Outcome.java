@@ -58,7 +58,7 @@ enum Outcome {
                     && !other.is(NodeFlag.FAILED)
                     && !other.is(NodeFlag.NO_ADDRESS)
                     && !other.is(NodeFlag.HANDSHAKE);
-            Outcome said = isAsked ? ask(node, other, move, link -> isTaken(link, move) ? TAKEN : LEFT) : LEFT;
+            Outcome said = isAsked ? ask(node, other, move, link -> owner(link, move)) : LEFT;
             if (said != LEFT) {
                 return said;
             }
@@ -68,14 +68,29 @@ enum Outcome {
 
     /** First how far the move is, then who has the slots: so what it had not taken by then it never takes. */
     static Outcome ask(TargetLink link, SlotMove move) throws IOException {
-        boolean hasEnded = hasEnded(link.call("CLUSTER", "GETSLOTMIGRATIONS"), move);
-        return isTaken(link, move) ? TAKEN : hasEnded ? LEFT : UNKNOWN;
+        Object moves = link.query("GETSLOTMIGRATIONS");
+        if (moves == null) {
+            return denied(move);
+        }
+        Outcome owner = owner(link, move);
+        return owner == LEFT && !hasEnded(moves, move) ? UNKNOWN : owner;
     }
 
     /** A node that was started again may know of no owner: it had heard that the source does not claim the slots, and of nobody who does. */
-    private static boolean isTaken(TargetLink link, SlotMove move) throws IOException {
-        return slotsOfOthers(String.valueOf(link.call("CLUSTER", "NODES")), move.source())
-                .intersects(move.slots());
+    private static Outcome owner(TargetLink link, SlotMove move) throws IOException {
+        Object nodes = link.query("NODES");
+        if (nodes == null) {
+            return denied(move);
+        }
+        return slotsOfOthers(String.valueOf(nodes), move.source()).intersects(move.slots()) ? TAKEN : LEFT;
+    }
+
+    private static Outcome denied(SlotMove move) {
+        LOG.warn(
+                "if this slot migration is interrupted during the handover, writes to its slots stay blocked until masteruser is"
+                        + " granted +cluster|getslotmigrations +cluster|nodes on the other nodes move={}",
+                move);
+        return UNKNOWN;
     }
 
     /**

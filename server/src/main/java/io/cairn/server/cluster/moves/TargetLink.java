@@ -21,11 +21,13 @@ final class TargetLink implements AutoCloseable {
 
     private static final byte[] CLUSTER = bytes("CLUSTER");
     private static final byte[] SYNCSLOTS = bytes("SYNCSLOTS");
+    private static final String REFUSES = "The target refuses: ";
     private static final long CONNECT_MILLIS = 5000;
     private static final int WORD_AT = 2;
 
     private final PeerConnection connection;
     private final RequestDecoder decoder = RequestDecoder.ofStream();
+    private boolean queriesThroughSyncSlots; // only Cairn supports that
 
     private TargetLink(PeerConnection connection) {
         this.connection = connection;
@@ -73,12 +75,38 @@ final class TargetLink implements AutoCloseable {
                     && found.get(0) instanceof List<?> described
                     && !described.isEmpty();
         } catch (MoveFailedException e) {
-            return false; // this node's user may not ask
+            return queriesThroughSyncSlots; // the user may not ask, but Cairn has every command that Cairn sends
+        }
+    }
+
+    /**
+     * Runs {@code CLUSTER NODES} or {@code CLUSTER GETSLOTMIGRATIONS}. Valkey does not need either permission for a migration, so Cairn
+     * also answers both as {@code CLUSTER SYNCSLOTS} subcommands.
+     *
+     * @return null if the user may not run the command and the other node has no such substitute
+     */
+    @Nullable
+    Object query(String subcommand) throws IOException {
+        if (!queriesThroughSyncSlots) {
+            try {
+                return call("CLUSTER", subcommand);
+            } catch (MoveFailedException e) {
+                if (!String.valueOf(e.getMessage()).startsWith(REFUSES + "NOPERM")) {
+                    throw e;
+                }
+            }
+        }
+        try {
+            Object reply = call("CLUSTER", "SYNCSLOTS", subcommand);
+            queriesThroughSyncSlots = true;
+            return reply;
+        } catch (MoveFailedException e) {
+            return null;
         }
     }
 
     /** Sends a command that is answered at length. */
-    Object call(String... words) throws IOException {
+    private Object call(String... words) throws IOException {
         connection.send(List.of(words).stream().map(TargetLink::bytes).toArray(byte[][]::new));
         connection.flush();
         return reply();
@@ -93,7 +121,7 @@ final class TargetLink implements AutoCloseable {
             return new String(text, 0, text.length - 2, StandardCharsets.ISO_8859_1);
         }
         if (line.startsWith("-")) {
-            throw new MoveFailedException("The target refuses: " + rest);
+            throw new MoveFailedException(REFUSES + rest);
         }
         if (!line.startsWith("*")) {
             return rest;

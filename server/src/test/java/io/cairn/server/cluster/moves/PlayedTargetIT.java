@@ -247,6 +247,26 @@ class PlayedTargetIT {
         }
     }
 
+    /** The user has only the permissions that Valkey needs, and the target is a Cairn node. */
+    @Test
+    void anInterruptedHandoverIsResolvedThroughSyncSlots() throws IOException {
+        try (Link link = replicating()) {
+            link.say("REQUEST-PAUSE");
+            assertEquals("CLUSTER SYNCSLOTS PAUSED", link.next());
+            link.say("REQUEST-FAILOVER");
+            assertEquals("CLUSTER SYNCSLOTS FAILOVER-GRANTED", link.next());
+        }
+        try (Link link = new Link(listening.accept())) {
+            assertEquals("CLUSTER GETSLOTMIGRATIONS", link.next());
+            link.send("-NOPERM no permissions\r\n");
+            assertEquals("CLUSTER SYNCSLOTS GETSLOTMIGRATIONS", link.next());
+            link.send("*1\r\n" + move("3300-3300", "failed"));
+            assertEquals("CLUSTER SYNCSLOTS NODES", link.next());
+            link.send("+" + FixedCluster.OWN_ID + " :0 master - 0 0 1 connected 0-8191\r\n");
+            awaitEnd("failed", "The target did not take the slots");
+        }
+    }
+
     @Test
     void slotsStayWhereTheTargetRefuses() throws IOException {
         try (Link link = begin()) {

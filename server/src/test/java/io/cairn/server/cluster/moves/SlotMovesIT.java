@@ -90,6 +90,9 @@ class SlotMovesIT {
         try (TwoNodes nodes = TwoNodes.start();
                 RespClient source = new RespClient(nodes.source().port());
                 RespClient target = new RespClient(nodes.target().port())) {
+            // Valkey needs no more than these permissions.
+            target.succeed((Object[]) "ACL SETUSER mover on >pw +cluster|syncslots +select +@write ~*".split(" "));
+            source.succeed("CONFIG", "SET", "masteruser", "mover", "masterauth", "pw");
             fill(source);
             long keys = (Long) source.succeed("DBSIZE");
             Map<String, String> small = look(source, 3300);
