@@ -51,7 +51,7 @@
     <hash4j.version>0.31.0</hash4j.version>
     <lz4.version>1.12.1</lz4.version>
     <micrometer.version>1.17.2</micrometer.version>
-    <netty.version>4.2.18.Final</netty.version>
+    <netty.version>4.2.21.Final</netty.version>
     <nullaway.version>0.14.3</nullaway.version>
     <palantir-java-format.version>2.103.0</palantir-java-format.version>
     <picocli.version>4.7.7</picocli.version>
