@@ -129,6 +129,19 @@
                   <exclude>io.netty:netty-transport-native-kqueue</exclude>
                 </excludes>
               </artifactSet>
+              <filters>
+                <!-- The signature of a jar is invalid once its classes are merged into another. -->
+                <filter>
+                  <artifact>org.bouncycastle:*</artifact>
+                  <excludes>
+                    <exclude>META-INF/*.SF</exclude>
+                    <exclude>META-INF/*.DSA</exclude>
+                    <exclude>META-INF/*.RSA</exclude>
+                    <!-- Otherwise the JDK instantiates this provider, which is slow, whenever it searches for a missing one. -->
+                    <exclude>META-INF/services/java.security.Provider</exclude>
+                  </excludes>
+                </filter>
+              </filters>
               <!-- Beside the module's own jar, not instead of it: bench depends on the plain one. -->
               <outputFile>${project.build.directory}/cairn-bench.jar</outputFile>
               <transformers>

@@ -62,6 +62,11 @@
         </exclusion>
       </exclusions>
     </dependency>
+    <!-- Parses PEM files and decrypts private keys. -->
+    <dependency>
+      <groupId>org.bouncycastle</groupId>
+      <artifactId>bcpkix-jdk18on</artifactId>
+    </dependency>
     <dependency>
       <groupId>org.slf4j</groupId>
       <artifactId>slf4j-api</artifactId>
@@ -169,6 +174,17 @@
                     <include>META-INF/resources/webjars/*/*/LICENSE*</include>
                     <include>META-INF/resources/webjars/*/*/dist/chart.umd.js</include>
                   </includes>
+                </filter>
+                <!-- The signature of a jar is invalid once its classes are merged into another. -->
+                <filter>
+                  <artifact>org.bouncycastle:*</artifact>
+                  <excludes>
+                    <exclude>META-INF/*.SF</exclude>
+                    <exclude>META-INF/*.DSA</exclude>
+                    <exclude>META-INF/*.RSA</exclude>
+                    <!-- Otherwise the JDK instantiates this provider, which is slow, whenever it searches for a missing one. -->
+                    <exclude>META-INF/services/java.security.Provider</exclude>
+                  </excludes>
                 </filter>
                 <!-- One jar is no module; jdeps, which looks what the image needs of Java, would take it for one. -->
                 <filter>

@@ -48,6 +48,7 @@ class ArchitectureTest {
                 "party.iroiro.luajava..",
                 "com.dynatrace.hash4j..",
                 "picocli..",
+                "org.bouncycastle..",
                 "javax.crypto..",
                 "javax.naming..",
                 "javax.net.ssl..",
