@@ -118,8 +118,9 @@ final class KnownCommands {
             spec.collect(args, indices);
             int use = use(spec.access());
             for (int index : indices) {
-                boolean standsElsewhere = args[index].length == 0 && isReplaced(command, args); // MIGRATE "" .. KEYS
-                if (!standsElsewhere && !test.may(args[index], use)) {
+                // In MIGRATE "" .. KEYS the first empty argument is a placeholder, but one after KEYS is a key.
+                boolean isPlaceholder = !spec.isRest() && args[index].length == 0 && isReplaced(command, args);
+                if (!isPlaceholder && !test.may(args[index], use)) {
                     return index;
                 }
             }

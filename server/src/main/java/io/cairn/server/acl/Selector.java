@@ -138,7 +138,7 @@ record Selector(
         }
         int tilde = rule.indexOf('~');
         int uses = tilde == 0 ? KnownCommands.READS | KnownCommands.WRITES : uses(rule, tilde);
-        String pattern = named(rule.substring(tilde + 1));
+        String pattern = tilde < 0 ? "" : named(rule.substring(tilde + 1));
         List<NamePattern> next = new ArrayList<>(keys);
         next.replaceAll(old -> old.text().equals(pattern) ? old.and(uses) : old);
         if (!has(next, pattern)) {
@@ -147,9 +147,9 @@ record Selector(
         return new Selector(commands, false, List.copyOf(next), allChannels, channels);
     }
 
-    /** What stands between the percent sign and the tilde. */
+    /** The permissions after the percent sign. Without a tilde they apply to the empty pattern. */
     private static int uses(String rule, int tilde) {
-        return switch (tilde < 0 ? "" : rule.substring(1, tilde).toUpperCase(Locale.ROOT)) {
+        return switch (rule.substring(1, tilde < 0 ? rule.length() : tilde).toUpperCase(Locale.ROOT)) {
             case "R" -> KnownCommands.READS;
             case "W" -> KnownCommands.WRITES;
             case "RW", "WR" -> KnownCommands.READS | KnownCommands.WRITES;

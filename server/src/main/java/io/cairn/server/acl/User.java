@@ -21,6 +21,9 @@ import org.jspecify.annotations.Nullable;
 public record User(
         boolean isOn, boolean isOpen, String payload, List<String> hashes, Selector root, List<Selector> more)
         implements Rights {
+    /** The default of {@code payload}. It is only displayed: RESTORE validates every payload. */
+    static final String SANITIZE_PAYLOAD = "sanitize-payload";
+
     /** The rules of a selector, those of a kind in one text of bytes. */
     public record Rules(String commands, String keys, String channels) {
         private static Rules of(Selector selector) {
@@ -71,9 +74,7 @@ public record User(
         if (isOpen) {
             flags.add("nopass");
         }
-        if (!payload.isEmpty()) {
-            flags.add(payload);
-        }
+        flags.add(payload);
         return flags;
     }
 

@@ -53,7 +53,7 @@ final class UserDraft {
     /** Begins with one that may do nothing. */
     static UserDraft of(KnownCommands known, boolean allChannels) {
         Selector nothing = Selector.empty(known, allChannels);
-        return new UserDraft(known, allChannels, new User(false, false, "", List.of(), nothing, List.of()));
+        return new UserDraft(known, allChannels, new User(false, false, User.SANITIZE_PAYLOAD, List.of(), nothing, List.of()));
     }
 
     User user() {
@@ -81,7 +81,7 @@ final class UserDraft {
                 more.clear();
                 isOn = false;
                 isOpen = false;
-                payload = "sanitize-payload";
+                payload = User.SANITIZE_PAYLOAD;
                 root = Selector.empty(known, allChannels);
             }
             default -> other(rule);

@@ -97,7 +97,7 @@ public final class Users {
     }
 
     private static User everything(KnownCommands known) {
-        return new User(true, true, "", List.of(), Selector.full(known), List.of());
+        return new User(true, true, User.SANITIZE_PAYLOAD, List.of(), Selector.full(known), List.of());
     }
 
     private boolean opensChannels() {

@@ -1,5 +1,6 @@
 package io.cairn.server.command;
 
+import java.util.Map;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
@@ -18,7 +19,27 @@ import java.util.stream.IntStream;
  *
  * <p><i>Immutable.</i>
  */
-public record KeySpec(Find find, String keyword, int begin, int last, int step, Set<Access> access) {
+public record KeySpec(
+        Find find, String keyword, int begin, int last, int step, Set<Access> access, Options options) {
+    /**
+     * The options that may precede a keyword. Their values are never taken for the keyword.
+     *
+     * @param first index of the first option
+     * @param valueCounts the number of values of each option that has any, by its name in lower case
+     */
+    public record Options(int first, Map<String, Integer> valueCounts) {
+        private static final Options NONE = new Options(1, Map.of());
+
+        private int valuesOf(byte[] arg) {
+            for (Map.Entry<String, Integer> option : valueCounts.entrySet()) {
+                if (is(arg, option.getKey())) {
+                    return option.getValue();
+                }
+            }
+            return 0;
+        }
+    }
+
     /** How the keys are found. */
     public enum Find {
         RANGE,
@@ -51,7 +72,7 @@ public record KeySpec(Find find, String keyword, int begin, int last, int step, 
 
     /** Keys from {@code first} to {@code last} (negative: from the end) every {@code step} arguments. */
     public static KeySpec range(int first, int last, int step, Access... access) {
-        return new KeySpec(Find.RANGE, "", first, last, step, set(access));
+        return new KeySpec(Find.RANGE, "", first, last, step, set(access), Options.NONE);
     }
 
     /** One key at {@code index}. */
@@ -61,30 +82,27 @@ public record KeySpec(Find find, String keyword, int begin, int last, int step, 
 
     /** A number of keys at {@code index}, the keys behind it. */
     public static KeySpec count(int index, Access... access) {
-        return new KeySpec(Find.COUNT, "", index, 0, 1, set(access));
+        return new KeySpec(Find.COUNT, "", index, 0, 1, set(access), Options.NONE);
     }
 
     /** A number of keys at {@code index}, behind it the keys, each with its value. */
     public static KeySpec pairs(int index, Access... access) {
-        return new KeySpec(Find.COUNT, "", index, 0, 2, set(access));
+        return new KeySpec(Find.COUNT, "", index, 0, 2, set(access), Options.NONE);
     }
 
     /** The key behind a word, which is looked for from {@code index} on. */
     public static KeySpec keyword(String word, int index, Access... access) {
-        return new KeySpec(Find.KEYWORD, word, index, 0, 1, set(access));
+        return new KeySpec(Find.KEYWORD, word, index, 0, 1, set(access), Options.NONE);
     }
 
-    /**
-     * All behind a word, which is looked for from {@code index} on; to COMMAND, a negative index counts from the end. The
-     * first such word counts here: the last may be a key.
-     */
-    public static KeySpec rest(String word, int index, Access... access) {
-        return new KeySpec(Find.KEYWORD, word, index, -1, 1, set(access));
+    /** All arguments after a keyword that ends the options; {@code index} is only what COMMAND INFO reports. */
+    public static KeySpec rest(String word, int index, Options options, Access... access) {
+        return new KeySpec(Find.KEYWORD, word, index, -1, 1, set(access), options);
     }
 
     /** The keys behind a word, which is looked for from {@code index} on: the first half of what follows. */
     public static KeySpec half(String word, int index, Access... access) {
-        return new KeySpec(Find.HALF, word, index, -1, 1, set(access));
+        return new KeySpec(Find.HALF, word, index, -1, 1, set(access), Options.NONE);
     }
 
     /** Whether the keys stand behind a keyword. */
@@ -119,8 +137,10 @@ public record KeySpec(Find find, String keyword, int begin, int last, int step, 
             return;
         }
         if (isKeyword()) {
-            for (int index = Math.max(begin, 1); index < args.length - 1; index++) {
-                if (isKeyword(args[index])) {
+            for (int index = Math.max(begin, options.first());
+                    index < args.length - 1;
+                    index += 1 + options.valuesOf(args[index])) {
+                if (is(args[index], keyword)) {
                     if (find == Find.HALF) {
                         addAll(into, index + 1, index + 1 + (args.length - 1 - index) / 2);
                         continue;
@@ -172,8 +192,8 @@ public record KeySpec(Find find, String keyword, int begin, int last, int step, 
         }
     }
 
-    private boolean isKeyword(byte[] arg) {
-        return arg.length == keyword.length() && new String(arg, StandardCharsets.ISO_8859_1).equalsIgnoreCase(keyword);
+    private static boolean is(byte[] arg, String word) {
+        return arg.length == word.length() && new String(arg, StandardCharsets.ISO_8859_1).equalsIgnoreCase(word);
     }
 
     /** Indices of all keys that the specs name in {@code args}. */

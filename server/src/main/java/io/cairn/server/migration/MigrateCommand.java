@@ -1,5 +1,6 @@
 package io.cairn.server.migration;
 
+import java.util.Map;
 import io.cairn.engine.keyspace.EngineContext;
 import io.cairn.server.command.Call;
 import io.cairn.server.command.Command;
@@ -22,6 +23,7 @@ import java.util.List;
  */
 public final class MigrateCommand implements AutoCloseable {
     private static final long GRACE_MILLIS = 100;
+    private static final KeySpec.Options OPTIONS = new KeySpec.Options(6, Map.of("auth", 1, "auth2", 2));
 
     private final EngineContext handle;
     private final Targets targets;
@@ -39,7 +41,7 @@ public final class MigrateCommand implements AutoCloseable {
                         .flags(Flag.WRITE, Flag.MOVABLEKEYS, Flag.OFF_LOOP, Flag.REMOTE)
                         .keys(
                                 KeySpec.one(3, Access.RW, Access.ACCESS, Access.DELETE),
-                                KeySpec.rest("KEYS", -2, Access.RW, Access.ACCESS, Access.DELETE, Access.INCOMPLETE))
+                                KeySpec.rest("KEYS", -2, OPTIONS, Access.RW, Access.ACCESS, Access.DELETE, Access.INCOMPLETE))
                         .logs("DEL key [key ...]")
                         .secrets(Secrets.behind("auth", 1).and(Secrets.behind("auth2", 2)))
                         .categories("dangerous")

@@ -110,6 +110,11 @@ final class AclIT {
             acl setuser bob resetkeys %
             acl setuser bob resetkeys %~a
             acl setuser bob resetkeys %RR~a
+            acl setuser bob resetkeys %RW %R
+            acl getuser bob
+            command getkeys migrate 127.0.0.1 1  0 10 auth keys keys a
+            command getkeys migrate 127.0.0.1 1  0 10 auth2 keys keys keys a keys
+            command getkeys migrate 127.0.0.1 1 a 0 10 auth keys copy
             acl setuser bob ON AllKeys NoPass AllChannels
             acl getuser bob
             acl setuser bob > #x
@@ -218,7 +223,7 @@ final class AclIT {
     @Test
     void answersAsARealServerDoes() throws IOException {
         for (String protocol : new String[] {"2", "3"}) {
-            try (RedisProcess redis = RedisProcess.start(PeerServer.INSTALLED.program(), directory);
+            try (RedisProcess redis = RedisProcess.start(PeerServer.REDIS_8_6.program(), directory);
                     RunningServer ours = RunningServer.inMemory();
                     RawClient mine = ours.connect();
                     RawClient theirs = new RawClient(redis.port())) {
@@ -238,6 +243,26 @@ final class AclIT {
                     RawClient theirs = new RawClient(redis.port())) {
                 Alike.answer(theirs, mine, LATER_LINES, AclIT::masked);
             }
+        }
+    }
+
+    @Test
+    void helloAuthenticatesOnceAfterAllOptionsAreParsed() throws IOException {
+        try (RedisProcess redis = RedisProcess.start(PeerServer.REDIS_8_6.program(), directory);
+                RunningServer ours = RunningServer.inMemory();
+                RawClient mine = ours.connect();
+                RawClient theirs = new RawClient(redis.port())) {
+            Alike.answer(theirs, mine, """
+                    acl setuser bob on >right +@all
+                    hello 2 auth bob right nonsense
+                    acl whoami
+                    hello 2 auth bob right auth bob wrong setname a
+                    acl whoami
+                    client getname
+                    hello 2 auth bob wrong auth bob right
+                    acl whoami
+                    client setinfo LIB-NAME a\tb
+                    """, reply -> reply.contains("modules") ? "greeting" : reply);
         }
     }
 
@@ -276,6 +301,7 @@ final class AclIT {
                 .replaceAll("\\*\\d+\r\n", "");
     }
 
+    /** Compared with Valkey, since Redis 8.6 omits the reply to a failed AUTH from the reply of EXEC. */
     @Test
     void loginsThatFailAreTold() throws IOException {
         try (RedisProcess redis = RedisProcess.start(PeerServer.VALKEY_9_1.program(), directory);
@@ -303,7 +329,7 @@ final class AclIT {
 
     @Test
     void callsThatAreRefusedAreTold() throws IOException {
-        try (RedisProcess redis = RedisProcess.start(PeerServer.VALKEY_9_1.program(), directory);
+        try (RedisProcess redis = RedisProcess.start(PeerServer.REDIS_8_6.program(), directory);
                 RunningServer ours = RunningServer.inMemory();
                 RawClient mine = ours.connect();
                 RawClient theirs = new RawClient(redis.port())) {

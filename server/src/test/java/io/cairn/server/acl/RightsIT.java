@@ -95,14 +95,9 @@ final class RightsIT {
         }
     }
 
-    /** The installed server calls each of them this user. */
-    private static String named(String reply, String user) {
-        return reply.replaceAll("\\$\\d+\r\n", "").replaceFirst("^This user", "User " + user);
-    }
-
     @Test
     void everythingIsRefusedThatARealServerRefuses() throws IOException {
-        for (PeerServer peer : List.of(PeerServer.INSTALLED, PeerServer.VALKEY_9_1)) {
+        for (PeerServer peer : List.of(PeerServer.REDIS_8_6, PeerServer.VALKEY_9_1)) {
             try (RedisProcess redis = RedisProcess.start(peer.program(), directory);
                     RunningServer ours = RunningServer.inMemory();
                     RawClient mine = ours.connect();
@@ -119,8 +114,8 @@ final class RightsIT {
                     for (String rules : USERS) {
                         String user = rules.substring(0, rules.indexOf(' '));
                         String[] asked = dryRun(user, call(command));
-                        String expected = named(theirs.call(asked), user);
-                        String found = named(mine.call(asked), user);
+                        String expected = theirs.call(asked);
+                        String found = mine.call(asked);
                         calls++;
                         if (!expected.equals(found)) {
                             differences.add(String.join(" ", asked) + " -> " + expected.strip() + " but " + found);
@@ -161,13 +156,48 @@ final class RightsIT {
                 make("u reset ~* &* " + rule, mine, theirs);
                 for (Command command : known) {
                     String[] asked = dryRun("u", call(command));
-                    String expected = named(theirs.call(asked), "u");
-                    if (!expected.equals(named(mine.call(asked), "u"))) {
+                    String expected = theirs.call(asked);
+                    if (!expected.equals(mine.call(asked))) {
                         differences.add(rule + ": " + command.name() + " -> " + expected.strip());
                     }
                 }
             }
             assertEquals("", String.join("\n", differences));
+        }
+    }
+
+    /** Arguments that look like keywords, and the empty key, must not hide a key from the check. */
+    @Test
+    void everyKeyOfACallNeedsPermission() throws IOException {
+        try (RunningServer ours = RunningServer.inMemory();
+                RawClient operator = ours.connect()) {
+            // The user may use every key that has a name other than "secret".
+            make("u on nopass +@all ~[^s]* ~st*", operator);
+            for (String line : List.of(
+                    "migrate 127.0.0.1 1 '' 0 10",
+                    "migrate 127.0.0.1 1 '' 0 10 keys ''",
+                    "migrate 127.0.0.1 1 '' 0 10 keys a '' b",
+                    "migrate 127.0.0.1 1 '' 0 10 auth keys copy",
+                    "migrate 127.0.0.1 1 '' 0 10 auth2 keys keys replace",
+                    "migrate 127.0.0.1 1 '' 0 10 auth auth keys secret",
+                    "migrate 127.0.0.1 1 '' 0 10 keys secret keys a",
+                    "migrate 127.0.0.1 keys '' 0 10",
+                    "xread streams secret streams 0 0",
+                    "xread streams streams secret 0 0",
+                    "xreadgroup count 1 group g streams streams secret >",
+                    "georadius a 0 0 1 m store b store secret",
+                    "georadius a 0 0 1 m store store storedist secret",
+                    "georadiusbymember a store 1 m store ''",
+                    "sort a store b store secret",
+                    "sort a limit 0 1 store ''",
+                    "copy a '' db 1",
+                    "msetex 2 a v '' v",
+                    "rename-asking a secret 0")) {
+                String reply = operator.call(dryRun("u", List.of(line.replace("''", "").split(" ", -1))));
+                assertTrue(reply.matches("(?s).* to access the '(secret)?' key.*"), line + " -> " + reply);
+            }
+            List<String> allowed = List.of("migrate", "127.0.0.1", "1", "", "0", "10", "auth", "secret", "keys", "a");
+            assertEquals("+OK\r\n", operator.call(dryRun("u", allowed)));
         }
     }
 

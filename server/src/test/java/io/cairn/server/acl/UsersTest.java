@@ -148,7 +148,7 @@ class UsersTest {
             assertNotNull(users.login(bytes("jürgen"), bytes("geheim")));
             assertNull(users.login(bytes("jürgen"), bytes("")));
             assertEquals(
-                    "on nopass %R~x resetchannels -@all (~y resetchannels -@all +get)",
+                    "on nopass sanitize-payload %R~x resetchannels -@all (~y resetchannels -@all +get)",
                     Objects.requireNonNull(users.find("bob")).user() + "");
         }
     }
@@ -170,7 +170,7 @@ class UsersTest {
             Files.writeString(file, text);
             String reason = assertThrows(AclException.class, users::load).reason();
             assertTrue(reason.startsWith(file + ":2"), reason);
-            assertEquals("on nopass resetchannels -@all +get", bob.user() + "");
+            assertEquals("on nopass sanitize-payload resetchannels -@all +get", bob.user() + "");
             assertNull(users.find("al"));
         }
         Files.delete(file);
@@ -212,7 +212,7 @@ class UsersTest {
         ConfigFile.rewrite(configuration);
         users = load(Files.readString(folder.resolve("redis.conf")));
         assertEquals(
-                "on nopass ~new resetchannels -@all +get",
+                "on nopass sanitize-payload ~new resetchannels -@all +get",
                 Objects.requireNonNull(users.find("bob")).user() + "");
         assertNotNull(users.find("al"));
     }
@@ -227,7 +227,7 @@ class UsersTest {
             users.save();
             users.load();
             assertEquals(
-                    "on ~a\"b\\ resetchannels -@all +get",
+                    "on sanitize-payload ~a\"b\\ resetchannels -@all +get",
                     Objects.requireNonNull(users.find(name), name).user() + "");
         }
         assertEquals(5, users.all().size());
@@ -270,7 +270,7 @@ class UsersTest {
         loader.join();
         assertNull(users.find("al"));
         assertEquals(
-                "off resetchannels -@all",
+                "off sanitize-payload resetchannels -@all",
                 Objects.requireNonNull(users.find("bob")).user() + "");
     }
 }

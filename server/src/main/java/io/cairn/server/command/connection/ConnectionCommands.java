@@ -130,10 +130,11 @@ public final class ConnectionCommands {
             at = 2;
         }
         int name = 0;
+        int user = 0;
         while (at < call.count()) {
             int more = call.count() - at - 1;
             if (call.is(at, "auth") && more >= 2) {
-                authenticate(call, call.arg(at + 1), call.arg(at + 2));
+                user = at + 1;
                 at += 3;
             } else if (call.is(at, "setname") && more >= 1) {
                 name = at + 1;
@@ -142,6 +143,9 @@ public final class ConnectionCommands {
             } else {
                 throw new CommandException("ERR Syntax error in HELLO option '" + call.text(at) + "'");
             }
+        }
+        if (user > 0) { // only when all options are valid, and only the last AUTH
+            authenticate(call, call.arg(user), call.arg(user + 1));
         }
         if (!session.isAuthenticated()) {
             throw new CommandException("NOAUTH HELLO must be called with the client already authenticated, otherwise"
