@@ -15,6 +15,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -71,6 +72,9 @@ public final class Evictor {
     private volatile long owedBytes;
     private volatile Settings settings = new Settings(0, Order.NONE, false, 5, false);
     private volatile boolean failing;
+    private final AtomicLong currentExceededMillis = new AtomicLong();
+    private final AtomicLong totalExceededMillis = new AtomicLong();
+    private long lastExceededAtMillis = -1; // confined to the janitor
 
     Evictor(EngineContext handle) {
         this.handle = handle;
@@ -97,10 +101,23 @@ public final class Evictor {
         return settings.maxBytes() > 0 && over() > 0;
     }
 
+    /** For how long the limit has been exceeded without interruption, as of the last {@link #runOnce}. */
+    public long currentExceededMillis() {
+        return currentExceededMillis.get();
+    }
+
+    /** For how long the limit was exceeded since the start, as of the last {@link #runOnce}. */
+    public long totalExceededMillis() {
+        return totalExceededMillis.get();
+    }
+
     /** Whether commands that need memory are refused: there is not enough, and nothing that could go. */
     public boolean isRefusing() {
         Settings now = settings;
-        return now.maxBytes() > 0 && (now.order() == Order.NONE || failing) && handle.primary() && over() > 0;
+        return now.maxBytes() > 0
+                && (now.order() == Order.NONE || failing || handle.importMode())
+                && handle.primary()
+                && over() > 0;
     }
 
     private long over() {
@@ -111,8 +128,14 @@ public final class Evictor {
     /** Does so in a batch of the caller's that nobody else uses; returns whether there may be more. */
     boolean runOnce(CommandBatch batch, long nowMillis) {
         if (!isExceeded()) {
+            lastExceededAtMillis = -1;
+            currentExceededMillis.set(0);
             return false;
         }
+        long elapsed = lastExceededAtMillis < 0 ? 0 : Math.max(0, nowMillis - lastExceededAtMillis);
+        lastExceededAtMillis = nowMillis;
+        currentExceededMillis.addAndGet(elapsed);
+        totalExceededMillis.addAndGet(elapsed);
         long before = evicted();
         batch.begin(nowMillis);
         try {
@@ -128,7 +151,7 @@ public final class Evictor {
     public void relieve(CommandBatch batch) {
         Settings now = settings;
         KeyUsage usage = handle.keyspace().store().usage();
-        if (now.order() == Order.NONE || usage == null || !handle.deletesByItself() || handle.failure() != null) {
+        if (now.order() == Order.NONE || usage == null || !handle.expiresAndEvicts() || handle.failure() != null) {
             return;
         }
         settle(usage);

@@ -71,6 +71,7 @@ final class Expirer {
     private final AtomicInteger keysLeft = new AtomicInteger();
     private volatile boolean behind;
     private volatile long nextMillis;
+    private final LongAdder expiredKeys = new LongAdder();
     private final LongAdder expiredFields = new LongAdder();
 
     // ---- of the janitor
@@ -91,6 +92,11 @@ final class Expirer {
         this.wallMillis = wallMillis;
     }
 
+    /** Keys deleted by active expiry, that is, before a command accessed them. */
+    long expiredKeys() {
+        return expiredKeys.sum();
+    }
+
     /** Fields of hashes deleted because they were due. */
     long expiredFields() {
         return expiredFields.sum();
@@ -109,14 +115,14 @@ final class Expirer {
     /** Deletes keys that are due in a batch that has begun and done nothing: twice as many as it added the last time. */
     void help(CommandBatch helping) {
         int most = 2 * helping.events().takeAddedExpires();
-        if (handle.deletesByItself() && handle.failure() == null) {
+        if (handle.expiresAndEvicts() && handle.failure() == null) {
             deleteKeys(helping, most, null);
         }
     }
 
     /** Deletes some keys, and fields, that are due; returns whether there may be more. */
     boolean runOnce() {
-        if (!handle.deletesByItself() || handle.failure() != null) {
+        if (!handle.expiresAndEvicts() || handle.failure() != null) {
             behind = false;
             nextMillis = Long.MAX_VALUE;
             return false;
@@ -133,7 +139,7 @@ final class Expirer {
                 }
             }
             batch.begin(now);
-            if (!handle.deletesByItself()) {
+            if (!handle.expiresAndEvicts()) {
                 return false; // the node became a replica, or is held still, since the batch before
             }
             List<Due> stale = new ArrayList<>();
@@ -232,6 +238,7 @@ final class Expirer {
             try {
                 if (db >= 0 && deleting.expire(db, entry.key(), entry.atMillis())) {
                     deleting.endUnit();
+                    expiredKeys.increment();
                     if (deleting != batch) {
                         handle.changedAside(db, entry.key());
                     }

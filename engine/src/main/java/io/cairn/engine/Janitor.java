@@ -91,6 +91,11 @@ public final class Janitor {
         return handle.expiredKeys();
     }
 
+    /** The part of {@link #expiredKeys()} that active expiry deleted. */
+    public long activelyExpiredKeys() {
+        return expirer.expiredKeys();
+    }
+
     /** Fields of hashes deleted because they were due, since the start. */
     public long expiredFields() {
         return expirer.expiredFields();

@@ -124,6 +124,7 @@ public final class EngineSettings {
     void follow(Engine engine) {
         EngineContext handle = engine.handle();
         configuration.follow(Directives.LAZY_EXPIRE, value -> handle.lazyExpire(value.equals("yes")));
+        configuration.follow(Directives.IMPORT_MODE, value -> handle.importMode(value.equals("yes")));
         for (Directive eviction : new Directive[] {
             Directives.MAXMEMORY,
             Directives.MAXMEMORY_POLICY,

@@ -39,6 +39,7 @@ record NetworkSettings(Configuration configuration) {
     /** What its sockets are set to. */
     NetworkOptions options() {
         return new NetworkOptions(
-                (int) configuration.number(Directives.TCP_BACKLOG), configuration.number(Directives.TCP_KEEPALIVE) > 0);
+                (int) configuration.number(Directives.TCP_BACKLOG),
+                () -> configuration.count(Directives.TCP_KEEPALIVE));
     }
 }

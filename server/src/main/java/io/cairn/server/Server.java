@@ -9,6 +9,7 @@ import io.cairn.replication.Replication;
 import io.cairn.server.acl.Users;
 import io.cairn.server.backup.BackupService;
 import io.cairn.server.blocking.Waiters;
+import io.cairn.server.cluster.BusLink;
 import io.cairn.server.cluster.ClusterControl;
 import io.cairn.server.cluster.ClusterStart;
 import io.cairn.server.cluster.SlotData;
@@ -190,6 +191,7 @@ public final class Server implements AutoCloseable {
         configuration.follow(
                 Directives.LATENCY, value -> counters.latencyEvents.thresholdMillis(Long.parseLong(value)));
         configuration.follow(Directives.NOTIFY_EVENTS, this::notifyEvents);
+        configuration.follow(Directives.TRACKED_KEYS, value -> sessions.enforceTrackingLimit());
         SlotRouter router = null;
         if (configuration.isYes(ClusterDirectives.ENABLED)) {
             SlotData slots = new KeyspaceSlots(engine.handle());
@@ -374,7 +376,6 @@ public final class Server implements AutoCloseable {
                         sessions,
                         name -> users.find(name) != null,
                         pause,
-                        this::isImporting,
                         () -> configuration.number(Directives.TRACKED_KEYS))
                 .commands());
         commands.addAll(new CommandCommands(table::get).commands());
@@ -431,11 +432,6 @@ public final class Server implements AutoCloseable {
                         .isMyself(cluster.control().topology().owner(slot));
     }
 
-    private boolean isImporting() {
-        Directive mode = configuration.find("import-mode");
-        return mode != null && configuration.isYes(mode);
-    }
-
     private void end(ServerCommands.Shutdown shutdown, @Nullable Boolean save, boolean force) {
         boolean isWanted = save != null ? save : savePoints.savesAtEnd();
         if (isWanted && !loading.isUnderWay()) {
@@ -466,14 +462,13 @@ public final class Server implements AutoCloseable {
                 rates,
                 engine.handle(),
                 table::get,
-                () -> configuration.number(Directives.MAXCLIENTS),
-                () -> waiters.keys().size());
+                () -> configuration.number(Directives.MAXCLIENTS));
         ServerSection own = new ServerSection(configuration, engine);
         InfoSection expiry = new InfoSection(
                 "Expiry",
                 false,
                 fields -> fields.total("expired_keys", engine.janitor().expiredKeys())
-                        .total("expired_keys_active", engine.janitor().expiredKeys())
+                        .total("expired_keys_active", engine.janitor().activelyExpiredKeys())
                         .total("expired_subkeys", engine.janitor().expiredFields())
                         .total("expired_subkeys_active", engine.janitor().expiredFields())
                         .add("migrate_cached_sockets", migrate.idleConnections()));
@@ -481,6 +476,8 @@ public final class Server implements AutoCloseable {
                 "Pubsub",
                 false,
                 fields -> fields.total("evicted_keys", engine.evictor().evicted())
+                        .total("total_eviction_exceeded_time", engine.evictor().totalExceededMillis())
+                        .add("current_eviction_exceeded_time", engine.evictor().currentExceededMillis())
                         .add("pubsub_channels", broker.count(Topic.Kind.CHANNEL))
                         .add("pubsub_patterns", broker.count(Topic.Kind.PATTERN))
                         .add("pubsubshard_channels", broker.count(Topic.Kind.SHARD)));
@@ -495,7 +492,10 @@ public final class Server implements AutoCloseable {
                         .add("eventloop_silent_millis", network.silentMillis()));
         return List.of(
                 own.server(),
-                figures.clients(),
+                figures.clients(
+                        fields -> fields.add("cluster_connections", busLinks().size())
+                                .add("total_blocking_keys", waiters.keys().size())
+                                .add("total_blocking_keys_on_nokey", waiters.keysNoticingLoss())),
                 ProcessFigures.memory(
                         this::datasetBytes,
                         () -> heapBudget.takenBytes() + heapBudget.heldBytes(),
@@ -505,14 +505,21 @@ public final class Server implements AutoCloseable {
                         fields -> fields.add(
                                         "lazyfree_pending_objects",
                                         engine.janitor().uncollected())
-                                .total("lazyfreed_objects", engine.janitor().collected()),
+                                .total("lazyfreed_objects", engine.janitor().collected())
+                                .add(
+                                        "mem_cluster_links",
+                                        busLinks().stream()
+                                                .mapToLong(BusLink::sendBufferAllocatedBytes)
+                                                .sum()),
                         new MemoryShares(
                                 new EngineSettings(configuration).budget(),
                                 () -> engine.keyspace().store().stats())),
                 own.persistence(loading, backups.figuresBehind(saves::figures)),
+                figures.threads(),
                 figures.stats(List.of(expiry, pubsub, large, replication.counters())),
                 replication.section(),
                 ProcessFigures.cpu(),
+                figures.hotKeys(),
                 new InfoSection("Modules", true, fields -> {}),
                 figures.commandStats(),
                 figures.errorStats(),
@@ -555,6 +562,10 @@ public final class Server implements AutoCloseable {
             engine.handle().heapBytesMost(bytes);
         });
         return all;
+    }
+
+    private List<BusLink> busLinks() {
+        return cluster == null ? List.of() : cluster.control().links();
     }
 
     private long datasetBytes() {

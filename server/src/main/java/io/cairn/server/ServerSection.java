@@ -108,8 +108,8 @@ final class ServerSection {
                     .absent("aof_rewrite_in_progress aof_rewrite_scheduled"
                             + " aof_rewrites_consecutive_failures aof_last_cow_size current_cow_peak current_cow_size"
                             + " current_cow_size_age current_save_keys_processed current_save_keys_total"
-                            + " module_fork_in_progress module_fork_last_cow_size rdb_last_cow_size"
-                            + " rdb_last_load_keys_expired")
+                            + " module_fork_in_progress module_fork_last_cow_size rdb_last_cow_size")
+                    .add("rdb_last_load_keys_expired", loading.expiredKeys())
                     .add("rdb_last_load_keys_loaded", engine.loadedKeys());
             if (wal != null) {
                 fields.add("aof_current_size", wal.end() - wal.start())

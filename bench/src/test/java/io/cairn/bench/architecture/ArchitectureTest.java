@@ -54,6 +54,7 @@ class ArchitectureTest {
                 "javax.net.ssl..",
                 "javax.security.auth.x500..",
                 "javax.management..",
+                "jdk.net..",
                 "com.sun.management.."),
         BENCH(
                 "io.netty..",
@@ -64,6 +65,7 @@ class ArchitectureTest {
                 "picocli..",
                 "redis.clients.jedis..",
                 "com.sun.nio.file..",
+                "jdk.net..",
                 "com.sun.management..");
 
         private final List<String> libraries;

@@ -60,6 +60,7 @@ public final class CommandBatch {
     private boolean open;
     private boolean exclusive;
     private boolean stream;
+    private boolean importing;
     private boolean quiet;
     private boolean writing;
     private long replayedTo = -1;
@@ -242,6 +243,19 @@ public final class CommandBatch {
         return nowMillis;
     }
 
+    /**
+     * The time that stored expiry times are compared with. Nothing is expired for a replication stream or an import source: their
+     * commands ran earlier on another server, which also sends the deletions.
+     */
+    public long expiryClockMillis() {
+        return stream || importing ? Long.MIN_VALUE : nowMillis;
+    }
+
+    /** Whether a command that sets this expiry time deletes the key or field instead, because the time has passed. */
+    public boolean expiresImmediately(long expireAtMillis) {
+        return expireAtMillis <= nowMillis && !stream && !handle.importMode();
+    }
+
     /** Thresholds of packed encodings. */
     public Limits limits() {
         return handle.limits();
@@ -290,6 +304,13 @@ public final class CommandBatch {
     /** Applying a stream (a primary's, or the log at recovery): expired keys count as alive, no effect is logged. */
     public void streaming(boolean applying) {
         stream = applying;
+    }
+
+    /** Sets whether the current command is an import source's (see {@link #expiryClockMillis}), and returns the previous value. */
+    public boolean importing(boolean now) {
+        boolean before = importing;
+        importing = now;
+        return before;
     }
 
     /** Says whether looking at a key from now on is no use of it. */
@@ -499,7 +520,7 @@ public final class CommandBatch {
 
     private boolean isHidden(byte[] row) {
         long expireAtMillis = MetaRow.expireAtMillis(row);
-        return expireAtMillis != MetaRow.NO_EXPIRY && expireAtMillis <= nowMillis && !stream;
+        return expireAtMillis != MetaRow.NO_EXPIRY && expireAtMillis <= expiryClockMillis();
     }
 
     // ---- rows

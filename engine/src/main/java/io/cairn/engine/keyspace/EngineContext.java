@@ -44,6 +44,7 @@ public final class EngineContext {
     private volatile SharedHeap sharedHeap = SharedHeap.ENDLESS;
     private volatile boolean lazyExpire;
     private volatile boolean primary = true;
+    private volatile boolean importMode;
     private volatile BooleanSupplier heldStill = () -> false;
     private volatile Announcements announcements = Announcements.NONE;
     private volatile int wantedEvents;
@@ -233,6 +234,21 @@ public final class EngineContext {
     /** Whether this node now deletes keys that nobody asked it to: those that are due, or too many for the memory. */
     public boolean deletesByItself() {
         return primary && !isHeldStill();
+    }
+
+    /** Whether active expiry and eviction run now. */
+    public boolean expiresAndEvicts() {
+        return deletesByItself() && !importMode;
+    }
+
+    /** Whether a tool is importing the data of another server, which then decides when keys expire ({@code import-mode}). */
+    public boolean importMode() {
+        return importMode;
+    }
+
+    /** Sets {@link #importMode()}. */
+    public void importMode(boolean on) {
+        importMode = on;
     }
 
     /** Whether the data is held still; for as long as a batch is open, if it was so when that began. */

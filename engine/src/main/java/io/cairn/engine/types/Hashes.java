@@ -46,7 +46,7 @@ public final class Hashes {
     /** Whether fields have expired that are not deleted yet: reads do not see them. */
     static boolean hides(CommandBatch batch, byte[] row) {
         long first = MetaRow.fieldsExpireAtMillis(row);
-        return first != MetaRow.NO_EXPIRY && first <= batch.nowMillis() && !batch.isStreaming();
+        return first != MetaRow.NO_EXPIRY && first <= batch.expiryClockMillis();
     }
 
     /** The value of a field, or null. */
@@ -99,7 +99,7 @@ public final class Hashes {
         if (!PackedFields.is(row)) {
             return ElementCursor.packed(row, STRIDE);
         }
-        return ElementCursor.timed(row, batch.isStreaming() ? Long.MIN_VALUE : batch.nowMillis());
+        return ElementCursor.timed(row, batch.expiryClockMillis());
     }
 
     /** A cursor over all fields, those that have expired too. */

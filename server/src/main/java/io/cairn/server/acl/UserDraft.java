@@ -53,7 +53,8 @@ final class UserDraft {
     /** Begins with one that may do nothing. */
     static UserDraft of(KnownCommands known, boolean allChannels) {
         Selector nothing = Selector.empty(known, allChannels);
-        return new UserDraft(known, allChannels, new User(false, false, User.SANITIZE_PAYLOAD, List.of(), nothing, List.of()));
+        return new UserDraft(
+                known, allChannels, new User(false, false, User.SANITIZE_PAYLOAD, List.of(), nothing, List.of()));
     }
 
     User user() {

@@ -205,6 +205,11 @@ final class Waiter implements Suspension, Outcome {
     }
 
     @Override
+    public boolean hasTimeout() {
+        return waiting.millis() > 0;
+    }
+
+    @Override
     public void abandon() {
         end(GONE);
     }

@@ -178,6 +178,14 @@ public final class Waiters {
         return keys;
     }
 
+    /** Number of keys whose deletion unblocks a client (XREADGROUP). */
+    public long keysNoticingLoss() {
+        return byKey.values().stream()
+                .filter(queue -> queue.values().stream()
+                        .anyMatch(waiter -> waiter.waiting().noticesLoss()))
+                .count();
+    }
+
     /** Sets what says that a client waits in vain; asked of each that begins to wait, in {@link #lookAgain}, and when a key is gone. */
     public void refusal(Refusal says) {
         refusal = says;

@@ -1,10 +1,10 @@
 package io.cairn.server.command;
 
-import java.util.Map;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.IntStream;
@@ -19,8 +19,7 @@ import java.util.stream.IntStream;
  *
  * <p><i>Immutable.</i>
  */
-public record KeySpec(
-        Find find, String keyword, int begin, int last, int step, Set<Access> access, Options options) {
+public record KeySpec(Find find, String keyword, int begin, int last, int step, Set<Access> access, Options options) {
     /**
      * The options that may precede a keyword. Their values are never taken for the keyword.
      *

@@ -37,8 +37,8 @@ public final class Directives {
             .doc("Connections that the kernel keeps until they are accepted.");
     public static final Directive TCP_KEEPALIVE = NETWORK.directive(Kind.INTEGER, "tcp-keepalive", "300")
             .range(0, MAX_INT)
-            .effect("what CONFIG SET changes counts from the next start on")
-            .doc("Whether the kernel probes idle connections: 0 for no; its own interval applies.");
+            .doc(
+                    "Idle seconds after which the kernel probes a client connection; 0 for never. Applies to new connections.");
     public static final Directive TIMEOUT = NETWORK.directive(Kind.INTEGER, "timeout", "0")
             .range(0, MAX_INT)
             .doc("Seconds after which an idle client is disconnected; 0 for never.");
@@ -380,6 +380,9 @@ public final class Directives {
     public static final Directive LAZY_EVICTION = MEMORY_AND_KEYS
             .directive(Kind.YES_NO, "lazyfree-lazy-eviction", "no")
             .doc("Whether evicted keys go to replicas as UNLINK rather than DEL.");
+    public static final Directive IMPORT_MODE = MEMORY_AND_KEYS
+            .directive(Kind.YES_NO, "import-mode", "no")
+            .doc("Suspend active expiry and eviction while a tool imports data; see CLIENT IMPORT-SOURCE.");
     public static final Directive NOTIFY_EVENTS = MEMORY_AND_KEYS
             .directive(Kind.EVENTS, "notify-keyspace-events", "")
             .doc("Key events to publish: letters for their classes, and K or E for the channels; empty for none.");

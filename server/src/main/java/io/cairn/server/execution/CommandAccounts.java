@@ -45,6 +45,7 @@ final class CommandAccounts {
             counters.error(error.text());
         }
         long nanos = System.nanoTime() - began;
+        session.countCommand();
         commands.called(entry.index(), nanos, reply instanceof Reply.Error);
         if (counters.hotKeys.isOn() && !session.isScript()) { // what a script does counts for its own keys
             HotKeysFeed.tell(counters.hotKeys, entry, args, reply, nanos);

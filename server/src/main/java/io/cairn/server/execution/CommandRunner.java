@@ -35,10 +35,23 @@ public final class CommandRunner {
         if (handler == null) {
             throw new IllegalStateException("'" + command.name() + "' is a container");
         }
-        call.batch().quiet(call.caller() instanceof Session session && session.noTouch());
-        Reply reply = handler.run(call);
+        Session session = call.caller() instanceof Session client ? client : null;
+        call.batch().quiet(session != null && session.noTouch());
+        Reply reply = session != null && session.importSource() ? runImporting(handler, call) : handler.run(call);
         call.finish();
         return reply;
+    }
+
+    /** Runs the command of an import source, for which nothing is expired while the server is in import mode. */
+    private static Reply runImporting(Handler handler, Call call) {
+        CommandBatch batch = call.batch();
+        boolean before =
+                batch.importing(batch.handle().importMode() && batch.handle().primary());
+        try {
+            return handler.run(call);
+        } finally {
+            batch.importing(before);
+        }
     }
 
     /**

@@ -99,7 +99,7 @@ public final class MemoryCommands {
         return new Reply.Verbatim("txt", text.getBytes(StandardCharsets.UTF_8));
     }
 
-    /** The fields of Redis 7.0, in their order; of what a JVM has not, zeroes. */
+    /** The fields of Redis 8.6 in their order; 0 for structures that do not exist here. */
     private Reply stats(Call call) {
         Map<String, String> figures = figures(call);
         long used = number(figures, "used_memory");
@@ -111,15 +111,20 @@ public final class MemoryCommands {
         List<Reply> pairs = new ArrayList<>();
         add(pairs, "peak.allocated", peak);
         add(pairs, "total.allocated", used);
-        add(pairs, "startup.allocated", 0);
+        add(pairs, "startup.allocated", number(figures, "used_memory_startup"));
         add(pairs, "replication.backlog", 0);
+        add(pairs, "replica.fullsync.buffer", 0);
         add(pairs, "clients.slaves", 0);
         add(pairs, "clients.normal", number(figures, "mem_clients_normal"));
-        add(pairs, "cluster.links", 0);
+        add(pairs, "cluster.links", number(figures, "mem_cluster_links"));
         add(pairs, "aof.buffer", 0);
-        add(pairs, "lua.caches", number(figures, "used_memory_lua"));
-        add(pairs, "functions.caches", 0);
+        add(pairs, "lua.caches", number(figures, "used_memory_scripts_eval"));
+        add(pairs, "functions.caches", number(figures, "used_memory_functions"));
+        add(pairs, "script.VMs", number(figures, "used_memory_vm_total"));
+        add(pairs, "overhead.db.hashtable.lut", 0);
+        add(pairs, "overhead.db.hashtable.rehashing", 0);
         add(pairs, "overhead.total", used - data);
+        add(pairs, "db.dict.rehashing.count", 0);
         add(pairs, "keys.count", count);
         add(pairs, "keys.bytes-per-key", count == 0 ? 0 : data / count);
         add(pairs, "dataset.bytes", data);
@@ -128,6 +133,7 @@ public final class MemoryCommands {
         add(pairs, "allocator.allocated", allocated);
         add(pairs, "allocator.active", resident);
         add(pairs, "allocator.resident", resident);
+        add(pairs, "allocator.muzzy", 0);
         addRatio(pairs, "allocator-fragmentation.ratio", resident, allocated);
         add(pairs, "allocator-fragmentation.bytes", resident - allocated);
         addRatio(pairs, "allocator-rss.ratio", resident, resident);

@@ -38,6 +38,7 @@ public final class ProcessFigures {
             Scripts scripts,
             Consumer<InfoSection.Fields> collected,
             MemoryShares shares) {
+        long startup = kilobytesOf(STATUS, "VmRSS:") * KIB; // the data is not loaded yet
         return new InfoSection("Memory", true, fields -> {
             MemoryUsage heap = ManagementFactory.getMemoryMXBean().getHeapMemoryUsage();
             long buffers = 0;
@@ -63,6 +64,7 @@ public final class ProcessFigures {
                     .add("used_memory_dataset", data)
                     .add("used_memory_dataset_perc", percent(data, rss))
                     .add("used_memory_overhead", rss - data)
+                    .add("used_memory_startup", startup)
                     .add("total_system_memory", system)
                     .add("total_system_memory_human", human(system))
                     .add("used_memory_lua", lua)
@@ -91,9 +93,9 @@ public final class ProcessFigures {
                     .add("rss_overhead_ratio", ratio(rss, heap.getCommitted()))
                     .add("rss_overhead_bytes", rss - heap.getCommitted())
                     .add("mem_fragmentation_ratio", "1.00") // used_memory is what the process has
-                    .absent("mem_fragmentation_bytes allocator_rss_bytes used_memory_startup used_memory_vm_functions"
+                    .absent("mem_fragmentation_bytes allocator_rss_bytes used_memory_vm_functions"
                             + " mem_not_counted_for_evict mem_replication_backlog mem_total_replication_buffers"
-                            + " mem_clients_slaves mem_cluster_links mem_aof_buffer active_defrag_running allocator_muzzy"
+                            + " mem_clients_slaves mem_aof_buffer active_defrag_running allocator_muzzy"
                             + " mem_replica_full_sync_buffer mem_overhead_db_hashtable_rehashing"
                             + " mem_cluster_slot_migration_input_buffer mem_cluster_slot_migration_input_buffer_peak"
                             + " mem_cluster_slot_migration_output_buffer");

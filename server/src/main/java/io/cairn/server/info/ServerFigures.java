@@ -14,7 +14,7 @@ import io.cairn.server.stats.Rates;
 import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
-import java.util.function.IntSupplier;
+import java.util.function.Consumer;
 import java.util.function.IntToLongFunction;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -33,7 +33,7 @@ public final class ServerFigures {
     private final EngineContext handle;
     private final Supplier<CommandTable> table;
     private final Supplier<Long> maxClients;
-    private final IntSupplier blockingKeys;
+    private LoopTime lastLoopTime = new LoopTime(0, 0); // guarded by this
 
     /** Figures of these parts. */
     public ServerFigures(
@@ -42,24 +42,23 @@ public final class ServerFigures {
             Rates rates,
             EngineContext handle,
             Supplier<CommandTable> table,
-            Supplier<Long> maxClients,
-            IntSupplier blockingKeys) {
+            Supplier<Long> maxClients) {
         this.sessions = sessions;
         this.counters = counters;
         this.rates = rates;
         this.handle = handle;
         this.table = table;
         this.maxClients = maxClients;
-        this.blockingKeys = blockingKeys;
     }
 
-    /** Clients, connected and blocked. */
-    public InfoSection clients() {
+    private record LoopTime(long cycles, long micros) {}
+
+    /** Clients, connected and blocked; {@code more} adds the fields that other parts of the server know. */
+    public InfoSection clients(Consumer<InfoSection.Fields> more) {
         return new InfoSection(
                 "Clients",
                 true,
-                fields -> fields.add("connected_clients", ordinary())
-                        .add("cluster_connections", 0)
+                fields -> more.accept(fields.add("connected_clients", ordinary())
                         .add("maxclients", maxClients.get())
                         .add("blocked_clients", count(Session::isBlocked))
                         .add("client_recent_max_input_buffer", most(ClientConnection::requestBytes))
@@ -76,8 +75,34 @@ public final class ServerFigures {
                                 sessions.all().stream()
                                         .mapToLong(session -> session.watched().count())
                                         .sum())
-                        .add("total_blocking_keys", blockingKeys.getAsInt())
-                        .absent("total_blocking_keys_on_nokey clients_in_timeout_table"));
+                        .add("clients_in_timeout_table", count(Session::isBlockedWithTimeout))));
+    }
+
+    /** Clients, reads and writes of each event loop. */
+    public InfoSection threads() {
+        return new InfoSection("Threads", true, fields -> {
+            for (Counters.IoThread thread : counters.ioThreads()) {
+                long clients = count(session -> session.wire().ioThread() == thread.index());
+                fields.add(
+                        "io_thread_" + thread.index(),
+                        "clients=" + clients + ",reads=" + thread.reads().sum() + ",writes="
+                                + thread.writes().sum());
+            }
+        });
+    }
+
+    /** Whether HOTKEYS is tracking. */
+    public InfoSection hotKeys() {
+        return new InfoSection(
+                "Hotkeys", true, fields -> fields.add("hotkeys-tracking-active", counters.hotKeys.isOn() ? 1 : 0));
+    }
+
+    /** The average CPU time of an event loop cycle since the previous call; sampling thread times continuously would cost too much. */
+    private synchronized long microsPerCycle(LoopTime now) {
+        LoopTime before = lastLoopTime;
+        lastLoopTime = now;
+        long cycles = now.cycles() - before.cycles();
+        return cycles <= 0 ? 0 : Math.max(0, now.micros() - before.micros()) / cycles;
     }
 
     private long count(Predicate<Session> which) {
@@ -110,6 +135,8 @@ public final class ServerFigures {
     public InfoSection stats(List<InfoSection> more) {
         return new InfoSection("Stats", true, fields -> {
             Rates.Rate rate = rates.rate();
+            LoopTime loops = new LoopTime(
+                    counters.batches.sum(), ProcessFigures.threads("io-").micros());
             fields.add("total_connections_received", counters.connectionsReceived.sum())
                     .add("total_commands_processed", counters.calls())
                     .add("instantaneous_ops_per_sec", Math.round(rate.commands()))
@@ -123,8 +150,10 @@ public final class ServerFigures {
                     .add("instantaneous_output_repl_kbps", kilobytes(rate.replicationOutputBytes()))
                     .add("keyspace_hits", counters.hits())
                     .add("keyspace_misses", counters.misses())
-                    .add("total_reads_processed", counters.reads.sum())
-                    .add("total_writes_processed", counters.writes.sum())
+                    .add("total_reads_processed", counters.reads())
+                    .add("total_writes_processed", counters.writes())
+                    .add("io_threaded_reads_processed", counters.reads())
+                    .add("io_threaded_writes_processed", counters.writes())
                     .add("rejected_connections", counters.rejectedConnections.sum())
                     .add("total_error_replies", counters.errorReplies.sum())
                     .add("acl_access_denied_auth", counters.failedLogins.sum())
@@ -138,9 +167,9 @@ public final class ServerFigures {
                     .add("commands_off_loop", counters.commandsOffLoop.sum())
                     .add("loop_turns", counters.batches.sum())
                     .add("eventloop_cycles", counters.batches.sum())
-                    .total(
-                            "eventloop_duration_sum",
-                            ProcessFigures.threads("io-").micros())
+                    .total("eventloop_duration_sum", loops.micros())
+                    .add("instantaneous_eventloop_cycles_per_sec", Math.round(rate.eventLoopCycles()))
+                    .add("instantaneous_eventloop_duration_usec", microsPerCycle(loops))
                     .add("eventloop_duration_cmd_sum", counters.nanos() / 1000)
                     .total(
                             "expire_cycle_cpu_milliseconds",
@@ -153,11 +182,11 @@ public final class ServerFigures {
                             "tracking_total_prefixes",
                             tracked(tracking -> tracking.mode().prefixes().size()));
             fields.add("expired_stale_perc", "0.00")
-                    .absent("expired_time_cap_reached_count total_eviction_exceeded_time current_eviction_exceeded_time"
+                    .absent("expired_time_cap_reached_count"
                             + " latest_fork_usec total_forks slave_expires_tracked_keys"
                             + " active_defrag_hits active_defrag_misses active_defrag_key_hits active_defrag_key_misses"
                             + " total_active_defrag_time current_active_defrag_time dump_payload_sanitizations"
-                            + " io_threaded_reads_processed io_threaded_writes_processed reply_buffer_shrinks"
+                            + " reply_buffer_shrinks"
                             + " reply_buffer_expands"
                             + " evicted_scripts io_threaded_total_prefetch_batches"
                             + " io_threaded_total_prefetch_entries");

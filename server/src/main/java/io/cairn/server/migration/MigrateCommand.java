@@ -1,6 +1,5 @@
 package io.cairn.server.migration;
 
-import java.util.Map;
 import io.cairn.engine.keyspace.EngineContext;
 import io.cairn.server.command.Call;
 import io.cairn.server.command.Command;
@@ -13,6 +12,7 @@ import io.cairn.server.peers.SourceAddress;
 import io.cairn.server.session.Session;
 import io.cairn.server.tls.Tls;
 import java.util.List;
+import java.util.Map;
 
 /**
  * MIGRATE.
@@ -41,7 +41,14 @@ public final class MigrateCommand implements AutoCloseable {
                         .flags(Flag.WRITE, Flag.MOVABLEKEYS, Flag.OFF_LOOP, Flag.REMOTE)
                         .keys(
                                 KeySpec.one(3, Access.RW, Access.ACCESS, Access.DELETE),
-                                KeySpec.rest("KEYS", -2, OPTIONS, Access.RW, Access.ACCESS, Access.DELETE, Access.INCOMPLETE))
+                                KeySpec.rest(
+                                        "KEYS",
+                                        -2,
+                                        OPTIONS,
+                                        Access.RW,
+                                        Access.ACCESS,
+                                        Access.DELETE,
+                                        Access.INCOMPLETE))
                         .logs("DEL key [key ...]")
                         .secrets(Secrets.behind("auth", 1).and(Secrets.behind("auth2", 2)))
                         .categories("dangerous")

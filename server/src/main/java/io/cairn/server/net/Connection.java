@@ -226,6 +226,7 @@ final class Connection extends ChannelInboundHandlerAdapter
             int bytes = in.readableBytes();
             loop.traffic().received(bytes);
             flow.received(bytes);
+            session().received(bytes);
             if (session().isClosing()) {
                 return;
             }
@@ -443,6 +444,11 @@ final class Connection extends ChannelInboundHandlerAdapter
     @Override
     public Channel channel() {
         return channel;
+    }
+
+    @Override
+    public int ioThread() {
+        return loop.traffic().ioThread();
     }
 
     @Override

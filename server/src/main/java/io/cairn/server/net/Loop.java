@@ -84,7 +84,7 @@ final class Loop {
     private final ReplyGate gate;
     private final PushDelivery messages;
     private final ReusableArrays arrays = new ReusableArrays();
-    private final Traffic traffic = new Traffic();
+    private final Traffic traffic;
     private boolean endScheduled;
     private boolean isUnfinishedDue; // none of those came to run in the last turn
     private int closings;
@@ -100,6 +100,7 @@ final class Loop {
         this.services = services;
         this.eventLoop = (SingleThreadEventLoop) eventLoop;
         this.fullPushQueues = fullPushQueues;
+        this.traffic = new Traffic(services.counters());
         this.gate = new ReplyGate(services.durability(), eventLoop);
         this.messages = new PushDelivery(this, gate, fullPushQueues);
         this.worker = services.worker(new CommandBatch(services.handle(), false));
@@ -429,7 +430,7 @@ final class Loop {
         leaving.clear();
         services.counters().batches.increment();
         services.counters().activity.noted();
-        traffic.tell(services.counters());
+        traffic.tell();
     }
 
     /** Commits what the batch has, and hands over what that published; a failure is returned when its writes are answered with it. */

@@ -16,6 +16,7 @@ import io.netty.channel.EventLoopGroup;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.ServerChannelRecvByteBufAllocator;
 import io.netty.channel.WriteBufferWaterMark;
+import io.netty.channel.socket.SocketChannel;
 import io.netty.util.AttributeKey;
 import io.netty.util.concurrent.EventExecutor;
 import io.netty.util.concurrent.Future;
@@ -165,7 +166,6 @@ public final class Network implements AutoCloseable {
                 bootstrap(isSecure ? this::greet : this::listenFor).channel(transport.serverChannel());
         bootstrap.option(ChannelOption.SO_REUSEADDR, true);
         bootstrap.childOption(ChannelOption.TCP_NODELAY, true);
-        bootstrap.childOption(ChannelOption.SO_KEEPALIVE, options.keepAlive());
         Channel listener = bind(bootstrap, new InetSocketAddress(address, port));
         listener.attr(SECURE).set(isSecure);
         return ((InetSocketAddress) listener.localAddress()).getPort();
@@ -226,6 +226,9 @@ public final class Network implements AutoCloseable {
         @Override
         protected void initChannel(Channel channel) {
             services.counters().connectionsReceived.increment();
+            if (channel instanceof SocketChannel tcp) {
+                transport.keepAlive(tcp, options.keepAliveSeconds().getAsInt());
+            }
             letIn.accept(channel);
             services.counters().activity.noted();
         }

@@ -2,6 +2,7 @@ package io.cairn.server.net;
 
 import io.cairn.server.resp.ReplyBuffer;
 import io.cairn.server.session.PushMessage;
+import io.cairn.server.session.Session;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelOutboundBuffer;
@@ -28,6 +29,9 @@ final class ReplyQueue {
     interface Owner {
         /** The socket was given something. */
         void sent();
+
+        /** The client's session. */
+        Session session();
 
         /** Runs what the replies have held up. */
         void resume();
@@ -230,6 +234,7 @@ final class ReplyQueue {
     private void sent(int bytes) {
         sentBytes += bytes;
         traffic.sent(bytes);
+        owner.session().sent(bytes);
     }
 
     /** Whether the socket takes no more for now, and something waits for that. */

@@ -8,10 +8,22 @@ import io.cairn.server.stats.Counters;
  * <p><i>Confined to the event loop thread.</i>
  */
 final class Traffic {
+    private final Counters counters;
+    private final Counters.IoThread thread;
     private long bytesReceived;
     private long reads;
     private long bytesSent;
     private long writes;
+
+    Traffic(Counters counters) {
+        this.counters = counters;
+        this.thread = counters.newIoThread();
+    }
+
+    /** Index of the event loop. */
+    int ioThread() {
+        return thread.index();
+    }
 
     void received(int bytes) {
         bytesReceived += bytes;
@@ -24,11 +36,11 @@ final class Traffic {
     }
 
     /** Adds it all to the counters of the server. */
-    void tell(Counters counters) {
+    void tell() {
         counters.netInputBytes.add(bytesReceived);
         counters.netOutputBytes.add(bytesSent);
-        counters.reads.add(reads);
-        counters.writes.add(writes);
+        thread.reads().add(reads);
+        thread.writes().add(writes);
         bytesReceived = 0;
         bytesSent = 0;
         reads = 0;

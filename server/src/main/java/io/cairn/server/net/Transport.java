@@ -1,22 +1,28 @@
 package io.cairn.server.net;
 
+import io.netty.channel.ChannelOption;
 import io.netty.channel.IoHandlerFactory;
 import io.netty.channel.ServerChannel;
 import io.netty.channel.epoll.Epoll;
+import io.netty.channel.epoll.EpollChannelOption;
 import io.netty.channel.epoll.EpollIoHandler;
 import io.netty.channel.epoll.EpollServerDomainSocketChannel;
 import io.netty.channel.epoll.EpollServerSocketChannel;
 import io.netty.channel.nio.NioIoHandler;
+import io.netty.channel.socket.SocketChannel;
+import io.netty.channel.socket.nio.NioChannelOption;
 import io.netty.channel.socket.nio.NioServerDomainSocketChannel;
 import io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.netty.channel.unix.DomainSocketAddress;
 import io.netty.channel.uring.IoUring;
+import io.netty.channel.uring.IoUringChannelOption;
 import io.netty.channel.uring.IoUringIoHandler;
 import io.netty.channel.uring.IoUringServerSocketChannel;
 import java.net.SocketAddress;
 import java.net.UnixDomainSocketAddress;
 import java.nio.channels.spi.SelectorProvider;
 import java.nio.file.Path;
+import jdk.net.ExtendedSocketOptions;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,6 +34,9 @@ public enum Transport {
     EPOLL,
     IO_URING,
     NIO;
+
+    private static final int MAX_KEEPALIVE_SECONDS = 32_767; // the limit of Linux
+    private static final int KEEPALIVE_PROBES = 3;
 
     /** The transport of that name; {@code auto} is epoll where there is one (the common one), else NIO. */
     public static Transport of(String name) {
@@ -72,6 +81,42 @@ public enum Transport {
             case EPOLL -> EpollServerDomainSocketChannel.class;
             case IO_URING -> throw new IllegalArgumentException("io_uring serves no unix sockets: use epoll");
             case NIO -> NioServerDomainSocketChannel.class;
+        };
+    }
+
+    /** Enables TCP keepalive as Redis does, unless {@code seconds} is 0: a dead peer is detected after twice that time. */
+    void keepAlive(SocketChannel channel, int seconds) {
+        if (seconds == 0) {
+            return;
+        }
+        int idle = Math.min(seconds, MAX_KEEPALIVE_SECONDS);
+        KeepAliveOptions options = keepAliveOptions();
+        channel.config().setKeepAlive(true);
+        channel.config().setOption(options.idle(), idle);
+        channel.config().setOption(options.interval(), Math.max(1, idle / KEEPALIVE_PROBES));
+        channel.config().setOption(options.probes(), KEEPALIVE_PROBES);
+    }
+
+    private record KeepAliveOptions(
+            ChannelOption<Integer> idle, ChannelOption<Integer> interval, ChannelOption<Integer> probes) {}
+
+    private KeepAliveOptions keepAliveOptions() {
+        return switch (this) {
+            case EPOLL ->
+                new KeepAliveOptions(
+                        EpollChannelOption.TCP_KEEPIDLE,
+                        EpollChannelOption.TCP_KEEPINTVL,
+                        EpollChannelOption.TCP_KEEPCNT);
+            case IO_URING ->
+                new KeepAliveOptions(
+                        IoUringChannelOption.TCP_KEEPIDLE,
+                        IoUringChannelOption.TCP_KEEPINTVL,
+                        IoUringChannelOption.TCP_KEEPCNT);
+            case NIO ->
+                new KeepAliveOptions(
+                        NioChannelOption.of(ExtendedSocketOptions.TCP_KEEPIDLE),
+                        NioChannelOption.of(ExtendedSocketOptions.TCP_KEEPINTERVAL),
+                        NioChannelOption.of(ExtendedSocketOptions.TCP_KEEPCOUNT));
         };
     }
 

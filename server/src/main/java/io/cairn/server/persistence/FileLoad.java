@@ -226,6 +226,7 @@ public final class FileLoad implements Engine.Load {
             long end = RdbFile.load(file, keys, events, options, course.position(), course.db())
                     .bytes();
             expired = keys.leftOut();
+            loading.expired(expired);
             if (isFollowed[0]) {
                 return end;
             }

@@ -13,6 +13,7 @@ public final class Loading {
     private volatile boolean underWay = true;
     private volatile long loadedBytes;
     private volatile long totalBytes;
+    private volatile long expiredKeys;
 
     /** A start that begins now. */
     public Loading() {}
@@ -31,6 +32,16 @@ public final class Loading {
     public void reached(long loaded, long total) {
         loadedBytes = loaded;
         totalBytes = total;
+    }
+
+    /** Records how many keys of a dump file were skipped because they had expired. */
+    void expired(long keys) {
+        expiredKeys = keys;
+    }
+
+    /** See {@link #expired}. */
+    public long expiredKeys() {
+        return expiredKeys;
     }
 
     /** Bytes that were read. */

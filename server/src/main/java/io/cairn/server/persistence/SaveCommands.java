@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -43,7 +44,7 @@ public final class SaveCommands implements AutoCloseable {
     private volatile long lastDurationSeconds = -1;
     private volatile long offsetAtLastSave;
     private volatile long changesAtLastSave;
-    private volatile boolean lastFailed;
+    private final AtomicLong consecutiveFailures = new AtomicLong();
     private volatile boolean inBackground;
     private volatile boolean cancelled; // the save in the background
     private volatile boolean isDue; // the save in the background, by a save point: nobody waits for it
@@ -168,7 +169,7 @@ public final class SaveCommands implements AutoCloseable {
             return;
         }
         startedMillis = System.currentTimeMillis();
-        lastFailed = true;
+        failed(true);
         lacksRoom = true;
         LOG.warn(NO_ROOM);
     }
@@ -188,14 +189,18 @@ public final class SaveCommands implements AutoCloseable {
         return startedMillis / 1000;
     }
 
+    private void failed(boolean hasFailed) {
+        consecutiveFailures.updateAndGet(count -> hasFailed ? count + 1 : 0);
+    }
+
     /** Whether the last save failed. */
     boolean lastFailed() {
-        return lastFailed;
+        return consecutiveFailures.get() > 0;
     }
 
     /** Whether it failed since the disk has no room for it. */
     boolean lacksRoom() {
-        return lastFailed && lacksRoom;
+        return lastFailed() && lacksRoom;
     }
 
     /** Takes the data that there is now for what the dump file has. */
@@ -240,7 +245,7 @@ public final class SaveCommands implements AutoCloseable {
             } catch (OutOfMemoryError e) { // the system has no thread for it, perhaps only for a while
                 if (saves) {
                     startedMillis = System.currentTimeMillis();
-                    lastFailed = true;
+                    failed(true);
                     lacksRoom = false;
                 }
                 inBackground = false;
@@ -343,7 +348,7 @@ public final class SaveCommands implements AutoCloseable {
             lastSaveSeconds = System.currentTimeMillis() / 1000;
             LOG.info("dump file written keys={} millis={}", keys, System.currentTimeMillis() - startedMillis);
         } finally {
-            lastFailed = !saved && !cancelled;
+            failed(!saved && !cancelled);
             lastDurationSeconds = (System.currentTimeMillis() - startedMillis) / 1000;
             inBackground = false;
             idle.release();
@@ -370,7 +375,8 @@ public final class SaveCommands implements AutoCloseable {
         fields.total("rdb_saves", saves.sum());
         fields.total("aof_rewrites", rewrites.sum());
         fields.add("aof_last_bgrewrite_status", areRowsKept ? "ok" : "err");
-        fields.add("rdb_last_bgsave_status", lastFailed ? "err" : "ok");
+        fields.add("rdb_last_bgsave_status", lastFailed() ? "err" : "ok");
+        fields.add("rdb_saves_consecutive_failures", consecutiveFailures.get());
         fields.add("rdb_last_bgsave_time_sec", lastDurationSeconds);
         fields.add("rdb_current_bgsave_time_sec", busy ? (System.currentTimeMillis() - startedMillis) / 1000 : -1);
     }

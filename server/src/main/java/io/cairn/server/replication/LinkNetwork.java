@@ -102,13 +102,17 @@ final class LinkNetwork implements Connector, AutoCloseable {
 
         @Override
         public void channelActive(ChannelHandlerContext ctx) {
-            session = Session.ofPrimary(
+            Session primary = Session.ofPrimary(
                     sessions.newId(),
                     ctx.channel(),
                     text(ctx.channel().remoteAddress()),
                     text(ctx.channel().localAddress()));
-            sessions.add(session);
-            events.connected(new SocketPeer(ctx.channel(), counters.netOutputBytes));
+            session = primary;
+            sessions.add(primary);
+            events.connected(new SocketPeer(ctx.channel(), bytes -> {
+                counters.netOutputBytes.add(bytes);
+                primary.sent(bytes);
+            }));
         }
 
         @Override
@@ -118,6 +122,7 @@ final class LinkNetwork implements Connector, AutoCloseable {
                 counters.replicationInputBytes.add(in.readableBytes());
                 if (session != null) {
                     session.active(System.currentTimeMillis(), session.lastCommand());
+                    session.received(in.readableBytes());
                 }
                 events.received(in.nioBuffer());
             } finally {

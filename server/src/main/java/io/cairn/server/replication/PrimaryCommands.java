@@ -172,7 +172,7 @@ final class PrimaryCommands {
         session.kind(Session.Kind.REPLICA);
         Channel channel = session.wire().channel();
         ReplicaHello hello = hello(channel).orFile(ofFiles.get());
-        Runnable accepting = () -> channel.eventLoop().execute(() -> accept(channel, hello, id, offset));
+        Runnable accepting = () -> channel.eventLoop().execute(() -> accept(session, hello, id, offset));
         if (takesOver) {
             threads.execute(() -> {
                 LOG.info(
@@ -188,8 +188,12 @@ final class PrimaryCommands {
         return Reply.SILENT;
     }
 
-    private void accept(Channel channel, ReplicaHello hello, @Nullable String id, long offset) {
-        SocketPeer peer = new SocketPeer(channel, sentBytes);
+    private void accept(Session session, ReplicaHello hello, @Nullable String id, long offset) {
+        Channel channel = session.wire().channel();
+        SocketPeer peer = new SocketPeer(channel, bytes -> {
+            sentBytes.add(bytes);
+            session.sent(bytes);
+        });
         ReplicaFeed feed = replication.feeds().accept(peer, hello, id, offset);
         if (feed == null) {
             channel.close();

@@ -12,7 +12,7 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.atomic.LongAdder;
+import java.util.function.LongConsumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -42,14 +42,14 @@ final class SocketPeer implements PeerChannel {
 
     private final Channel channel;
     private final boolean isSecure;
-    private final LongAdder sentBytes;
+    private final LongConsumer sentBytes;
     private Runnable onWritable = () -> {};
     private long onTheirWayBytes;
     private boolean
             hasFailed; // with TLS a channel that is closed stays active until that is told, which may take seconds
 
     /** @param sentBytes counts what is sent */
-    SocketPeer(Channel channel, LongAdder sentBytes) {
+    SocketPeer(Channel channel, LongConsumer sentBytes) {
         this.channel = channel;
         this.sentBytes = sentBytes;
         this.isSecure = Tls.isOn(channel);
@@ -110,7 +110,7 @@ final class SocketPeer implements PeerChannel {
                 fail();
                 return;
             }
-            sentBytes.add(bytes);
+            sentBytes.accept(bytes);
             if (wasFull && isWritable()) {
                 onWritable.run();
             }

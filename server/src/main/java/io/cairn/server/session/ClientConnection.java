@@ -12,6 +12,9 @@ public interface ClientConnection {
     /** The channel. What writes to it directly (a replica's feeder) must be the only writer from then on. */
     Channel channel();
 
+    /** Index of the event loop that serves the connection. */
+    int ioThread();
+
     /** Bytes of requests that wait to be run, at about this moment. */
     long requestBytes();
 

@@ -25,6 +25,11 @@ record CommandlessConnection(@Nullable Channel open) implements ClientConnection
     }
 
     @Override
+    public int ioThread() {
+        return 0;
+    }
+
+    @Override
     public long requestBytes() {
         return 0;
     }

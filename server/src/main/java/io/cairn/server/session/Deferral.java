@@ -44,6 +44,10 @@ public final class Deferral {
         return heapBytes;
     }
 
+    boolean hasTimeout() {
+        return suspension.hasTimeout();
+    }
+
     boolean unblock(boolean withError) {
         return suspension.unblock(withError);
     }

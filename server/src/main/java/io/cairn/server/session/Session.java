@@ -76,6 +76,9 @@ public final class Session implements Caller {
     private int scriptProtocol;
     private boolean offsetIsOld;
     private long writtenUpTo;
+    private long receivedBytes;
+    private long sentBytes;
+    private long commands;
 
     /** A new client; it is {@code account} as far as that needs no password. */
     public Session(
@@ -169,10 +172,42 @@ public final class Session implements Caller {
         return lastActiveMillis;
     }
 
-    /** Notes that the client is about to run a command. */
+    /** Records that the client has sent a command, whether or not it will be allowed to run. */
     public void active(long nowMillis, String commandName) {
         lastActiveMillis = nowMillis;
         lastCommand = commandName;
+    }
+
+    /** Counts bytes read from the client's socket; on its event loop. */
+    public void received(long bytes) {
+        receivedBytes += bytes;
+    }
+
+    /** Bytes read from the client's socket. */
+    public long receivedBytes() {
+        return receivedBytes;
+    }
+
+    /** Counts bytes written to the client's socket; on its event loop. */
+    public void sent(long bytes) {
+        sentBytes += bytes;
+    }
+
+    /** Bytes written to the client's socket. */
+    public long sentBytes() {
+        return sentBytes;
+    }
+
+    /** Counts a command that has run. A blocked command is counted when it is answered. */
+    public void countCommand() {
+        if (deferral == null) {
+            commands++;
+        }
+    }
+
+    /** Completed commands, including those within transactions and scripts. */
+    public long commands() {
+        return commands;
     }
 
     /** Full name of the last command. */
@@ -325,7 +360,7 @@ public final class Session implements Caller {
         noTouch = now;
     }
 
-    /** Whether it brings another server's data (CLIENT IMPORT-SOURCE). */
+    /** Whether it imports another server's data, and so sees expired keys in import mode (CLIENT IMPORT-SOURCE). */
     public boolean importSource() {
         return importSource;
     }
@@ -441,6 +476,7 @@ public final class Session implements Caller {
             return false;
         }
         deferral = null;
+        countCommand();
         return true;
     }
 
@@ -504,6 +540,12 @@ public final class Session implements Caller {
     /** Whether a deferral is still to be answered. */
     public boolean isDeferred() {
         return deferral != null;
+    }
+
+    /** Whether the client is blocked by a command with a timeout. */
+    public boolean isBlockedWithTimeout() {
+        Deferral promised = deferral;
+        return promised != null && promised.hasTimeout();
     }
 
     /** Whether the client waits for other clients, or for the end of a pause. */

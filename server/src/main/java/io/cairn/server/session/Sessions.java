@@ -66,6 +66,16 @@ public final class Sessions {
         return false;
     }
 
+    /** Applies a changed {@code tracking-table-max-keys} to all clients. */
+    public void enforceTrackingLimit() {
+        for (Session session : byId.values()) {
+            Tracking tracking = session.tracking();
+            if (tracking != null) {
+                tracking.enforceLimit();
+            }
+        }
+    }
+
     /** The client with that id, or null. */
     public @Nullable Session find(long id) {
         return byId.get(id);

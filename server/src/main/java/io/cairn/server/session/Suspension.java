@@ -13,6 +13,11 @@ public interface Suspension {
      */
     boolean unblock(boolean withError);
 
+    /** Whether the wait has a timeout. */
+    default boolean hasTimeout() {
+        return false;
+    }
+
     /** The client is gone: it must not be given anything from when this returns. */
     void abandon();
 }

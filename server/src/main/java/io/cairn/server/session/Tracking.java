@@ -157,12 +157,17 @@ public final class Tracking implements Watches.Observer {
         boolean isWanted = now.optIn() ? Boolean.TRUE.equals(caching) : !now.optOut() || caching == null;
         if (isWanted && !now.broadcast() && entry.is(Flag.READONLY)) {
             entry.command().eachKey(db, args, (key, of) -> note(of, key));
-            long limit = most.getAsLong();
-            for (Iterator<Noted> all = keys.values().iterator(); limit > 0 && keys.size() > limit && all.hasNext(); ) {
-                Noted one = all.next();
-                if (forget(one)) {
-                    tell(one.key(), false);
-                }
+            enforceLimit();
+        }
+    }
+
+    /** Invalidates tracked keys until their number is within the limit; from any thread. */
+    void enforceLimit() {
+        long limit = most.getAsLong();
+        for (Iterator<Noted> all = keys.values().iterator(); limit > 0 && keys.size() > limit && all.hasNext(); ) {
+            Noted one = all.next();
+            if (forget(one)) {
+                tell(one.key(), false);
             }
         }
     }

@@ -66,9 +66,15 @@ public final class WatchedKeys {
         return keys.isEmpty();
     }
 
-    /** How many there are; others may ask, too. */
+    /** The number of watched keys, or 0 once one is modified, as Redis reports it; other threads may ask, too. */
     public int count() {
-        return keys.size();
+        return isDirty() ? 0 : keys.size();
+    }
+
+    /** Whether a watched key is known to be modified, so that EXEC will fail; other threads may ask, too. */
+    public boolean isDirty() {
+        Notice current = notice;
+        return current != null && current.modified;
     }
 
     /** Watches a key from now on. */

@@ -33,12 +33,6 @@ public final class Counters {
     /** Bytes sent to replicas. */
     public final LongAdder replicationOutputBytes = new LongAdder();
 
-    /** Times that something was read from a client's socket. */
-    public final LongAdder reads = new LongAdder();
-
-    /** Times that something was written to a client's socket. */
-    public final LongAdder writes = new LongAdder();
-
     /** Commands that left the event loop for the disk pool. */
     public final LongAdder commandsOffLoop = new LongAdder();
 
@@ -100,6 +94,7 @@ public final class Counters {
 
     private final Map<String, LongAdder> errors = new ConcurrentHashMap<>();
     private final List<CommandCounters> perThread = new CopyOnWriteArrayList<>();
+    private final List<IoThread> ioThreads = new CopyOnWriteArrayList<>();
 
     /** Makes counters that are all zero. */
     public Counters() {}
@@ -112,6 +107,31 @@ public final class Counters {
     /** Sets {@link #isMonitored()}. */
     public void monitored(boolean now) {
         monitored = now;
+    }
+
+    /** The socket reads and writes of one event loop. */
+    public record IoThread(int index, LongAdder reads, LongAdder writes) {}
+
+    /** Counters for one more event loop. */
+    public IoThread newIoThread() {
+        IoThread thread = new IoThread(ioThreads.size(), new LongAdder(), new LongAdder());
+        ioThreads.add(thread);
+        return thread;
+    }
+
+    /** The counters of all event loops, by index. */
+    public List<IoThread> ioThreads() {
+        return List.copyOf(ioThreads);
+    }
+
+    /** Reads from client sockets. */
+    public long reads() {
+        return ioThreads.stream().mapToLong(thread -> thread.reads().sum()).sum();
+    }
+
+    /** Writes to client sockets. */
+    public long writes() {
+        return ioThreads.stream().mapToLong(thread -> thread.writes().sum()).sum();
     }
 
     /** What one command has come to. */
@@ -223,8 +243,6 @@ public final class Counters {
                 netOutputBytes,
                 replicationInputBytes,
                 replicationOutputBytes,
-                reads,
-                writes,
                 commandsOffLoop,
                 outputLimitDisconnections,
                 queryLimitDisconnections,
@@ -238,6 +256,10 @@ public final class Counters {
                 unknownCertificates,
                 streamErrors)) {
             counter.reset();
+        }
+        for (IoThread thread : ioThreads) {
+            thread.reads().reset();
+            thread.writes().reset();
         }
         errors.clear();
         refusals.reset();

@@ -7,7 +7,7 @@ package io.cairn.server.stats;
  */
 public final class Rates {
     private static final int SAMPLES = 16;
-    private static final int KINDS = 5;
+    private static final int KINDS = 6;
     private static final long MIN_PERIOD_MILLIS = 90;
     private static final long PERIOD_MILLIS = 100;
 
@@ -28,7 +28,8 @@ public final class Rates {
             double inputBytes,
             double outputBytes,
             double replicationInputBytes,
-            double replicationOutputBytes) {}
+            double replicationOutputBytes,
+            double eventLoopCycles) {}
 
     /** Takes a sample if the last one is old enough, which counts for as many as there should have been since; call it some ten times a second. */
     public synchronized void sample(long nowMillis) {
@@ -41,7 +42,8 @@ public final class Rates {
             counters.inputBytes(),
             counters.outputBytes(),
             counters.replicationInputBytes.sum(),
-            counters.replicationOutputBytes.sum()
+            counters.replicationOutputBytes.sum(),
+            counters.batches.sum()
         };
         double[] sample = new double[KINDS];
         for (int i = 0; i < KINDS; i++) {
@@ -64,6 +66,6 @@ public final class Rates {
                 sums[i] += sample[i] / SAMPLES;
             }
         }
-        return new Rate(sums[0], sums[1], sums[2], sums[3], sums[4]);
+        return new Rate(sums[0], sums[1], sums[2], sums[3], sums[4], sums[5]);
     }
 }

@@ -193,7 +193,8 @@ final class RightsIT {
                     "copy a '' db 1",
                     "msetex 2 a v '' v",
                     "rename-asking a secret 0")) {
-                String reply = operator.call(dryRun("u", List.of(line.replace("''", "").split(" ", -1))));
+                String reply =
+                        operator.call(dryRun("u", List.of(line.replace("''", "").split(" ", -1))));
                 assertTrue(reply.matches("(?s).* to access the '(secret)?' key.*"), line + " -> " + reply);
             }
             List<String> allowed = List.of("migrate", "127.0.0.1", "1", "", "0", "10", "auth", "secret", "keys", "a");

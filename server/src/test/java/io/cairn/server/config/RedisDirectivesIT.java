@@ -3,6 +3,7 @@ package io.cairn.server.config;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
+import io.cairn.snapshot.peer.PeerServer;
 import io.cairn.snapshot.peer.RedisProcess;
 import io.cairn.snapshot.peer.RespClient;
 import io.cairn.wal.simulation.Seeded;
@@ -88,7 +89,7 @@ class RedisDirectivesIT {
     @Test
     void refusesWhatRedisRefuses(@TempDir Path directory) throws IOException {
         List<String> compared = new ArrayList<>();
-        try (RedisProcess redis = RedisProcess.start(directory);
+        try (RedisProcess redis = RedisProcess.start(PeerServer.REDIS_8_6.program(), directory);
                 RespClient client = redis.client()) {
             for (Directive directive : RedisDirectives.ALL) {
                 String name = directive.name();
@@ -114,7 +115,7 @@ class RedisDirectivesIT {
     void takesAndShowsOddValuesAsRedisDoes(long seed, @TempDir Path directory) throws IOException {
         Random random = new Random(seed);
         List<String> differences = new ArrayList<>();
-        try (RedisProcess redis = RedisProcess.start(directory);
+        try (RedisProcess redis = RedisProcess.start(PeerServer.REDIS_8_6.program(), directory);
                 RespClient client = redis.client()) {
             for (Directive directive : Stream.concat(Directives.ALL.stream(), RedisDirectives.ALL.stream())
                     .toList()) {

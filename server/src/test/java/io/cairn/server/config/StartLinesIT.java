@@ -47,7 +47,7 @@ class StartLinesIT {
         ConfigFile.load(ours, options);
         List<String> found = new ArrayList<>();
         List<String> expected = new ArrayList<>();
-        try (RedisProcess peer = RedisProcess.startAsItIs(PeerServer.INSTALLED.program(), folder, options);
+        try (RedisProcess peer = RedisProcess.startAsItIs(PeerServer.REDIS_8_6.program(), folder, options);
                 RespClient client = peer.client()) {
             for (String name : COMPARED) {
                 found.add(name + " " + ours.shown(Objects.requireNonNull(ours.find(name))));

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.server.support.RawClient;
 import io.cairn.server.support.RunningServer;
+import io.cairn.snapshot.peer.PeerServer;
 import io.cairn.snapshot.peer.RedisProcess;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -98,7 +99,7 @@ final class MonitorIT {
 
     @Test
     void showsWhatRedisShows() throws IOException {
-        try (RedisProcess redis = RedisProcess.start(directory);
+        try (RedisProcess redis = RedisProcess.start(PeerServer.REDIS_8_6.program(), directory);
                 RunningServer server = RunningServer.inMemory()) {
             assertEquals(String.join("", monitored(redis.port())), String.join("", monitored(server.port())));
         }

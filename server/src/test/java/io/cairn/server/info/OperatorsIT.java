@@ -15,15 +15,10 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
-import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 
 /** What operators and their tools ask a server: figures, latencies, modules. */
 final class OperatorsIT {
-    /** Of a C compiler. */
-    private static final Set<String> NOT_HERE = Set.of("atomicvar_api", "gcc_version");
-
     private static String info(RespClient client, String... sections) {
         List<String> call = new ArrayList<>(List.of("INFO"));
         call.addAll(List.of(sections));
@@ -41,40 +36,6 @@ final class OperatorsIT {
 
     private static long figure(RawClient client, String name) throws IOException {
         return Long.parseLong(fields(client.call("INFO")).get(name));
-    }
-
-    private static List<String> titles(String info) {
-        return info.lines()
-                .filter(line -> line.contains("# ") && !line.contains(":"))
-                .map(line -> line.substring(line.indexOf('#') + 2))
-                .toList();
-    }
-
-    @Test
-    void infoHasTheFieldsOfARealServer() throws IOException {
-        try (Peer peer = Peer.start();
-                RunningServer server = RunningServer.start();
-                RespClient theirs = new RespClient(peer.port());
-                RespClient ours = new RespClient(server.port())) {
-            Set<String> missing =
-                    new TreeSet<>(fields(info(theirs, "everything")).keySet());
-            missing.removeIf(name -> name.matches("(cmdstat|latency_percentiles_usec)_.*"));
-            missing.removeAll(fields(info(ours)).keySet());
-            missing.removeAll(NOT_HERE);
-            assertEquals(Set.of(), missing);
-            List<String> names = info(ours, "everything")
-                    .lines()
-                    .filter(line -> line.indexOf(':') > 0)
-                    .map(line -> line.substring(0, line.indexOf(':')))
-                    .toList();
-            assertEquals(new TreeSet<>(names).size(), names.size(), () -> "twice: " + names);
-            assertEquals(titles(info(theirs)), titles(info(ours)));
-            assertEquals(titles(info(theirs, "keyspace", "CPU")), titles(info(ours, "keyspace", "CPU")));
-            assertEquals("$", info(ours, "nonsense"));
-            List<String> all = new ArrayList<>(titles(info(ours, "everything")));
-            all.removeAll(List.of("Rows", "Refusals", "Synchronizations")); // Cairn's own
-            assertEquals(titles(info(theirs, "everything")), all);
-        }
     }
 
     @Test

@@ -42,7 +42,7 @@ final class MemoryCommandsIT {
 
     @Test
     void answersAsARealServerDoes() throws Exception {
-        try (RedisProcess peer = RedisProcess.start(PeerServer.INSTALLED.program(), directory);
+        try (RedisProcess peer = RedisProcess.start(PeerServer.REDIS_8_6.program(), directory);
                 RunningServer ours = RunningServer.start();
                 RawClient mine = ours.connect();
                 RawClient theirs = new RawClient(peer.port())) {

@@ -452,7 +452,8 @@ final class FailedCommitIT {
                     open,
                     new HeapBudget(1 << 20, new HeapBudget.Rows() {}));
             Tls tls = Tls.follow(new Configuration());
-            try (Network network = new Network(services, Transport.of("auto"), 1, new NetworkOptions(16, false), tls)) {
+            try (Network network =
+                    new Network(services, Transport.of("auto"), 1, new NetworkOptions(16, () -> 0), tls)) {
                 network.accept();
                 int port = network.listen(InetAddress.getLoopbackAddress(), 0, false);
                 conversation.with(port, network, waiters);

@@ -10,7 +10,6 @@ import io.netty.channel.embedded.EmbeddedChannel;
 import io.netty.util.ReferenceCountUtil;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.util.concurrent.atomic.LongAdder;
 import org.junit.jupiter.api.Test;
 
 /** A connection to another node as replication sees it. */
@@ -32,7 +31,7 @@ class SocketPeerTest {
     /** Else the rest of the log would be read for nobody, at once. */
     @Test
     void takesNoMoreOnceSomethingCouldNotBeSent() {
-        SocketPeer peer = new SocketPeer(new EmbeddedChannel(new Closing()), new LongAdder());
+        SocketPeer peer = new SocketPeer(new EmbeddedChannel(new Closing()), bytes -> {});
         assertTrue(peer.isWritable());
         peer.send(ByteBuffer.allocate(1));
         assertFalse(peer.isWritable());

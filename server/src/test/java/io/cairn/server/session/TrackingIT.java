@@ -179,6 +179,22 @@ final class TrackingIT {
         return told;
     }
 
+    @Test
+    void aLowerLimitInvalidatesKeysAtOnce() throws IOException {
+        try (RunningServer server = RunningServer.inMemory();
+                RawClient reader = server.connect();
+                RawClient operator = server.connect()) {
+            reader.call("HELLO", "3");
+            reader.call("CLIENT", "TRACKING", "ON");
+            reader.call("MGET", "a", "b", "c");
+            operator.call("CONFIG", "SET", "tracking-table-max-keys", "1");
+            assertTrue(operator.call("INFO", "stats").contains("tracking_total_keys:1\r\n"));
+            assertTrue(reader.reply().contains("invalidate"));
+            assertTrue(reader.reply().contains("invalidate"));
+            assertEquals("+PONG\r\n", reader.call("PING"));
+        }
+    }
+
     /** RESP2 has no push messages: another connection gets them. */
     @Test
     void anotherClientIsToldInstead() throws IOException {

@@ -55,7 +55,7 @@ final class Export implements Runnable {
     private @Nullable TargetLink link; // guarded by this
     private boolean isGranted; // guarded by this
     private boolean knowsProducers; // the target
-    private long keptFrom = Long.MAX_VALUE; // the log is kept from there on
+    private volatile long keptFrom = Long.MAX_VALUE; // the log is kept from there on
     private long toldMillis;
     private long lookedMillis;
     private long triedMillis; // first to have writes wait
@@ -229,6 +229,7 @@ final class Export implements Runnable {
         }
         try (Checkpoint frozen = node.engine().checkpoint()) {
             keptFrom = frozen.state().offset();
+            move.unsentBytes(() -> wal.end() - keptFrom);
             go(State.SNAPSHOTTING);
             link.send(FIRST_DATABASE);
             frozen.drain(
@@ -270,7 +271,6 @@ final class Export implements Runnable {
         while (true) {
             send(link, changes, Math.min(wal.end(), changes.position() + LITTLE_BYTES));
             long unsent = wal.end() - changes.position();
-            move.unsentBytes(unsent);
             long most = node.configuration().number(ClusterDirectives.MOVE_UNSENT_MOST);
             if (most >= 0 && unsent > Math.max(most, LITTLE_BYTES)) {
                 behindMillis = now();
@@ -325,7 +325,7 @@ final class Export implements Runnable {
         }
         requireMine();
         send(link, changes, wal.end());
-        move.unsentBytes(0);
+        move.unsentBytes(() -> 0); // later writes concern other slots
         go(State.FAILOVER_PAUSED);
         link.say("PAUSED");
         String word = null;

@@ -4,6 +4,7 @@ import io.cairn.engine.entry.SlotRanges;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Locale;
+import java.util.function.LongSupplier;
 
 /**
  * One move of slots as CLUSTER GETSLOTMIGRATIONS tells of it, on either of its two sides.
@@ -63,7 +64,7 @@ public final class SlotMove {
     private final long createdMillis;
     private volatile Progress progress;
     private volatile long ackMillis;
-    private volatile long unsentBytes;
+    private volatile LongSupplier unsentBytes = () -> 0;
 
     /**
      * A move that begins.
@@ -143,8 +144,8 @@ public final class SlotMove {
         ackMillis = nowMillis;
     }
 
-    /** How much of the log is still to be sent. */
-    public void unsentBytes(long bytes) {
+    /** Sets the source of the number of WAL bytes that are still to be sent. It is read on demand, since the sender may be blocked. */
+    public void unsentBytes(LongSupplier bytes) {
         unsentBytes = bytes;
     }
 
@@ -158,9 +159,9 @@ public final class SlotMove {
         return progress.sinceMillis();
     }
 
-    /** See {@link #unsentBytes(long)}. */
+    /** See {@link #unsentBytes(LongSupplier)}. */
     long unsentBytes() {
-        return unsentBytes;
+        return unsentBytes.getAsLong();
     }
 
     /** Its slots as Valkey writes them: {@code 10-11 13-13}. */

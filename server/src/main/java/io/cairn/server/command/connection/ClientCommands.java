@@ -19,7 +19,6 @@ import io.cairn.server.session.Session;
 import io.cairn.server.session.Sessions;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
-import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 
@@ -43,7 +42,7 @@ public final class ClientCommands {
         "ID",
         "    Return the id of this connection.",
         "IMPORT-SOURCE (ON|OFF)",
-        "    Tell that this client brings another server's data; with import-mode yes.",
+        "    Let this connection read and modify expired keys; requires import-mode yes.",
         "INFO",
         "    Describe this connection.",
         "KILL <ip:port>",
@@ -63,7 +62,7 @@ public final class ClientCommands {
         "REPLY (ON|OFF|SKIP)",
         "    Switch the replies to this connection.",
         "SETINFO (LIB-NAME|LIB-VER) <value>",
-        "    Accepted: tells the client library.",
+        "    Set the name or version of the client library, which CLIENT LIST shows.",
         "SETNAME <name>",
         "    Name this connection.",
         "TRACKING (ON|OFF) [REDIRECT <id>] [BCAST] [PREFIX <prefix> [PREFIX <prefix> ...]] [OPTIN] [OPTOUT] [NOLOOP]",
@@ -79,24 +78,16 @@ public final class ClientCommands {
     private final Sessions sessions;
     private final Predicate<String> isUser;
     private final Pause pause;
-    private final BooleanSupplier isImporting;
     private final LongSupplier mostTracked;
 
     /**
      * Commands on these clients.
      *
-     * @param isImporting whether clients may bring another server's data
      * @param mostTracked keys that a client with a cache is told of at most; 0 for all
      */
-    public ClientCommands(
-            Sessions sessions,
-            Predicate<String> isUser,
-            Pause pause,
-            BooleanSupplier isImporting,
-            LongSupplier mostTracked) {
+    public ClientCommands(Sessions sessions, Predicate<String> isUser, Pause pause, LongSupplier mostTracked) {
         this.isUser = isUser;
         this.mostTracked = mostTracked;
-        this.isImporting = isImporting;
         this.sessions = sessions;
         this.pause = pause;
     }
@@ -110,7 +101,7 @@ public final class ClientCommands {
                 .sub(own("setname", 3, ClientCommands::rename))
                 .sub(own("setinfo", 4, ClientCommands::info))
                 .sub(own("capa", -3, ClientCommands::capabilities).flags(ALLOW_BUSY))
-                .sub(own("import-source", 3, this::importSource))
+                .sub(own("import-source", 3, ClientCommands::importSource))
                 .sub(own("reply", 3, ClientCommands::reply))
                 .sub(own("info", 2, call -> text(List.of(Session.of(call)), false)))
                 .sub(admin("list", -2, this::list))
@@ -146,9 +137,13 @@ public final class ClientCommands {
     }
 
     static void requireName(byte[] name) {
-        for (byte c : name) {
+        requirePrintable(name, "Client names");
+    }
+
+    private static void requirePrintable(byte[] value, String what) {
+        for (byte c : value) {
             if (c < '!' || c > '~') {
-                throw new CommandException("ERR Client names cannot contain spaces, newlines or special characters.");
+                throw new CommandException("ERR " + what + " cannot contain spaces, newlines or special characters.");
             }
         }
     }
@@ -157,7 +152,7 @@ public final class ClientCommands {
         if (!call.is(2, "lib-name") && !call.is(2, "lib-ver")) {
             throw new CommandException("ERR Unrecognized option '" + call.text(2) + "'");
         }
-        requireName(call.arg(3));
+        requirePrintable(call.arg(3), call.text(2));
         if (call.is(2, "lib-name")) {
             Session.of(call).libraryName(call.text(3));
         } else {
@@ -176,10 +171,9 @@ public final class ClientCommands {
         return Reply.OK;
     }
 
-    /** Real servers show such a client keys that have expired, which here are deleted as always. */
-    private Reply importSource(Call call) {
+    private static Reply importSource(Call call) {
         boolean isOn = call.is(2, "on");
-        if (!call.is(2, "off") && !isImporting.getAsBoolean()) {
+        if (!call.is(2, "off") && !call.batch().handle().importMode()) {
             throw new CommandException("ERR Server is not in import mode");
         }
         if (!isOn && !call.is(2, "off")) {

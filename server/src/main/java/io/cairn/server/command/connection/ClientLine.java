@@ -25,16 +25,21 @@ final class ClientLine {
                 + " psub=" + session.subscriptions().count(Topic.Kind.PATTERN)
                 + " ssub=" + session.subscriptions().count(Topic.Kind.SHARD)
                 + " multi=" + (inMulti ? session.transaction().queue().size() : -1)
+                + " watch=" + session.watched().count()
                 + " qbuf=" + requestBytes
                 + " qbuf-free=0 argv-mem=0 multi-mem=" + session.transaction().heapBytes()
                 + " rbs=0 rbp=0 obl=0 oll=0 omem=" + replyBytes
                 + " tot-mem=" + (requestBytes + replyBytes + session.heapBytes())
-                + " events=r"
+                + " events=" + (replyBytes > 0 ? "rw" : "r")
                 + " cmd=" + session.lastCommand()
                 + " user=" + session.account().name()
                 + " redir=" + TrackingCommands.redirect(session) + " resp=" + session.protocol()
                 + " lib-name=" + session.libraryName()
-                + " lib-ver=" + session.libraryVersion();
+                + " lib-ver=" + session.libraryVersion()
+                + " io-thread=" + session.wire().ioThread()
+                + " tot-net-in=" + session.receivedBytes()
+                + " tot-net-out=" + session.sentBytes()
+                + " tot-cmds=" + session.commands();
     }
 
     static String flags(Session session) {
@@ -55,8 +60,20 @@ final class ClientLine {
         if (session.isBlocked()) {
             flags.append('b');
         }
+        Tracking tracking = session.tracking();
+        if (tracking != null) {
+            flags.append('t');
+            flags.append(tracking.isBroken() ? "R" : "");
+            flags.append(tracking.mode().broadcast() ? "B" : "");
+        }
+        if (session.watched().isDirty()) {
+            flags.append('d');
+        }
         if (session.isClosing()) {
             flags.append('c');
+        }
+        if (session.address().endsWith(":0")) {
+            flags.append('U');
         }
         if (session.slots().isReadOnly()) {
             flags.append('r');
@@ -64,17 +81,11 @@ final class ClientLine {
         if (session.noEvict()) {
             flags.append('e');
         }
-        Tracking tracking = session.tracking();
-        if (tracking != null) {
-            flags.append('t');
-            flags.append(tracking.isBroken() ? "R" : "");
-            flags.append(tracking.mode().broadcast() ? "B" : "");
+        if (session.noTouch()) {
+            flags.append('T');
         }
         if (session.importSource()) {
             flags.append('I');
-        }
-        if (session.noTouch()) {
-            flags.append('T');
         }
         return flags.isEmpty() ? "N" : flags.toString();
     }

@@ -215,7 +215,7 @@ final class FieldExpiry {
         HashEdit hash = Hashes.edit(call.batch(), call.db(), call.arg(1), row);
         List<byte[]> set = new ArrayList<>();
         List<byte[]> deleted = new ArrayList<>();
-        boolean passed = dueMillis <= call.batch().nowMillis() && !call.batch().isStreaming();
+        boolean passed = call.batch().expiresImmediately(dueMillis);
         for (byte[] field : targets.fields()) {
             Reply reply = isVisible(call, hash, field)
                     ? expire(hash, field, targets.condition(), dueMillis, passed)
@@ -267,9 +267,7 @@ final class FieldExpiry {
             return false;
         }
         long dueMillis = hash.expiry(field);
-        return dueMillis == HashEdit.NEVER
-                || dueMillis > call.batch().nowMillis()
-                || call.batch().isStreaming();
+        return dueMillis == HashEdit.NEVER || dueMillis > call.batch().expiryClockMillis();
     }
 
     /** Logs that fields expire at a point in time. */
@@ -324,7 +322,8 @@ final class FieldExpiry {
             if (dueMillis == HashEdit.NEVER) {
                 replies.add(NO_EXPIRY);
             } else {
-                replies.add(Reply.integer(seconds ? (dueMillis + MILLIS - 1 - from) / MILLIS : dueMillis - from));
+                long millis = Math.max(0, dueMillis - from); // an import source also sees expired fields
+                replies.add(Reply.integer(seconds ? (millis + MILLIS - 1) / MILLIS : millis));
             }
         }
         return Reply.array(replies);

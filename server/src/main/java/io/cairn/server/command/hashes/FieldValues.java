@@ -247,9 +247,7 @@ final class FieldValues {
 
     /** A primary deletes fields whose time has passed at once. */
     private static boolean hasPassed(Call call, long dueMillis) {
-        return dueMillis != HashEdit.NEVER
-                && dueMillis <= call.batch().nowMillis()
-                && !call.batch().isStreaming();
+        return dueMillis != HashEdit.NEVER && call.batch().expiresImmediately(dueMillis);
     }
 
     private static Reply hgetex(Call call) {

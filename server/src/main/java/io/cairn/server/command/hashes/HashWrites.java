@@ -122,8 +122,7 @@ final class HashWrites {
 
     /** A primary deletes the field that a command is about to look at, if it has expired. */
     private static void deleteIfDue(Call call, HashEdit hash) {
-        boolean primary = !call.batch().isStreaming();
-        if (primary && hash.removeIfDue(call.arg(2), call.batch().nowMillis())) {
+        if (hash.removeIfDue(call.arg(2), call.batch().expiryClockMillis())) {
             call.batch().effect(call.db(), HDEL, call.arg(1), call.arg(2));
             call.notify(Event.HASH, "hexpired", call.arg(1));
         }

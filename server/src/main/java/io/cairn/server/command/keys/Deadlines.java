@@ -84,14 +84,13 @@ final class Deadlines {
         if (row == null || !conditions.allow(MetaRow.expireAtMillis(row), dueMillis)) {
             return Reply.ZERO;
         }
-        boolean streaming = call.batch().isStreaming();
-        if (dueMillis <= call.batch().nowMillis() && !streaming) {
+        if (call.batch().expiresImmediately(dueMillis)) {
             call.batch().set(call.db(), key, null);
             call.notifyDeleted(key);
             call.propagate(call.batch().handle().expireCommand(), key);
             return Reply.ONE;
         }
-        // A primary's stream deletes what is due; a time before 1970 in it only has to be one that has passed.
+        // The primary or the import source sends the deletion; a time before 1970 only has to be one that has passed.
         call.batch().set(call.db(), key, MetaRow.withExpiry(row, Math.max(dueMillis, 0)));
         call.notify(Event.GENERIC, "expire", key);
         byte[][] effect = call.args().clone();

@@ -146,7 +146,7 @@ final class Dumps {
         require(isSound(payload, call.caller() == null), "ERR DUMP payload version or checksum are wrong");
         byte[] row = value(batch, payload);
         long dueMillis = ttl == 0 ? MetaRow.NO_EXPIRY : options.absolute() ? ttl : ttl + batch.nowMillis();
-        if (ttl != 0 && dueMillis <= batch.nowMillis() && !batch.isStreaming()) {
+        if (ttl != 0 && batch.expiresImmediately(dueMillis)) {
             batch.set(call.db(), key, null);
             if (exists) {
                 call.notifyDeleted(key);

@@ -140,6 +140,6 @@ final class Iteration {
 
     private static boolean isAlive(CommandBatch batch, byte[] row) {
         long dueMillis = MetaRow.expireAtMillis(row);
-        return dueMillis == MetaRow.NO_EXPIRY || dueMillis > batch.nowMillis() || batch.isStreaming();
+        return dueMillis == MetaRow.NO_EXPIRY || dueMillis > batch.expiryClockMillis();
     }
 }

@@ -185,7 +185,7 @@ final class Sort implements SortPattern.Values {
             return Hashes.get(batch, row, field);
         }
         HashEdit hash = Hashes.edit(batch, call.db(), key, row);
-        if (!hash.removeIfDue(field, batch.nowMillis())) {
+        if (!hash.removeIfDue(field, batch.expiryClockMillis())) {
             return hash.get(field);
         }
         hash.store();

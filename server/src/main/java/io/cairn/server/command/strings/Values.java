@@ -148,9 +148,7 @@ final class Values {
         }
         long dueMillis = options.dueMillis(call, "getex");
         Reply reply = StringCalls.reply(call, row);
-        if (options.unit().isAbsolute()
-                && dueMillis <= call.batch().nowMillis()
-                && !call.batch().isStreaming()) {
+        if (options.unit().isAbsolute() && call.batch().expiresImmediately(dueMillis)) {
             call.batch().set(call.db(), key, null);
             call.notifyDeleted(key);
             call.propagate(call.batch().handle().expireCommand(), key);

@@ -161,6 +161,22 @@ class PlayedTargetIT {
         assertEquals("OK", client.text("SET", "b", "north"), "the slot is here");
     }
 
+    /** The snapshot exceeds what the sockets buffer, so the sender is blocked when the write arrives. */
+    @Test
+    void reportsTheBacklogWhileTheTargetDoesNotRead() throws IOException {
+        for (int i = 0; i < 24; i++) {
+            client.succeed("SETRANGE", "{b}" + i, 1 << 20, "x");
+        }
+        try (Link link = begin()) {
+            link.send("+OK\r\n");
+            link.next();
+            client.succeed("SET", "{b}new", "x".repeat(100_000));
+            List<?> move = (List<?>) client.list("CLUSTER", "GETSLOTMIGRATIONS").get(0);
+            String text = Texts.of(move);
+            assertTrue(text.matches(".*state, snapshotting.*remaining_repl_size, 100\\d{3}\\b.*"), text);
+        }
+    }
+
     @Test
     void sendsWhatIsThereThenWhatIsWritten() throws IOException {
         try (Link link = replicating()) {
