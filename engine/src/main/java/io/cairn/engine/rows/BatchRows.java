@@ -5,7 +5,7 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * A batch as a list of its changes, by family, as references.
+ * A {@link RowBatch} that keeps a list of changes per column family. Keys and rows are referenced, not copied.
  *
  * <p><i>Confined to the owning batch's thread.</i>
  */
@@ -13,7 +13,10 @@ public final class BatchRows implements RowBatch {
     private static final int INITIAL = 64;
     private static final Family[] FAMILIES = Family.values();
 
-    /** What stands for a change beside its key and its row takes no more, wherever it is written. */
+    /**
+     * An upper bound on the overhead of one change, in addition to its key and row, in any format that it is written
+     * in.
+     */
     private static final int CHANGE_BYTES = 16;
 
     private final long bytesMax;
@@ -22,12 +25,12 @@ public final class BatchRows implements RowBatch {
     private final RowChanges[] changes = new RowChanges[FAMILIES.length];
     private long bytes;
 
-    /** A batch of any size. */
+    /** Creates a batch without a size limit. */
     public BatchRows() {
         this(Long.MAX_VALUE);
     }
 
-    /** A batch that refuses more than so many bytes. */
+    /** Creates a batch that rejects changes once it exceeds {@code bytesMax}. */
     public BatchRows(long bytesMax) {
         this.bytesMax = bytesMax;
         Arrays.setAll(changes, family -> new RowChanges(INITIAL));
@@ -67,7 +70,7 @@ public final class BatchRows implements RowBatch {
 
     private void add(Family family, int hash, int namespace, byte[] key, byte[] row) {
         bytes += CHANGE_BYTES + (long) key.length + row.length;
-        // The small rows of SYSTEM come when the log has the rest.
+        // SYSTEM rows are small and are added after the WAL append, when the commit must no longer fail.
         if (bytes > bytesMax && family != Family.SYSTEM) {
             clear();
             throw new StorageException("ERR too much is changed at once: the rows of one commit would have more than "
@@ -86,27 +89,27 @@ public final class BatchRows implements RowBatch {
         ended.add(version);
     }
 
-    /** The changes of a family. */
+    /** The changes to one column family. */
     public RowChanges of(Family family) {
         return changes[family.ordinal()];
     }
 
-    /** Whether versions begin or end with this batch. */
+    /** Whether any version begins or ends with this batch. */
     public boolean hasVersions() {
         return !begun.isEmpty() || !ended.isEmpty();
     }
 
-    /** Versions that begin with this batch. */
+    /** The versions that begin with this batch. */
     public List<Long> begun() {
         return begun;
     }
 
-    /** Versions that end with this batch. */
+    /** The versions that end with this batch. */
     public List<Long> ended() {
         return ended;
     }
 
-    /** About the bytes of keys and rows. */
+    /** The approximate size of all keys and rows in bytes. */
     public long bytes() {
         return bytes;
     }

@@ -1,24 +1,25 @@
 package io.cairn.engine.rows;
 
 /**
- * The row store's files are damaged or missing: nothing was changed, and nothing should be until they are restored.
+ * Thrown when files of the row store are corrupt or missing. Nothing was modified, and nothing should be until they are
+ * restored.
  *
  * <p><i>Immutable.</i>
  */
 public final class CorruptStoreException extends StorageException {
     private static final long serialVersionUID = 1;
 
-    /** What to do about damaged files of the row store. */
+    /** The advice that is appended to messages about corrupt files. */
     public static final String ADVICE =
-            ": restore the files from a backup, or start with an empty data directory and take the data from"
+            ": restore the files from a backup, or start with an empty data directory and replicate the data from"
                     + " another node (replicaof)";
 
-    /** Damage that RocksDB reported. */
+    /** Creates an exception for corruption that RocksDB reported. */
     public CorruptStoreException(String message, Throwable cause) {
         super(message, cause);
     }
 
-    /** Damage that was found rather than thrown. */
+    /** Creates an exception for corruption that Cairn's own checks found. */
     public CorruptStoreException(String message) {
         super(message);
     }

@@ -1,20 +1,24 @@
 package io.cairn.engine.rows;
 
 /**
- * The column families of a row store; the ordinal is the RocksDB column family id and never changes.
+ * The column families of a row store. The ordinal is the RocksDB column family id and must never change.
  *
  * <p><i>Immutable.</i>
  */
 public enum Family {
-    /** Applied state, namespaces, trash: few small rows. RocksDB's default family. */
+    /** A few small rows: the applied state, namespaces and garbage markers. This is RocksDB's default column family. */
     SYSTEM("default"),
-    /** One row a key: namespace (4 bytes, big endian) and key to type, expiry and, where it is small, the value. */
+    /**
+     * One row per key: maps namespace (4 bytes, big-endian) and key to the type, the expiry and, if small, the value.
+     */
     META("meta"),
-    /** Elements of large collections and chunks of large strings: version (8 bytes, big endian) and element. */
+    /**
+     * Elements of large collections and chunks of large strings, keyed by version (8 bytes, big-endian) and element.
+     */
     ROWS("rows"),
-    /** Sorted sets by score: version (8 bytes), sortable score (8 bytes), member. */
+    /** The score index of sorted sets, keyed by version (8 bytes), sortable score (8 bytes) and member. */
     SCORES("scores"),
-    /** Keys with an expiry by time: due milliseconds (8 bytes, big endian), namespace (4 bytes), key. */
+    /** The expiry index, keyed by expiry time in milliseconds (8 bytes, big-endian), namespace (4 bytes) and key. */
     EXPIRES("expires");
 
     private final String columnFamily;
@@ -23,25 +27,25 @@ public enum Family {
         this.columnFamily = columnFamily;
     }
 
-    /** Name of the RocksDB column family. */
+    /** The name of the RocksDB column family. */
     public String columnFamily() {
         return columnFamily;
     }
 
-    /** Id of the RocksDB column family, as it stands in serialised write batches. */
+    /** The id of the RocksDB column family, as stored in serialized write batches. */
     public int id() {
         return ordinal();
     }
 
-    /** The whole key of a row that a list of changes has under a namespace and a key: only in META they are two. */
+    /** The stored key of a change: namespace and key concatenated for META, and the key alone for other families. */
     public byte[] fullKey(int namespace, byte[] key) {
         return this == META ? MetaKey.of(namespace, key) : key;
     }
 
-    /** This family; refuses META, whose rows are set by namespace and key. */
+    /** Returns this family, or throws if it is META, whose rows must be addressed by namespace and key. */
     public Family requireNotMeta() {
         if (this == META) {
-            throw new IllegalArgumentException("rows of META are set by namespace and key");
+            throw new IllegalArgumentException("META rows must be addressed by namespace and key");
         }
         return this;
     }

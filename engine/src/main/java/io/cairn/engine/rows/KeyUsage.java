@@ -4,31 +4,31 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a store in memory knows beside its rows: how keys are used, and how much memory everything takes.
+ * The statistics that eviction needs from the in-memory store: LRU or LFU data per key, and memory usage.
  *
  * <p><i>Thread-safe.</i>
  */
 public interface KeyUsage {
-    /** A key drawn at random, its row, and how it is used. */
+    /** A randomly sampled key with its row and its usage value. */
     record Sample(byte[] key, byte[] row, int usage) {}
 
-    /** Bytes of all rows, with an estimate of what it takes to keep them. */
+    /** The size of all rows in bytes, including estimated overhead. */
     long bytes();
 
-    /** Bytes of the rows under a version. */
+    /** The size in bytes of the rows of one version. */
     long bytesOf(long version);
 
-    /** Of the clock by which usage is told. */
+    /** The clock that encodes and decodes usage values. */
     UsageClock clock();
 
-    /** How a key is used; null if there is none. */
+    /** A key's usage value, or null if the key does not exist. */
     @Nullable
     Integer usage(int hash, int namespace, byte[] key);
 
-    /** Changes how a key is used. */
+    /** Sets a key's usage value. */
     void usage(int hash, int namespace, byte[] key, int next);
 
-    /** A key of a namespace; null if none was found. */
+    /** Samples a random key of a namespace; returns null if none was found. */
     @Nullable
     Sample random(int namespace, RandomGenerator random);
 }

@@ -7,13 +7,13 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A cursor over rows that lie in layers: a batch's own over those of the write buffer, these over RocksDB's. Of rows with
- * the same key the uppermost counts; {@link RowChanges#DELETED} there hides the others.
+ * A cursor that merges layers of rows: a batch's uncommitted rows over the write buffer, and that over RocksDB. For
+ * equal keys the top layer wins, and {@link RowChanges#DELETED} hides the rows below it.
  *
  * <p><i>Confined to the calling thread.</i>
  */
 public final class MergedCursor implements RowCursor {
-    /** A layer and the key that it is on. */
+    /** A layer and its current key. */
     private static final class Layer {
         final RowCursor rows;
         byte @Nullable [] key;
@@ -22,7 +22,7 @@ public final class MergedCursor implements RowCursor {
             this.rows = rows;
         }
 
-        void look() {
+        void loadKey() {
             key = rows.valid() ? rows.key() : null;
         }
     }
@@ -33,15 +33,18 @@ public final class MergedCursor implements RowCursor {
     private boolean forward = true;
     private byte @Nullable [] key;
 
-    /** The row; null if it is the store's, which is read only if it is asked for. */
+    /** The current row, or null if it comes from the store, whose values are read lazily. */
     private byte @Nullable [] row;
 
-    /** Lays rows, the uppermost first, over those of a store. Closes all of them. */
+    /** Merges the given layers, topmost first, over a store cursor. Closing this cursor closes all of them. */
     public MergedCursor(List<? extends RowCursor> above, RowCursor store) {
         this(above, store, 0);
     }
 
-    /** The same; a movement that has to step over more than so many deleted rows throws {@link WouldBlockException}, unless that is 0. */
+    /**
+     * Also limits how many deleted rows one move may skip before it throws {@link WouldBlockException}; 0 means no
+     * limit.
+     */
     public MergedCursor(List<? extends RowCursor> above, RowCursor store, long skippedMax) {
         this.skippedMax = skippedMax == 0 ? Long.MAX_VALUE : skippedMax;
         List<Layer> all = new ArrayList<>(above.size() + 1);
@@ -77,9 +80,9 @@ public final class MergedCursor implements RowCursor {
         forward = upwards;
         for (Layer layer : layers) {
             movement.accept(layer.rows);
-            layer.look();
+            layer.loadKey();
         }
-        settle();
+        findNextLiveRow();
     }
 
     @Override
@@ -88,7 +91,7 @@ public final class MergedCursor implements RowCursor {
             seek(key());
         }
         advance(key());
-        settle();
+        findNextLiveRow();
     }
 
     @Override
@@ -97,10 +100,10 @@ public final class MergedCursor implements RowCursor {
             seekForPrev(key());
         }
         advance(key());
-        settle();
+        findNextLiveRow();
     }
 
-    /** Moves all layers that are on a key. */
+    /** Advances every layer that is positioned on the given key. */
     private void advance(byte[] from) {
         for (Layer layer : layers) {
             if (layer.key != null && Arrays.equals(layer.key, from)) {
@@ -109,33 +112,33 @@ public final class MergedCursor implements RowCursor {
                 } else {
                     layer.rows.prev();
                 }
-                layer.look();
+                layer.loadKey();
             }
         }
     }
 
-    /** Finds the nearest row that is not deleted. */
-    private void settle() {
+    /** Moves to the nearest row that is not deleted. */
+    private void findNextLiveRow() {
         for (long skipped = 0; ; skipped++) {
             Layer nearest = null;
-            byte[] least = null;
+            byte[] nearestKey = null;
             for (Layer layer : layers) {
                 byte[] next = layer.key;
-                if (next != null && (least == null || isBefore(next, least))) {
+                if (next != null && (nearestKey == null || isBefore(next, nearestKey))) {
                     nearest = layer;
-                    least = next;
+                    nearestKey = next;
                 }
             }
-            key = least;
+            key = nearestKey;
             row = nearest == null || nearest.rows == store ? null : nearest.rows.value();
-            if (least == null || row != RowChanges.DELETED) {
+            if (nearestKey == null || row != RowChanges.DELETED) {
                 return;
             }
             if (skipped == skippedMax) {
                 key = null;
                 throw WouldBlockException.INSTANCE;
             }
-            advance(least);
+            advance(nearestKey);
         }
     }
 
@@ -145,19 +148,19 @@ public final class MergedCursor implements RowCursor {
     }
 
     @Override
-    public Pick pick(byte[] low, byte[] high, int index, int most) {
+    public Pick pick(byte[] low, byte[] high, int index, int limit) {
         for (Layer layer : layers) {
             if (layer.rows != store) {
                 layer.rows.seek(low);
                 if (layer.rows.valid() && Arrays.compareUnsigned(layer.rows.key(), high) < 0) {
-                    return RowCursor.super.pick(low, high, index, most);
+                    return RowCursor.super.pick(low, high, index, limit);
                 }
             }
         }
-        return store.pick(low, high, index, most);
+        return store.pick(low, high, index, limit);
     }
 
-    // ---- what it is on
+    // ---- current row
 
     @Override
     public boolean valid() {
@@ -168,7 +171,7 @@ public final class MergedCursor implements RowCursor {
     public byte[] key() {
         byte[] known = key;
         if (known == null) {
-            throw new IllegalStateException("cursor is on no row");
+            throw new IllegalStateException("cursor is not positioned on a row");
         }
         return known;
     }

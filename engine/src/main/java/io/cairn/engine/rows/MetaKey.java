@@ -6,19 +6,19 @@ import java.nio.ByteOrder;
 import java.util.Arrays;
 
 /**
- * The key of a row in {@link Family#META}: the namespace (4 bytes, big endian), then the name of the key.
+ * Encodes the key of a row in {@link Family#META}: the namespace (4 bytes, big-endian), then the key name.
  *
  * <p><i>Immutable.</i>
  */
 public final class MetaKey {
     private static final VarHandle INT = MethodHandles.byteArrayViewVarHandle(int[].class, ByteOrder.BIG_ENDIAN);
 
-    /** Bytes before the name. */
+    /** The length of the namespace prefix. */
     public static final int NAMESPACE_BYTES = 4;
 
     private MetaKey() {}
 
-    /** Namespace and name as one array. */
+    /** Concatenates namespace and name. */
     public static byte[] of(int namespace, byte[] name) {
         byte[] full = new byte[NAMESPACE_BYTES + name.length];
         INT.set(full, 0, namespace);
@@ -26,12 +26,12 @@ public final class MetaKey {
         return full;
     }
 
-    /** The name in such a key. */
+    /** Extracts the key name. */
     public static byte[] name(byte[] full) {
         return Arrays.copyOfRange(full, NAMESPACE_BYTES, full.length);
     }
 
-    /** The namespace of such a key. */
+    /** Extracts the namespace. */
     public static int namespace(byte[] full) {
         return (int) INT.get(full, 0);
     }

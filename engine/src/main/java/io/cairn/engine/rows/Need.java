@@ -1,24 +1,24 @@
 package io.cairn.engine.rows;
 
 /**
- * What a command lacks that cannot go on now. It is abandoned and run again where, or when, that can be had; {@link WouldBlockException}
- * carries the need there.
+ * A resource or condition that a command lacks. The command is rolled back and retried on a thread, or at a time, at
+ * which the need can be met. {@link WouldBlockException} carries the need to the scheduler.
  *
  * <p><i>Immutable.</i>
  */
 public interface Need {
-    /** Needs of the place where a command runs. */
+    /** Requirements on where a command runs. */
     enum Place implements Need {
-        /** A thread that may wait for the disk, and be busy for long. */
+        /** A thread that may block on disk I/O and run for a long time. */
         DISK,
-        /** A batch beside which no other is under way. */
+        /** An exclusive batch, during which no other batch runs. */
         ALONE
     }
 
-    /** Something must have ended that others do; it is waited for without a thread. */
+    /** Other work must finish first. No thread is blocked while waiting. */
     @FunctionalInterface
     interface Until extends Need {
-        /** Whether it has, as far as it is worth trying again; any thread may ask. */
+        /** Whether a retry is worthwhile now. May be called from any thread. */
         boolean isOver();
     }
 }

@@ -1,15 +1,15 @@
 package io.cairn.engine.rows;
 
 /**
- * A commit failed when the log had something of it: the next start may bring it back. So the client can be told neither that
- * it was done nor that it was not.
+ * Thrown when a commit failed after some of it reached the WAL, so that recovery may still apply it. The client can be
+ * told neither that the write succeeded nor that it failed.
  *
  * <p><i>Immutable.</i>
  */
 public final class OutcomeUnknownException extends StorageException {
     private static final long serialVersionUID = 1;
 
-    /** A failure with its cause, whose message it has. */
+    /** Wraps a failure and reuses its message. */
     public OutcomeUnknownException(Throwable cause) {
         super(String.valueOf(cause.getMessage()), cause);
     }

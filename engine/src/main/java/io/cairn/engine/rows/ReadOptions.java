@@ -1,31 +1,34 @@
 package io.cairn.engine.rows;
 
 /**
- * How far a read may go for its answer, and whether anything is done for the next one.
+ * Whether a read may block on disk I/O, and whether it fills the caches.
  *
  * <p><i>Immutable.</i>
  */
 public enum ReadOptions {
-    /** Only what is in memory; what is not there throws {@link WouldBlockException}. For event loops. */
+    /** Reads only from memory, and throws {@link WouldBlockException} if that is not enough. For event loops. */
     MEMORY,
-    /** Wait for the disk. For all other threads. */
+    /** May block on disk I/O. For all other threads. */
     DISK,
-    /** As {@link #MEMORY}, of rows that are {@linkplain #once read once}. */
+    /** Like {@link #MEMORY}, for rows that are {@linkplain #once read once}. */
     MEMORY_ONCE,
-    /** As {@link #DISK}, of rows that are {@linkplain #once read once}. */
+    /** Like {@link #DISK}, for rows that are {@linkplain #once read once}. */
     DISK_ONCE;
 
-    /** Whether the read may wait for the disk, or take long. */
+    /** Whether the read may block on disk I/O or take a long time. */
     public boolean mayWait() {
         return this == DISK || this == DISK_ONCE;
     }
 
-    /** Whether caches keep what is read, and the read counts as a use of its key. */
+    /** Whether the result is cached and the read counts as an access to its key. */
     public boolean fillsCaches() {
         return this == MEMORY || this == DISK;
     }
 
-    /** The same for rows that are soon gone, or not asked for again. The row of a key is cached all the same: each command on the key reads it. */
+    /**
+     * The variant for rows that will soon be deleted or not be read again. A key's META row is cached regardless,
+     * because every command on the key reads it.
+     */
     public ReadOptions once() {
         return mayWait() ? DISK_ONCE : MEMORY_ONCE;
     }

@@ -4,9 +4,10 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Why the server refuses what clients ask for, while it is in a state that passes by itself or that an operator has to end.
+ * The reasons for which the server rejects valid requests, either temporarily or until an operator intervenes.
  *
- * <p>Log, INFO and metrics name it by its {@link #code}. Clients are answered with Redis's text, by which {@link #of} knows it.
+ * <p>Logs, INFO and metrics identify a reason by its {@link #code}. Clients receive the Redis error text, from which
+ * {@link #of} recognizes the reason.
  *
  * <p><i>Immutable.</i>
  */
@@ -33,17 +34,17 @@ public enum Refusal {
         this.text = text;
     }
 
-    /** How the error begins that clients get. */
+    /** The prefix of the error that clients receive. */
     public String text() {
         return text;
     }
 
-    /** Its name for log, INFO and metrics. */
+    /** The name used in logs, INFO and metrics. */
     public String code() {
         return name().toLowerCase(Locale.ROOT);
     }
 
-    /** Why a client got this error, or null if the fault was in what it asked. */
+    /** The reason behind an error reply, or null if the request itself was at fault. */
     public static @Nullable Refusal of(String error) {
         for (Refusal refusal : values()) {
             if (error.startsWith(refusal.text)) {

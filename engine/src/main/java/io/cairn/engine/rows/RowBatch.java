@@ -1,10 +1,10 @@
 package io.cairn.engine.rows;
 
 /**
- * Changes that a store writes as one atomic unit, in the order in which they were added.
+ * Changes that a store writes atomically, in the order in which they were added.
  *
- * <p>Made by {@link RowStore#newBatch()} and only good for that store; reusable after {@link #clear()}. The arrays
- * handed in must not be changed afterwards.
+ * <p>A batch is created by {@link RowStore#newBatch()}, is valid only for that store, and can be reused after
+ * {@link #clear()}. The caller must not modify arrays that it has passed in.
  *
  * <p><i>Confined to the owning batch's thread.</i>
  */
@@ -12,7 +12,7 @@ public interface RowBatch {
     /** Sets the row of a key in {@link Family#META}. */
     void putMeta(int hash, int namespace, byte[] key, byte[] row);
 
-    /** Sets the row of a key in {@link Family#META} that has one in the store: to know that may save work. */
+    /** Sets the row of a key that is known to exist in {@link Family#META}, which may let the store save work. */
     default void replaceMeta(int hash, int namespace, byte[] key, byte[] row) {
         putMeta(hash, namespace, key, row);
     }
@@ -20,29 +20,26 @@ public interface RowBatch {
     /** Deletes the row of a key in {@link Family#META}. */
     void deleteMeta(int hash, int namespace, byte[] key);
 
-    /** Sets a row of any family but META. */
+    /** Sets a row in any family except META. */
     void put(Family family, byte[] key, byte[] value);
 
-    /** Sets a row of any family but META that the store does not have: that it is new may save work later. */
+    /** Sets a row, in any family except META, that is known not to exist, which may let the store save work later. */
     default void putNew(Family family, byte[] key, byte[] value) {
         put(family, key, value);
     }
 
-    /** Deletes a row of any family but META. */
+    /** Deletes a row in any family except META. */
     void delete(Family family, byte[] key);
 
-    /**
-     * Says that a version begins: all rows of ROWS that it ever has are put by this batch and by later ones. To know that may save
-     * work later.
-     */
+    /** Hints that a version is new: this batch and later ones write all ROWS rows that it will ever have. */
     default void begins(long version) {}
 
-    /** Says that a version has ended: its rows are never read again. */
+    /** Hints that a version was dropped: its rows are never read again. */
     default void ends(long version) {}
 
-    /** Number of changes. */
+    /** The number of changes. */
     int size();
 
-    /** Forgets all changes. */
+    /** Discards all changes. */
     void clear();
 }

@@ -3,24 +3,28 @@ package io.cairn.engine.rows;
 import java.util.Arrays;
 
 /**
- * The changes that a batch makes to one family, in their order, as references: while its commands run, and when it is written.
+ * The ordered list of changes that a batch makes to one column family. It is used both while the batch's commands run
+ * and when the batch is written. Keys and rows are referenced, not copied.
  *
  * <p><i>Confined to the owning batch's thread.</i>
  */
 public final class RowChanges {
-    /** In place of a row, everywhere: the key has none. By identity. */
+    /** The tombstone that all layers use in place of a row when a key has none. Compared by identity. */
     public static final byte[] DELETED = new byte[0];
 
-    /** Changes for which there is place from one batch to the next: there are dozens of batches, and a small heap has no place for all to be large. */
+    /**
+     * The largest capacity that is kept from one batch to the next. There are dozens of batches, and a small heap
+     * cannot afford large arrays for all of them.
+     */
     public static final int KEPT = LargeRows.LEAST_BYTES / 128;
 
-    private static final byte[] NOTHING = new byte[0];
+    private static final byte[] EMPTY = new byte[0];
 
-    /** Takes the changes in their order. */
+    /** Receives the changes in order. */
     public interface Visitor {
         void put(int hash, int namespace, byte[] key, byte[] row);
 
-        /** The key had a row before. */
+        /** A put to a key that already had a row. */
         default void replace(int hash, int namespace, byte[] key, byte[] row) {
             put(hash, namespace, key, row);
         }
@@ -28,7 +32,7 @@ public final class RowChanges {
         void delete(int hash, int namespace, byte[] key);
     }
 
-    /** What the store had for the key of a change. */
+    /** What is known about the key's row in the store before the change. */
     private enum Before {
         UNKNOWN,
         NO_ROW,
@@ -36,7 +40,7 @@ public final class RowChanges {
     }
 
     private int[] hashes;
-    private int[] spaces;
+    private int[] namespaces;
     private byte[][] keys;
     private byte[][] rows;
     private Before[] before;
@@ -44,7 +48,7 @@ public final class RowChanges {
 
     public RowChanges(int capacity) {
         hashes = new int[capacity];
-        spaces = new int[capacity];
+        namespaces = new int[capacity];
         keys = new byte[capacity][];
         rows = new byte[capacity][];
         before = new Before[capacity];
@@ -54,38 +58,38 @@ public final class RowChanges {
         if (size == hashes.length) {
             int length = size * 2;
             hashes = Arrays.copyOf(hashes, length);
-            spaces = Arrays.copyOf(spaces, length);
+            namespaces = Arrays.copyOf(namespaces, length);
             keys = Arrays.copyOf(keys, length);
             rows = Arrays.copyOf(rows, length);
             before = Arrays.copyOf(before, length);
         }
         hashes[size] = hash;
-        spaces[size] = namespace;
+        namespaces[size] = namespace;
         keys[size] = key;
         rows[size] = row;
         before[size] = Before.UNKNOWN;
         size++;
     }
 
-    /** The row that was added last was not there before. */
+    /** Marks the last change as creating a row that did not exist. */
     public void lastIsNew() {
         before[size - 1] = Before.NO_ROW;
     }
 
-    /** The key that was added last had a row before. */
+    /** Marks the last change as replacing an existing row. */
     public void lastReplaces() {
         before[size - 1] = Before.A_ROW;
     }
 
-    /** Gives a change another row. */
+    /** Replaces the row of a change. */
     public void set(int change, byte[] row) {
         rows[change] = row;
     }
 
     public void removeLast() {
         size--;
-        keys[size] = NOTHING;
-        rows[size] = NOTHING;
+        keys[size] = EMPTY;
+        rows[size] = EMPTY;
     }
 
     public int size() {
@@ -96,13 +100,13 @@ public final class RowChanges {
         return size == 0;
     }
 
-    /** Hash of a change's key. */
+    /** The hash of a change's key. */
     public int hash(int change) {
         return hashes[change];
     }
 
     public int namespace(int change) {
-        return spaces[change];
+        return namespaces[change];
     }
 
     public byte[] key(int change) {
@@ -114,7 +118,7 @@ public final class RowChanges {
         return rows[change];
     }
 
-    /** Whether the store is known to have no row of the key. */
+    /** Whether the store is known to have no row for the key. */
     public boolean isNew(int change) {
         return before[change] == Before.NO_ROW;
     }
@@ -122,17 +126,17 @@ public final class RowChanges {
     public void visit(Visitor visitor) {
         for (int i = 0; i < size; i++) {
             if (rows[i] == DELETED) {
-                visitor.delete(hashes[i], spaces[i], keys[i]);
+                visitor.delete(hashes[i], namespaces[i], keys[i]);
                 continue;
             }
             switch (before[i]) {
-                case UNKNOWN, NO_ROW -> visitor.put(hashes[i], spaces[i], keys[i], rows[i]);
-                case A_ROW -> visitor.replace(hashes[i], spaces[i], keys[i], rows[i]);
+                case UNKNOWN, NO_ROW -> visitor.put(hashes[i], namespaces[i], keys[i], rows[i]);
+                case A_ROW -> visitor.replace(hashes[i], namespaces[i], keys[i], rows[i]);
             }
         }
     }
 
-    /** Hashes of the keys that were deleted. */
+    /** The hashes of the deleted keys. */
     public int[] hashesOfDeleted() {
         int[] deleted = new int[size];
         int count = 0;
@@ -144,13 +148,13 @@ public final class RowChanges {
         return Arrays.copyOf(deleted, count);
     }
 
-    /** An empty list: this one, unless it has grown large. */
+    /** Returns an empty list: this one after clearing it, or a new one if this one has grown too large to keep. */
     public RowChanges cleared(int capacity) {
         if (hashes.length > KEPT) {
             return new RowChanges(capacity);
         }
-        Arrays.fill(keys, 0, size, NOTHING);
-        Arrays.fill(rows, 0, size, NOTHING);
+        Arrays.fill(keys, 0, size, EMPTY);
+        Arrays.fill(rows, 0, size, EMPTY);
         size = 0;
         return this;
     }

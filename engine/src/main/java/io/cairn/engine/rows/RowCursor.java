@@ -3,14 +3,14 @@ package io.cairn.engine.rows;
 import java.util.Arrays;
 
 /**
- * A position in the rows of one family, in unsigned byte order, within bounds fixed at creation.
+ * An iterator over the rows of one column family, in unsigned byte order, within bounds that are fixed at creation.
  *
- * <p>Over a checkpoint it shows the rows as of its creation. Over a live store it is weakly consistent: rows that stay as
- * they are while it is open are shown once and in order, rows written meanwhile are shown as they were or as they become.
- * A caller that needs more keeps writers away from those rows, as a batch does with a collection whose stripe it holds.
+ * <p>On a checkpoint it shows the rows as of the checkpoint. On a live store it is weakly consistent: rows that do not
+ * change are returned once and in order, and concurrently written rows may be seen in their old or new state. A caller
+ * that needs more must exclude writers, as a batch does by holding the lock stripe of a collection.
  *
- * <p>Where it starts is left open: call one of the seeks first. In {@link ReadOptions#MEMORY} every movement may throw {@link
- * WouldBlockException}. Must be closed.
+ * <p>The initial position is undefined, so call a seek method first. With {@link ReadOptions#MEMORY}, every move may
+ * throw {@link WouldBlockException}. A cursor must be closed.
  *
  * <p><i>Confined to the calling thread.</i>
  */
@@ -27,44 +27,44 @@ public interface RowCursor extends AutoCloseable {
     /** Moves to the last row whose key is at or before {@code key} and within the bounds. */
     void seekForPrev(byte[] key);
 
-    /** Whether the cursor is on a row. */
+    /** Whether the cursor is positioned on a row. */
     boolean valid();
 
-    /** Moves to the next row; only when {@link #valid()}. */
+    /** Moves to the next row. The cursor must be {@link #valid()}. */
     void next();
 
-    /** Moves to the previous row; only when {@link #valid()}. */
+    /** Moves to the previous row. The cursor must be {@link #valid()}. */
     void prev();
 
-    /** The row's key, an array that stays as it is and that the caller must not change. */
+    /** The current key. The array remains valid after the cursor moves, and must not be modified. */
     byte[] key();
 
-    /** The row's value, an array that the caller must not change. */
+    /** The current value. The array must not be modified. */
     byte[] value();
 
     /**
-     * The row of a range that has {@code index} rows before it there.
+     * The result of {@link #pick}: the row at a given index within a range.
      *
-     * @param count rows of the range, {@code most} if there are more
-     * @param key empty if there are not so many rows
+     * @param count number of rows in the range, capped at the limit that was passed
+     * @param key empty if the range has too few rows
      */
     record Pick(int count, byte[] key, byte[] value) {
-        /** In place of a key or a value that is not there. */
+        /** The placeholder for a missing key or value. */
         static final byte[] NONE = new byte[0];
     }
 
     /**
-     * Counts the rows from one key (inclusive) to another (exclusive), and picks one of them. The cursor has to be moved by a seek
-     * afterwards.
+     * Counts the rows from {@code low} (inclusive) to {@code high} (exclusive) and returns one of them. The cursor must
+     * be repositioned with a seek afterwards.
      *
-     * @param index rows before the one that is wanted
-     * @param most more are not counted; above {@code index}
+     * @param index zero-based index of the wanted row
+     * @param limit limit at which counting stops; must be greater than {@code index}
      */
-    default Pick pick(byte[] low, byte[] high, int index, int most) {
+    default Pick pick(byte[] low, byte[] high, int index, int limit) {
         byte[] pickedKey = Pick.NONE;
         byte[] pickedValue = Pick.NONE;
         int count = 0;
-        for (seek(low); valid() && count < most; next()) {
+        for (seek(low); valid() && count < limit; next()) {
             byte[] key = key();
             if (Arrays.compareUnsigned(key, high) >= 0) {
                 break;
@@ -78,7 +78,7 @@ public interface RowCursor extends AutoCloseable {
         return new Pick(count, pickedKey, pickedValue);
     }
 
-    /** Length of the row's value. */
+    /** The length of the current value. */
     default int valueBytes() {
         return value().length;
     }

@@ -1,25 +1,26 @@
 package io.cairn.engine.rows;
 
 /**
- * Takes the rows of a large new collection past the commits: the store gets them as whole sorted files, which costs a fraction of
- * writing, flushing and merging each.
+ * Writes the rows of a large new collection outside of a commit. The store ingests them as SST files, at a fraction of
+ * the cost of writing, flushing and compacting each row.
  *
- * <p>Rows may come in any order, each key once, and under versions of which nobody reads or writes a row before {@link #finish}. They are there
- * from then on, and some before, also after a crash that takes earlier writes.
+ * <p>Rows may be added in any order, each key at most once, and only under versions that are neither read nor written
+ * before {@link #finish}. All rows are in the store after that call, and some may be earlier. They survive even a crash
+ * that loses earlier writes.
  *
  * <p><i>Confined to the calling thread.</i>
  */
 public interface RowFiles {
-    /** Heap that rows take now which are in no file yet. */
+    /** The heap currently used by rows that are not yet in a file. */
     long heapBytes();
 
-    /** Takes a row. */
+    /** Adds a row. */
     void put(Family family, byte[] key, byte[] value);
 
     /**
-     * Makes the store have all rows.
+     * Writes all remaining rows to the store.
      *
-     * @throws StorageException if it cannot: it may have some of them then
+     * @throws StorageException if that fails; the store may then hold some of the rows
      */
     void finish();
 }

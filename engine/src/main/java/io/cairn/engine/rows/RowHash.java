@@ -5,7 +5,7 @@ import java.lang.invoke.VarHandle;
 import java.nio.ByteOrder;
 
 /**
- * The hash of a row's key in memory; never stored.
+ * The hash function for row keys in memory. Hashes are never persisted.
  *
  * <p><i>Immutable.</i>
  */
@@ -15,30 +15,30 @@ public final class RowHash {
 
     private RowHash() {}
 
-    /** All bits well mixed. */
+    /** Hashes a key. All bits of the result are well mixed. */
     public static int of(byte[] key) {
         return of(0, key);
     }
 
-    /** Of a key in one of several spaces. */
-    public static int of(int space, byte[] key) {
-        long hash = (space + 1L) * MULTIPLIER ^ key.length;
+    /** Hashes a key within a namespace. */
+    public static int of(int namespace, byte[] key) {
+        long hash = (namespace + 1L) * MULTIPLIER ^ key.length;
         int last = key.length - Long.BYTES;
         if (last < 0) {
             long all = 0;
             for (byte each : key) {
                 all = all << 8 | each & 0xFF;
             }
-            return finished(hash ^ all);
+            return finalMix(hash ^ all);
         }
         for (int at = 0; at < last; at += Long.BYTES) {
             hash = (hash ^ (long) LONG.get(key, at)) * MULTIPLIER;
             hash ^= hash >>> 32;
         }
-        return finished(hash ^ (long) LONG.get(key, last)); // some of it may have been read before
+        return finalMix(hash ^ (long) LONG.get(key, last)); // may overlap the previous word
     }
 
-    private static int finished(long hash) {
+    private static int finalMix(long hash) {
         long mixed = hash * MULTIPLIER;
         return (int) ((mixed ^ mixed >>> 29) * 0xBF58476D1CE4E5B9L >>> 32);
     }

@@ -1,20 +1,21 @@
 package io.cairn.engine.rows;
 
 /**
- * How long the key of a row may be.
+ * The limit on the length of a row key.
  *
- * <p>A row store has the first and the last key of each of its files in memory, several times over. So what may be longer than
- * this, a member of a collection, is not kept in keys; names of keys, of groups and of consumers are, and are refused.
+ * <p>The row store keeps several copies of the first and last key of each file in memory. Collection members may be
+ * longer than the limit, so long ones are not stored in row keys. Names of keys, consumer groups and consumers are
+ * stored there, and are rejected if they are too long.
  *
  * <p><i>Immutable.</i>
  */
 public final class RowLimits {
-    /** Longest key of a row. */
+    /** The maximum length of a row key. */
     public static final int KEY_BYTES_MAX = 1 << 20;
 
     private RowLimits() {}
 
-    /** Refuses a key that is too long, with the error reply for the client that gave it. */
+    /** Throws if a key is too long. The exception's message is the error reply for the client. */
     public static void requireKey(byte[] key) {
         if (key.length > KEY_BYTES_MAX) {
             throw new StorageException(

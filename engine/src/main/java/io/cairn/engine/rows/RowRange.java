@@ -1,11 +1,11 @@
 package io.cairn.engine.rows;
 
 /**
- * Rows of a family by their keys.
+ * A range of keys in one column family.
  *
  * <p><i>Immutable.</i>
  *
- * @param from the first key
- * @param to the first key behind them
+ * @param from the start key, inclusive
+ * @param to the end key, exclusive
  */
 public record RowRange(Family family, byte[] from, byte[] to) {}

@@ -1,14 +1,14 @@
 package io.cairn.engine.rows;
 
 /**
- * Takes batches of rows: a store in use, or one that is being made.
+ * A destination for batches of rows: a live store, or one that is being built.
  *
  * <p><i>Confined to the writing thread.</i>
  */
 public interface RowSink {
-    /** An empty batch for this sink. */
+    /** Creates an empty batch for this sink. */
     RowBatch newBatch();
 
-    /** Takes what is in the batch. */
+    /** Writes the batch's changes. */
     void write(RowBatch batch);
 }

@@ -8,15 +8,14 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A store of ordered rows: the port behind which RocksDB and the in-memory store stand.
- *
- * <p>Rules:
+ * An ordered store of rows, implemented on RocksDB and in memory.
  *
  * <ul>
- *   <li>{@link #write} is atomic, also over a crash: after one, the store is as it was after some earlier write, never
- *       between two. What a crash takes is run again from the write-ahead log.
- *   <li>Writes are serialised by the caller (the commit lock); reads come from any thread and never wait for writes.
- *   <li>A reader sees a row's new value once {@code write} has returned; during the call it sees either.
+ *   <li>{@link #write} is atomic, including across a crash: the store recovers to its state after some earlier write,
+ *       never to a partial one. Writes that a crash loses are replayed from the WAL.
+ *   <li>The caller serializes writes with the commit lock. Any thread may read, and reads never wait for writes.
+ *   <li>A reader sees a row's new value once {@code write} has returned; during the call it sees the old or the new
+ *       one.
  * </ul>
  *
  * <p><i>Thread-safe.</i>
@@ -27,136 +26,153 @@ public interface RowStore extends RowView, RowSink {
     void write(RowBatch batch);
 
     /**
-     * Asked before a change is logged that {@link #write} is to bring here.
+     * Called before a change is appended to the WAL, to check that {@link #write} will be able to accept it.
      *
-     * @throws StoreFullException if there is no room for it; there will be when the disk has some
+     * @throws StoreFullException if it cannot until disk space is freed
      */
     default void requireRoom() {}
 
     /**
-     * Whether rows come faster than the disk takes them. {@link #write} does not wait for it: a writer does, before it takes any
-     * lock, until this is over.
+     * Whether rows are being written faster than the disk can absorb them. {@link #write} never stalls; instead a
+     * writer waits until this returns false before it takes any lock.
      */
     default boolean isBehind() {
         return false;
     }
 
-    /** Whether it is behind or about to be: a writer that waits from here on leaves room for those that wait only when it is. */
+    /**
+     * Whether writes are stalled or about to be. Background writers wait from this point, which leaves headroom for
+     * writers that check only {@link #isBehind}.
+     */
     default boolean isNearlyBehind() {
         return isBehind();
     }
 
     /**
-     * Begins to bring into memory what is likely to be asked for, where the store has just been opened.
+     * Starts warming the caches of a newly opened store in the background.
      *
-     * @param versionOfElements of a row of META the version whose rows are looked for one by one, or -1
+     * @param versionOfElements maps a META row to the version whose rows are read by point lookups, or to -1
      */
     default void refillCaches(ToLongFunction<byte[]> versionOfElements) {}
 
     /**
-     * Deletes all rows of ranges that are never written or read again: what a read there finds before the next {@link #flush} is left open. Beside
-     * writes, which do not wait for it; a crash that leaves what is written afterwards leaves none of these rows.
+     * Deletes ranges that are never written or read again; until the next {@link #flush}, reads in them have undefined
+     * results. It runs concurrently with writes and does not block them. If a later write survives a crash, so does the
+     * deletion.
      */
     void drop(List<RowRange> ranges);
 
-    /** For the rows of a large new collection; null where each row is best written with its commit. */
+    /** Returns a writer for the rows of a large new collection, or null if rows are best written with their commit. */
     default @Nullable RowFiles newFiles() {
         return null;
     }
 
     /**
-     * A frozen view of the whole store at one atomic point between two writes, unaffected by what follows.
+     * Creates an immutable view of the entire store at a point between two writes.
      *
-     * @param directory a path that does not exist yet, for hard links; removed again when the view is closed. Not
-     *     used by the in-memory store.
+     * @param directory a path that does not exist yet, for hard links; it is deleted when the view is closed. The
+     *     in-memory store ignores it.
      */
     RowView checkpoint(Path directory);
 
     /**
-     * Makes a store of its own of the rows as they are at one atomic point between two writes, of hard links; only where {@link
-     * #durable}.
+     * Creates an independent store, from hard links, with the rows at a point between two writes. Supported only if the
+     * store is {@link #durable}.
      *
-     * @param directory a path that does not exist yet; it stays when this store is closed
+     * @param directory a path that does not exist yet; it is kept when this store is closed
      */
     default void link(Path directory) {
-        throw new IllegalStateException("rows in memory have no files");
+        throw new IllegalStateException("the in-memory store has no files to link");
     }
 
-    /** As {@link #link}, but of the rows that would survive a crash now, and also when the store has {@link #failure() failed}. */
+    /**
+     * Like {@link #link}, but includes only the rows that would survive a crash now. It also works after a
+     * {@link #failure() failure}.
+     */
     default void linkPersisted(Path directory) {
         link(directory);
     }
 
-    /** Why the store takes no more rows until it is opened again, or null. */
+    /** The failure that stops the store from accepting writes until it is reopened, or null. */
     default @Nullable StorageException failure() {
         return null;
     }
 
     /**
-     * Looks at what memory has of the META rows of a namespace with these hashes, so that reads which follow find it in the processor's
-     * caches. A hint: no lock, no disk.
+     * Prefetches the cached META rows with the given hashes into the CPU caches. This is only a hint; it takes no lock
+     * and does no I/O.
      *
-     * @return a number without meaning that depends on all that was looked at
+     * @return a meaningless number that depends on all memory read, so that the reads are not optimized away
      */
     int touchMetas(int namespace, int[] hashes, int count);
 
-    /** As {@link #touchMetas}, for the rows of ROWS under a version; hashes of their keys, {@link RowHash}. */
+    /** Like {@link #touchMetas}, for the ROWS rows of a version. The hashes are the {@link RowHash} of the row keys. */
     default int touchElements(long version, int[] hashes, int count) {
         return 0;
     }
 
-    /** The first bytes of a key's META row, if that is at hand: a hint, and no use of the key. */
-    default byte @Nullable [] peekPrefix(int hash, int namespace, byte[] key, int most) {
+    /**
+     * The first bytes of a key's META row if it is cached, or null. This is only a hint and does not count as an
+     * access.
+     */
+    default byte @Nullable [] peekPrefix(int hash, int namespace, byte[] key, int limit) {
         return null;
     }
 
-    /** As {@link #get} with {@link ReadOptions#DISK}, but sees only what would survive a crash now. */
+    /** Like {@link #get} with {@link ReadOptions#DISK}, but sees only data that would survive a crash now. */
     byte @Nullable [] persisted(Family family, byte[] key);
 
-    /** Makes everything written so far survive a crash. */
+    /** Makes everything written so far durable. */
     void flush();
 
-    /** Whether rows are on their way to the disk, so that {@link #persisted} is about to see more. */
+    /** Whether a flush is in progress, so that {@link #persisted} will soon see newer data. */
     default boolean isFlushing() {
         return false;
     }
 
-    /** Has something done before each flush, when it is settled which rows that has. */
+    /** Registers a task that runs before each flush, once the set of rows to flush is fixed. */
     default void beforeFlush(Runnable work) {}
 
     /**
-     * Gives the disk back what a deleted range took, if that is much; it must not be read any more.
+     * Frees the disk space of a dropped range, if it is large enough to be worthwhile. The range must never be read
+     * again.
      *
-     * @param bytesAtLeast so much is known to have been there
+     * @param bytesAtLeast a known lower bound on the size of the range
      */
     default void reclaim(Family family, byte[] from, byte[] to, long bytesAtLeast) {}
 
-    /** Tells what the disk can still take, for work in the background to fit. */
+    /** Reports the usable disk space, so that background compactions can be sized to fit. */
     default void usableBytes(long bytes) {}
 
-    /** Gives the disk back all that deleted rows take, also where that is little; takes as long as reading the store. */
+    /**
+     * Runs a full compaction, which frees all space used by deleted rows. It takes as long as reading the entire store.
+     */
     default void compact() {}
 
-    /** Has {@link #reclaim} and {@link #compact} end early from now on: nobody is to wait for them when the store is closed. */
+    /**
+     * Cancels current and future calls of {@link #reclaim} and {@link #compact}, so that closing does not wait for
+     * them.
+     */
     default void endMerges() {}
 
-    /** Heap that large rows take which are to leave it soon. */
+    /** The heap temporarily used by large rows that are waiting to be flushed. */
     default long passingBytes() {
         return 0;
     }
 
-    /** Whether rows survive a restart at all: false for the in-memory store. */
+    /** Whether rows survive a restart; false for the in-memory store. */
     boolean durable();
 
     /**
-     * Rows of a collection, each drawn from all with the same probability, if it is known what rows those are. None if it is not, and
-     * then so much more is read that it will be after some calls, unless that would take too much memory; or if there are none.
+     * Samples rows of a collection uniformly at random, if all of its row keys are cached. Otherwise it returns no rows
+     * and caches more of the collection, so that a later call succeeds, unless that would take too much memory. It also
+     * returns no rows for an empty collection.
      *
-     * @param from where its rows begin
-     * @param to where they end
-     * @param count about how many there are
-     * @param wanted about how many to draw
-     * @throws WouldBlockException in {@link ReadOptions#MEMORY} when reading more would need the disk
+     * @param from start of the collection's rows
+     * @param to end of the collection's rows
+     * @param count approximate number of rows in the collection
+     * @param wanted approximate number of rows to sample
+     * @throws WouldBlockException with {@link ReadOptions#MEMORY}, if caching more would need disk I/O
      */
     default List<RowCursor.Pick> random(
             Family family, byte[] from, byte[] to, long count, int wanted, ReadOptions mode, RandomGenerator random) {
@@ -164,17 +180,17 @@ public interface RowStore extends RowView, RowSink {
     }
 
     /**
-     * A row of META drawn from all of a namespace, each with about the same probability; null if there is none.
+     * Samples a META row of a namespace with nearly uniform probability; returns null if the namespace is empty.
      *
-     * @param count about how many keys the namespace has
+     * @param count approximate number of keys in the namespace
      */
     RowCursor.@Nullable Pick randomKey(int namespace, long count, ReadOptions mode, RandomGenerator random);
 
-    /** What is known of the use of keys: null but in memory. */
+    /** The access statistics for eviction, or null unless this is the in-memory store. */
     default @Nullable KeyUsage usage() {
         return null;
     }
 
-    /** Figures for INFO: name to value, names stable (bytes in memtables, block cache, row cache hits, ...). */
+    /** Statistics for INFO, such as memtable bytes and cache hits. The names are stable. */
     Map<String, Long> stats();
 }

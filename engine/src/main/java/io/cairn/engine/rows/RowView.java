@@ -3,34 +3,35 @@ package io.cairn.engine.rows;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Read access to rows: a live store, or a checkpoint of one.
+ * Read access to the rows of a live store or a checkpoint.
  *
  * <p><i>Thread-safe.</i>
  */
 public interface RowView extends AutoCloseable {
     /**
-     * The value of a row, or null. The array must not be changed.
+     * Returns the value of a row, or null if there is none. The array must not be modified.
      *
-     * @throws WouldBlockException in {@link ReadOptions#MEMORY} when memory cannot tell
+     * @throws WouldBlockException with {@link ReadOptions#MEMORY}, if the read needs disk I/O
      */
     byte @Nullable [] get(Family family, byte[] key, ReadOptions mode);
 
     /**
-     * The row of a key in {@link Family#META}: the hot read. Same as {@code get(META, namespace ++ key, mode)}.
+     * Reads the row of a key in {@link Family#META}. This is the hot path, equivalent to
+     * {@code get(META, namespace ++ key, mode)}.
      *
      * @param hash {@link io.cairn.engine.keyspace.KeyHash} of namespace and key
      */
     byte @Nullable [] meta(int hash, int namespace, byte[] key, ReadOptions mode);
 
     /**
-     * A cursor over the rows of {@code family} from {@code from} (inclusive) to {@code to} (exclusive, null = end).
-     * What it sees of later writes: {@link RowCursor}.
+     * Opens a cursor from {@code from} (inclusive) to {@code to} (exclusive; null for no upper bound).
+     * {@link RowCursor} describes how it sees concurrent writes.
      */
     RowCursor cursor(Family family, byte[] from, byte @Nullable [] to, ReadOptions mode);
 
     /**
-     * A hint: a thread that reads rows of a collection one by one, in the order of their keys, is at {@code key} and goes on towards
-     * {@code last}, which may lie before it. Both begin with the collection's version.
+     * A read-ahead hint: the caller is reading a collection's rows in key order, is at {@code key}, and continues
+     * towards {@code last}, in either direction. Both keys start with the collection's version.
      *
      * @param missed whether the row was not in memory
      */

@@ -3,19 +3,19 @@ package io.cairn.engine.rows;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The row store or the log failed. On the write path it latches the engine (writes stop, reads go on).
+ * Thrown when the row store or the WAL fails. On the write path it latches the engine: writes stop and reads continue.
  *
  * <p><i>Immutable.</i>
  */
 public class StorageException extends RuntimeException {
     private static final long serialVersionUID = 1;
 
-    /** A failure with its cause. */
+    /** Creates an exception with a cause. */
     public StorageException(String message, @Nullable Throwable cause) {
         super(message, cause);
     }
 
-    /** A failure that was found rather than thrown, such as a row that no version of the format allows. */
+    /** Creates an exception for a failed check, such as a row that is invalid in every version of the format. */
     public StorageException(String message) {
         super(message);
     }

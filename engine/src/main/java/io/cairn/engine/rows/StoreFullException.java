@@ -1,19 +1,19 @@
 package io.cairn.engine.rows;
 
 /**
- * The row store's disk has no space left; the same works again when it has.
+ * Thrown when the row store's disk is full. The operation can be retried once space is freed.
  *
  * <p><i>Immutable.</i>
  */
 public final class StoreFullException extends StorageException {
     private static final long serialVersionUID = 1;
 
-    /** A shortage that was seen before anything was tried. */
+    /** Creates an exception for a shortage that was detected before the operation started. */
     public StoreFullException(String message) {
         super(message);
     }
 
-    /** A failure with its cause. */
+    /** Creates an exception with a cause. */
     public StoreFullException(String message, Throwable cause) {
         super(message, cause);
     }

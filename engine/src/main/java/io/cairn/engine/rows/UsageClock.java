@@ -3,30 +3,30 @@ package io.cairn.engine.rows;
 import java.util.concurrent.ThreadLocalRandom;
 
 /**
- * What stands with a key in memory about how it is used: when it was last, or how often, as Redis's eviction wants it.
+ * Encodes the usage value that the in-memory store keeps per key for Redis-style LRU or LFU eviction.
  *
  * <pre>
- *   last used   tenths of seconds since the clock was made
- *   how often   minutes(16) of the last decay, counter(8), which grows with the logarithm of uses
+ *   LRU   time of the last access, in tenths of a second since the clock was created
+ *   LFU   minute of the last decay (16 bits), logarithmic access counter (8 bits)
  * </pre>
  *
- * A number that was made in one form means little in the other; it becomes right with the key's next use.
+ * <p>After a change of policy, a value in the other encoding means little until the key is next accessed.
  *
  * <p><i>Thread-safe.</i>
  */
 public final class UsageClock {
     /**
-     * Which form is kept, and how counters grow and decay.
+     * Selects the encoding, and how LFU counters grow and decay.
      *
-     * @param changesOnly whether reading a key is no use of it
+     * @param changesOnly whether only writes count as accesses
      */
     public record Form(boolean frequency, boolean changesOnly, int logFactor, int decayMinutes) {}
 
-    /** Times of last use. */
+    /** The LRU encoding. */
     public static final Form LAST_USED = new Form(false, false, 10, 1);
 
     private static final int COUNTER_MAX = 255;
-    private static final int COUNTER_FIRST = 5;
+    private static final int COUNTER_INITIAL = 5;
     private static final int MINUTES_MASK = 0xFFFF;
     private static final int TENTH_MILLIS = 100;
     private static final int MINUTE_MILLIS = 60_000;
@@ -36,25 +36,25 @@ public final class UsageClock {
     private volatile int minutes;
     private volatile Form form = LAST_USED;
 
-    /** A clock that begins at a wall clock's time. */
+    /** Creates a clock that starts at the given wall-clock time. */
     public UsageClock(long startMillis) {
         this.startMillis = startMillis;
         at(startMillis, LAST_USED);
     }
 
-    /** Sets the clock, now and then. */
+    /** Updates the time and the encoding. Called periodically. */
     public void at(long nowMillis, Form wanted) {
         tenths = (int) Math.max(0, (nowMillis - startMillis) / TENTH_MILLIS);
         minutes = (int) (nowMillis / MINUTE_MILLIS) & MINUTES_MASK;
         form = wanted;
     }
 
-    /** Of a new key. */
+    /** The usage value of a new key. */
     public int first() {
-        return form.frequency ? minutes << 8 | COUNTER_FIRST : tenths;
+        return form.frequency ? minutes << 8 | COUNTER_INITIAL : tenths;
     }
 
-    /** Of a key that is used. */
+    /** The usage value of a key after an access. */
     public int used(int before) {
         Form now = form;
         if (!now.frequency) {
@@ -62,13 +62,13 @@ public final class UsageClock {
         }
         int counter = frequency(before);
         if (counter < COUNTER_MAX) {
-            double chance = 1.0 / (Math.max(0, counter - COUNTER_FIRST) * (double) now.logFactor + 1);
-            counter += ThreadLocalRandom.current().nextDouble() < chance ? 1 : 0;
+            double probability = 1.0 / (Math.max(0, counter - COUNTER_INITIAL) * (double) now.logFactor + 1);
+            counter += ThreadLocalRandom.current().nextDouble() < probability ? 1 : 0;
         }
         return minutes << 8 | counter;
     }
 
-    /** How often a key is used, 0 to 255. */
+    /** A key's LFU counter after decay, from 0 to 255. */
     public int frequency(int usage) {
         int counter = usage & 0xFF;
         int decay = form.decayMinutes;
@@ -76,17 +76,17 @@ public final class UsageClock {
         return Math.max(0, counter - passed);
     }
 
-    /** Seconds since a key was used. */
+    /** The seconds since a key was last accessed. */
     public long idleSeconds(int usage) {
         return Math.max(0, tenths - usage) / 10;
     }
 
-    /** What stands for a key that is used so often. */
+    /** The usage value for a given LFU counter. */
     public int ofFrequency(int counter) {
         return minutes << 8 | counter;
     }
 
-    /** What stands for a key that was used so long ago. */
+    /** The usage value for a given idle time. */
     public int ofIdleSeconds(long seconds) {
         return (int) Math.max(Integer.MIN_VALUE, tenths - seconds * 10);
     }

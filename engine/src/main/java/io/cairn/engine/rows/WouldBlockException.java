@@ -1,24 +1,25 @@
 package io.cairn.engine.rows;
 
 /**
- * A command cannot go on: it must be abandoned, and run again when it can have what it {@linkplain #need needs}.
+ * Signals that a command cannot continue. It must be rolled back, and retried when its {@linkplain #need need} can be
+ * met.
  *
- * <p>Without a stack trace: it is control flow on a hot path.
+ * <p>It has no stack trace, because it is control flow on a hot path.
  *
  * <p><i>Immutable.</i>
  */
 public final class WouldBlockException extends RuntimeException {
     private static final long serialVersionUID = 1;
 
-    /** The commonest: a read in {@link ReadOptions#MEMORY} needs the disk, or the work would take long. */
-    @SuppressWarnings("StaticAssignmentOfThrowable") // it has no stack trace to be wrong
+    /** The most common case: a read with {@link ReadOptions#MEMORY} needs disk I/O, or the work would take too long. */
+    @SuppressWarnings("StaticAssignmentOfThrowable") // sharing is safe without a stack trace
     public static final WouldBlockException INSTANCE = new WouldBlockException(Need.Place.DISK);
 
     private final transient Need need;
 
-    /** The command needs this. */
+    /** Creates an exception for the given need. */
     public WouldBlockException(Need need) {
-        super("a command must be run again", null, false, false);
+        super("the command must be retried", null, false, false);
         this.need = need;
     }
 

@@ -1,10 +1,11 @@
 /**
- * Ordered rows of bytes in five column families: the port {@link io.cairn.engine.rows.RowStore} with what its signatures
- * need, and the list of changes that a batch makes ({@link io.cairn.engine.rows.RowChanges}).
+ * The row store: an ordered map of byte keys to byte values ("rows") in five column families. This package holds the
+ * interface {@link io.cairn.engine.rows.RowStore}, the types in its signatures, and the list of changes that a batch
+ * makes ({@link io.cairn.engine.rows.RowChanges}).
  *
- * <p>It knows no types of values, no expiry and no log. All of {@code engine} may use it. Behind it stand the packages inside:
- * {@code disk} and {@code memory} are the two stores, {@code rocks}, {@code buffer} and {@code cache} the parts of the one on disk,
- * and {@code bulk} makes the files of a whole one.
+ * <p>It knows nothing about value types, expiry or the WAL, and all of {@code engine} may use it. The subpackages
+ * {@code disk} and {@code memory} are the two implementations; {@code rocks}, {@code buffer} and {@code cache} are
+ * components of the disk store; {@code bulk} builds the files of a new store.
  */
 @NullMarked
 package io.cairn.engine.rows;

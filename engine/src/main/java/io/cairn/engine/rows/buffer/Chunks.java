@@ -9,8 +9,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Memory outside the heap for {@link Records}, in chunks that are used again: Java gives it back only after a collection of the whole heap, and a
- * page that is touched for the first time may take 25 us.
+ * A pool of off-heap chunks for {@link Records}. Chunks are reused because the JVM frees direct memory only after a
+ * full garbage collection, and because the first access to a page can take 25 microseconds.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -20,16 +20,16 @@ final class Chunks {
     private static final Logger LOG = LoggerFactory.getLogger(Chunks.class);
     private static final long RETRY_NANOS = TimeUnit.MINUTES.toNanos(1);
 
-    /** As many as two windows take at most; what a load has taken beyond that is left to Java. */
+    /** Holds at most what two memtables need. Additional chunks from a bulk load are left to the garbage collector. */
     private static final Deque<ByteBuffer> FREE = new LinkedBlockingDeque<>((int)
             Math.max(8, Math.min(168, Runtime.getRuntime().maxMemory() / 6 / BYTES)));
 
-    /** Java collects and waits for half a second before it refuses. */
+    /** Delays retries after a failure, because the JVM runs a GC and waits half a second before an allocation fails. */
     private static volatile long notBeforeNanos = System.nanoTime();
 
     private Chunks() {}
 
-    /** A chunk with any content; null if the system gives no more. */
+    /** Returns a chunk with arbitrary content, or null if direct memory is exhausted. */
     static @Nullable ByteBuffer take() {
         ByteBuffer used = FREE.pollFirst();
         return used == null ? allocate() : used;
@@ -39,7 +39,7 @@ final class Chunks {
         FREE.offerFirst(chunk);
     }
 
-    /** Has so many ready, for a thread that others wait for. */
+    /** Preallocates until {@code count} chunks are free, so that a committing thread does not have to allocate them. */
     static void prepare(int count) {
         for (int i = FREE.size(); i < count; i++) {
             ByteBuffer made = allocate();
@@ -54,7 +54,8 @@ final class Chunks {
             return System.nanoTime() - notBeforeNanos < 0 ? null : ByteBuffer.allocateDirect(BYTES);
         } catch (OutOfMemoryError e) {
             notBeforeNanos = System.nanoTime() + RETRY_NANOS;
-            LOG.warn("rows wait in the heap, and fewer of them reason=\"{}\"", e.getMessage());
+            LOG.warn(
+                    "cannot allocate direct memory; using smaller memtables on the heap reason=\"{}\"", e.getMessage());
             return null;
         }
     }

@@ -20,16 +20,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A copy of the write buffer's memory in files that nobody syncs. A start after a kill reads rows from there ten times as fast as their commands
- * would run again. Nothing else depends on it: wherever it ends, the write-ahead log leads on.
+ * A copy of the write buffer in files that are never synced. After a process crash, reading rows from it is ten times
+ * faster than replaying their commands. It is only an optimization: WAL replay continues wherever the journal ends.
  *
  * <pre>
- *   buffer-N := frame*                                  frames N, N + 1, ...; one file a window
- *   frame    := length(4) crc32c(4) what a seal gives   whole batches, see {@link Records}; the checksum covers the frame's number, too
+ *   buffer-N := frame*                               frames N, N + 1, ...; one file per memtable
+ *   frame    := length(4) crc32c(4) sealed records   complete batches, see {@link Records}
  * </pre>
  *
- * A start reads the frames behind the last one that was flushed, up to the first that is missing or damaged. A frame is left out if it is too
- * long or cannot be written; those of the next window count again once this one is flushed.
+ * <p>The checksum also covers the frame number. Recovery reads the frames after the last flushed one, up to the first
+ * that is missing or corrupt. A frame is omitted if it is too long or cannot be written; the frames of the next
+ * memtable become usable once the memtable with the gap is flushed.
  *
  * <p><i>Confined to the opening thread, then to the rows-journal thread.</i>
  */
@@ -38,13 +39,13 @@ public final class Journal {
     private static final String FILE = "buffer-";
     private static final int HEADER_BYTES = 8;
 
-    /** Java copies what is written from the heap, and keeps the memory for it. */
-    private static final int WRITTEN_AT_ONCE = 256 << 10;
+    /** Limits each write, because the JDK copies heap buffers into direct memory, which it then keeps. */
+    private static final int WRITE_CHUNK_BYTES = 256 << 10;
 
-    /** A start has a frame in the heap as a whole. */
+    /** Recovery reads each frame into the heap in one piece. */
     static final long FRAME_BYTES_MAX = 2 * Records.HEAP_BYTES_MAX;
 
-    /** What one seal of a window's records gave. */
+    /** The output of one {@link Records#seal} call on a memtable's records. */
     record Frame(long number, Records of, List<ByteBuffer> parts) {
         long bytes() {
             return parts.stream().mapToLong(ByteBuffer::remaining).sum();
@@ -53,18 +54,18 @@ public final class Journal {
 
     private final Path directory;
 
-    /** The first frame of each file, and its last. */
+    /** Maps the first frame number of each file to its last. */
     private final NavigableMap<Long, Long> files = new TreeMap<>();
 
-    private @Nullable Records written; // to the last file
-    private @Nullable FileChannel file; // null when a frame was left out
+    private @Nullable Records written; // the records that the newest file belongs to
+    private @Nullable FileChannel file; // null after a frame was omitted
     private boolean isFailing;
 
     Journal(Path directory) {
         this.directory = directory;
     }
 
-    /** Deletes the one in a directory. */
+    /** Deletes the journal files in a directory. */
     public static void delete(Path directory) throws IOException {
         for (long first : list(directory).keySet()) {
             Files.delete(directory.resolve(FILE + first));
@@ -84,7 +85,10 @@ public final class Journal {
         return found;
     }
 
-    /** Shows the frames that follow one, with their numbers, and deletes whatever else there is: other frames will have those numbers. */
+    /**
+     * Passes the frames after {@code flushed}, with their numbers, to the reader. Deletes all other frames, because
+     * their numbers will be reused.
+     */
     void read(long flushed, ObjLongConsumer<ByteBuffer> reader) {
         try {
             long last = flushed;
@@ -103,13 +107,13 @@ public final class Journal {
             }
         } catch (IOException e) {
             throw new StorageException(
-                    "files " + directory.resolve(FILE) + "* could not be read; they may be deleted, the log has all: "
-                            + e,
+                    "cannot read the journal files " + directory.resolve(FILE)
+                            + "*; they can be deleted, because the WAL holds all their data: " + e,
                     e);
         }
     }
 
-    /** Returns the number of the last whole frame, behind which the file ends from now on. */
+    /** Reads one file, truncates it after its last intact frame, and returns that frame's number. */
     private static long read(Path path, long first, long known, ObjLongConsumer<ByteBuffer> reader) throws IOException {
         try (RandomAccessFile in = new RandomAccessFile(path.toFile(), "rw")) {
             byte[] bytes = {};
@@ -144,7 +148,7 @@ public final class Journal {
         return (int) crc.getValue();
     }
 
-    /** Appends a frame, unless its window is flushed by now. */
+    /** Appends a frame, unless its memtable has already been flushed. */
     void append(Frame frame) {
         if (!frame.of().enter()) {
             return;
@@ -187,11 +191,11 @@ public final class Journal {
 
     private static void write(FileChannel out, ByteBuffer part) throws IOException {
         for (int at = 0; at < part.limit(); ) {
-            at += out.write(part.slice(at, Math.min(WRITTEN_AT_ONCE, part.limit() - at)));
+            at += out.write(part.slice(at, Math.min(WRITE_CHUNK_BYTES, part.limit() - at)));
         }
     }
 
-    /** Deletes the files of frames up to one that is flushed. */
+    /** Deletes the files that hold only frames up to the given flushed frame. */
     void flushed(long frame) {
         while (!files.isEmpty() && files.firstEntry().getValue() <= frame) {
             long first = files.pollFirstEntry().getKey();
@@ -209,13 +213,13 @@ public final class Journal {
     private void failed(Throwable cause) {
         if (!isFailing) {
             LOG.warn(
-                    "no copy of the write buffer is kept, a start after a kill takes longer reason=\"{}\"",
+                    "cannot write the write buffer journal; recovery after a crash will take longer reason=\"{}\"",
                     cause.toString());
         }
         isFailing = true;
     }
 
-    /** Writes no more to the last file. */
+    /** Closes the newest file. */
     void close() {
         FileChannel open = file;
         file = null;

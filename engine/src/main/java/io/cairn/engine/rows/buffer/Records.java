@@ -13,33 +13,35 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * Rows in the order in which they came, in {@link Chunks}, where they cost the garbage collector nothing.
+ * An append-only arena of rows in off-heap {@link Chunks}, where they cost the garbage collector nothing.
  *
  * <pre>
- *   record, at a multiple of 4:  changes(4) kind(1) key length(3) row length(4), -1 = deleted, room(4) key room
- *   kind                         bits 0-2: family, bit 3: new, bit 4: range, bit 5: held
- *   what a seal gives            number of the first held row(4) their count(4) (length(4) row)* record*
+ *   record (4-byte aligned)  changes(4) kind(1) key length(3) row length(4, -1 = deleted) capacity(4) key row
+ *   kind                     bits 0-2: family, bit 3: new, bit 4: range, bit 5: held
+ *   output of seal()         index of the first held row(4) held row count(4) (length(4) row)* record*
  * </pre>
  *
  * <ul>
- *   <li>A record is known by its <i>place</i>: the number of its chunk, and where it stands there.
- *   <li>A long row is not copied but <i>held</i> in the heap; its room has its number.
- *   <li>A record may be changed in place until it is {@linkplain #seal sealed}, so a hot row takes room once. Its count of changes is odd
- *       meanwhile, and a reader tries again.
- *   <li>Chunks go back when the records are {@linkplain #retire retired} and the last reader has left.
+ *   <li>A record is identified by its <i>address</i>, which combines the chunk number and the offset in the chunk.
+ *   <li>A long row is not copied but <i>held</i> by reference on the heap, and the record stores its index.
+ *   <li>A record may be updated in place until it is {@linkplain #seal sealed}, so a hot row takes space only once. The
+ *       change counter works as a seqlock: it is odd during an update, and readers retry.
+ *   <li>Chunks return to the pool when the records are {@linkplain #retire retired} and the last reader has left.
  * </ul>
  *
- * <p>One thread writes at a time, any number read. <i>Thread-safe.</i>
+ * <p>Supports one writer at a time and any number of readers. <i>Thread-safe.</i>
  */
 public final class Records {
-    /** So many bytes in the heap are enough for a flush: they survive collections of garbage, and everybody waits while they are copied. */
+    /**
+     * The heap usage that triggers a flush. Held rows survive garbage collections, and copying them pauses all threads.
+     */
     public static final long HEAP_BYTES_MAX =
             Math.max(1 << 20, Math.min(16 << 20, Runtime.getRuntime().maxMemory() / 64));
 
-    /** Of a kind: what is behind these records has no row of that key. */
+    /** Kind flag: no older layer has a row for this key. */
     static final int NEW = 8;
 
-    /** Of a kind: all rows are deleted from the key to what stands for the row. */
+    /** Kind flag: a range deletion from the key to the end key that is stored as the row. */
     static final int RANGE = 16;
 
     private static final int HELD = 32;
@@ -48,7 +50,7 @@ public final class Records {
     private static final VarHandle LONG = MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.BIG_ENDIAN);
     private static final int KIND_AT = 4;
     private static final int LENGTH_AT = 8;
-    private static final int ROOM_AT = 12;
+    private static final int CAPACITY_AT = 12;
     private static final int KEY_AT = 16;
     private static final int KIND_SHIFT = 24;
     private static final int NO_ROW = -1;
@@ -57,13 +59,13 @@ public final class Records {
     private static final int RETIRED = Integer.MIN_VALUE;
     private static final int COPIED_MAX = 128 << 10;
 
-    /** Where the chunk is in the heap, too. */
+    /** The longest row that is copied when the chunk itself is on the heap. */
     private static final int COPIED_IN_HEAP_MAX = 256;
 
-    /** Is shown the records of a seal. */
+    /** Receives the records of one sealed frame. */
     @FunctionalInterface
     interface Visitor {
-        /** The namespace counts for META alone. */
+        /** The namespace is meaningful only for META. */
         void record(Family family, boolean isRange, int namespace, byte[] key, byte[] row);
     }
 
@@ -72,30 +74,30 @@ public final class Records {
     private volatile ByteBuffer[] chunks = {};
     private volatile byte[][] held = {};
 
-    // For the writer.
-    private final List<ByteBuffer> unsealed = new ArrayList<>(); // of chunks that are full
-    private int end; // in the last chunk, as the next one
+    // Accessed only by the writer.
+    private final List<ByteBuffer> unsealed = new ArrayList<>(); // unsealed parts of full chunks
+    private int end; // offset in the last chunk, like sealedEnd
     private int sealedEnd;
-    private int sealedPlace;
+    private int sealedAddress;
     private int heldCount;
     private int sealedHeld;
     private long bytes;
     private long sealedBytes;
     private long heapBytes;
 
-    /** Records of which about so many bytes stand outside the heap, and the rest in it. */
+    /** Creates an arena that keeps about {@code directBytesMax} bytes off-heap and the rest on the heap. */
     public Records(long directBytesMax) {
         this.directBytesMax = directBytesMax;
     }
 
     // ---- the writer
 
-    /** Bytes of all records and held rows. */
+    /** The size of all records and held rows in bytes. */
     public long bytes() {
         return bytes;
     }
 
-    /** Those of them that take room in the heap. */
+    /** The part of {@link #bytes} that is on the heap. */
     public long heapBytes() {
         return heapBytes;
     }
@@ -104,7 +106,7 @@ public final class Records {
         return bytes - sealedBytes;
     }
 
-    /** Adds a record, with room for a row that is {@code spare} bytes longer; returns its place. */
+    /** Appends a record with capacity for {@code spare} additional row bytes, and returns its address. */
     int append(Family family, int kind, int namespace, byte[] key, byte[] row, int spare) {
         int nameAt = KEY_AT + (family == Family.META ? MetaKey.NAMESPACE_BYTES : 0);
         int rowAt = nameAt + key.length;
@@ -118,7 +120,7 @@ public final class Records {
         int at = end;
         chunk.putLong(at, (family.id() | kind | (holds ? HELD : 0)) << KIND_SHIFT | rowAt - KEY_AT);
         chunk.putInt(at + LENGTH_AT, row == RowChanges.DELETED ? NO_ROW : row.length);
-        chunk.putInt(at + ROOM_AT, size - rowAt);
+        chunk.putInt(at + CAPACITY_AT, size - rowAt);
         if (family == Family.META) {
             chunk.putInt(at + KEY_AT, namespace);
         }
@@ -165,12 +167,13 @@ public final class Records {
         return heldCount++;
     }
 
-    /** Changes the row of a record in place; false if that is sealed, or has no room for it. */
-    boolean replace(int place, byte[] row) {
-        ByteBuffer chunk = chunk(place);
-        int at = offset(place);
+    /** Updates a record's row in place. Returns false if the record is sealed or its capacity is too small. */
+    boolean replace(int address, byte[] row) {
+        ByteBuffer chunk = chunk(address);
+        int at = offset(address);
         boolean holds = (kind(chunk, at) & HELD) != 0;
-        if (place < sealedPlace || (holds ? row == RowChanges.DELETED : row.length > chunk.getInt(at + ROOM_AT))) {
+        if (address < sealedAddress
+                || (holds ? row == RowChanges.DELETED : row.length > chunk.getInt(at + CAPACITY_AT))) {
             return false;
         }
         int changes = chunk.getInt(at);
@@ -190,7 +193,7 @@ public final class Records {
         return true;
     }
 
-    /** What was added since the last call, which stays as it is from now on, in parts. */
+    /** Makes everything added since the last call immutable, and returns it as a list of buffers. */
     List<ByteBuffer> seal() {
         List<ByteBuffer> parts = new ArrayList<>();
         parts.add(number(sealedHeld));
@@ -202,7 +205,7 @@ public final class Records {
         cut();
         parts.addAll(unsealed);
         unsealed.clear();
-        sealedPlace = (Math.max(0, chunks.length - 1) << CHUNK_SHIFT) + Math.min(end, Chunks.BYTES) / Integer.BYTES;
+        sealedAddress = (Math.max(0, chunks.length - 1) << CHUNK_SHIFT) + Math.min(end, Chunks.BYTES) / Integer.BYTES;
         sealedBytes = bytes;
         return parts;
     }
@@ -211,7 +214,7 @@ public final class Records {
         return ByteBuffer.allocate(Integer.BYTES).putInt(0, number);
     }
 
-    /** Shows the records of a seal whose parts stand one behind the other. */
+    /** Visits the records in the concatenated output of one {@link #seal} call. */
     static void visit(ByteBuffer sealed, Visitor visitor) {
         int first = sealed.getInt();
         byte[][] rows = new byte[sealed.getInt()][];
@@ -219,7 +222,9 @@ public final class Records {
             rows[i] = new byte[sealed.getInt()];
             sealed.get(rows[i]);
         }
-        for (int at = sealed.position(); at < sealed.limit(); at = rowAt(sealed, at) + sealed.getInt(at + ROOM_AT)) {
+        for (int at = sealed.position();
+                at < sealed.limit();
+                at = rowAt(sealed, at) + sealed.getInt(at + CAPACITY_AT)) {
             int kind = kind(sealed, at);
             Family family = FAMILIES[kind & FAMILY_MASK];
             int nameAt = at + KEY_AT + (family == Family.META ? MetaKey.NAMESPACE_BYTES : 0);
@@ -235,9 +240,9 @@ public final class Records {
         }
     }
 
-    // ---- how long they last
+    // ---- reference counting
 
-    /** Keeps the records until {@link #leave}; false if they are retired. */
+    /** Keeps the records alive until {@link #leave}. Returns false if they are already retired. */
     boolean enter() {
         return readers.getAndUpdate(count -> count < 0 ? count : count + 1) >= 0;
     }
@@ -248,7 +253,7 @@ public final class Records {
         }
     }
 
-    /** Lets no reader in any more. Nothing is added afterwards. */
+    /** Rejects new readers, and frees the chunks after the last reader leaves. Nothing may be added afterwards. */
     public void retire() {
         if (readers.getAndUpdate(count -> count | RETIRED) == 0) {
             giveBack();
@@ -261,12 +266,12 @@ public final class Records {
 
     // ---- readers
 
-    private ByteBuffer chunk(int place) {
-        return chunks[place >>> CHUNK_SHIFT];
+    private ByteBuffer chunk(int address) {
+        return chunks[address >>> CHUNK_SHIFT];
     }
 
-    private static int offset(int place) {
-        return place * Integer.BYTES & Chunks.BYTES - 1;
+    private static int offset(int address) {
+        return address * Integer.BYTES & Chunks.BYTES - 1;
     }
 
     private static int kind(ByteBuffer chunk, int at) {
@@ -290,29 +295,29 @@ public final class Records {
         return bytes;
     }
 
-    boolean isNew(int place) {
-        return (kind(chunk(place), offset(place)) & NEW) != 0;
+    boolean isNew(int address) {
+        return (kind(chunk(address), offset(address)) & NEW) != 0;
     }
 
-    int keyLength(int place) {
-        return keyLength(chunk(place), offset(place));
+    int keyLength(int address) {
+        return keyLength(chunk(address), offset(address));
     }
 
-    /** Length of the row; negative if the record deletes it. */
-    int rowLength(int place) {
-        return chunk(place).getInt(offset(place) + LENGTH_AT);
+    /** The length of the row, or a negative number for a deletion. */
+    int rowLength(int address) {
+        return chunk(address).getInt(offset(address) + LENGTH_AT);
     }
 
-    /** The whole key. */
-    byte[] key(int place) {
-        return copy(chunk(place), offset(place) + KEY_AT, keyLength(place));
+    /** The full key, including the namespace for META. */
+    byte[] key(int address) {
+        return copy(chunk(address), offset(address) + KEY_AT, keyLength(address));
     }
 
     /** The row, or {@link RowChanges#DELETED}. */
-    @SuppressWarnings("ThreadPriorityCheck") // the writer is about to finish, if it only gets to run
-    byte[] row(int place) {
-        ByteBuffer chunk = chunk(place);
-        int at = offset(place);
+    @SuppressWarnings("ThreadPriorityCheck") // the writer needs only a moment of CPU time to finish
+    byte[] row(int address) {
+        ByteBuffer chunk = chunk(address);
+        int at = offset(address);
         int rowAt = rowAt(chunk, at);
         while (true) {
             int changes = chunk.getInt(at);
@@ -328,10 +333,10 @@ public final class Records {
         }
     }
 
-    /** Makes two buffers hold key and row of a record that changes no more. */
-    void copy(int place, ByteBuffer key, ByteBuffer row) {
-        ByteBuffer chunk = chunk(place);
-        int at = offset(place);
+    /** Copies the key and row of a record that no longer changes into two buffers. */
+    void copy(int address, ByteBuffer key, ByteBuffer row) {
+        ByteBuffer chunk = chunk(address);
+        int at = offset(address);
         int keyLength = keyLength(chunk, at);
         int rowLength = chunk.getInt(at + LENGTH_AT);
         key.limit(keyLength).position(0).put(0, chunk, at + KEY_AT, keyLength);
@@ -343,29 +348,31 @@ public final class Records {
         }
     }
 
-    /** Looks at the beginning of a record, so that it comes from main memory beside others; the result means nothing. */
-    int touch(int place, int lines) {
-        ByteBuffer chunk = chunk(place);
+    /** Prefetches the start of a record, so that several cache misses can overlap. The result is meaningless. */
+    int touch(int address, int lines) {
+        ByteBuffer chunk = chunk(address);
         int seen = 0;
         for (int i = 0; i < lines; i++) {
-            seen += chunk.get(Math.min(offset(place) + i * LINE_BYTES, chunk.capacity() - 1));
+            seen += chunk.get(Math.min(offset(address) + i * LINE_BYTES, chunk.capacity() - 1));
         }
         return seen;
     }
 
-    /** Eight bytes of the key from {@code from} on, as a number; what lies behind its end counts as zero. */
-    long word(int place, int from) {
-        ByteBuffer chunk = chunk(place);
-        int at = offset(place);
+    /**
+     * Eight key bytes starting at {@code from}, as a big-endian number that is padded with zeros after the key's end.
+     */
+    long word(int address, int from) {
+        ByteBuffer chunk = chunk(address);
+        int at = offset(address);
         int length = keyLength(chunk, at);
         if (length - from >= Long.BYTES) {
             return chunk.getLong(at + KEY_AT + from);
         }
-        // What ends with the key may begin in the header.
+        // The word that ends at the key's end may start in the record header, which the shift discards.
         return from >= length ? 0 : chunk.getLong(at + KEY_AT + length - Long.BYTES) << Byte.SIZE * (from - length);
     }
 
-    /** Compares the keys of two records, which are known to be equal before {@code from}. */
+    /** Compares the keys of two records, which are known to be equal before offset {@code from}. */
     int compare(int left, int right, int from) {
         int leftLength = keyLength(left);
         int rightLength = keyLength(right);
@@ -378,11 +385,11 @@ public final class Records {
         return Integer.compare(leftLength, rightLength);
     }
 
-    /** Compares a record's key, from one of its bytes on, with another key. */
-    int compare(int place, int from, byte[] key) {
-        ByteBuffer chunk = chunk(place);
-        int at = offset(place) + KEY_AT + from;
-        int length = keyLength(chunk, offset(place)) - from;
+    /** Compares a record's key, starting at offset {@code from}, with another key. */
+    int compare(int address, int from, byte[] key) {
+        ByteBuffer chunk = chunk(address);
+        int at = offset(address) + KEY_AT + from;
+        int length = keyLength(chunk, offset(address)) - from;
         int common = Math.min(length, key.length);
         int i = 0;
         while (i <= common - Long.BYTES && chunk.getLong(at + i) == (long) LONG.get(key, i)) {

@@ -16,46 +16,53 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The rows of one family among some {@link Records}. Each key has an <i>entry</i>, numbered as keys come, with the place of its newest record.
+ * An index over the rows of one column family in a {@link Records} arena. Each key has an <i>entry</i>, numbered in
+ * insertion order, that holds the address of its newest record.
  *
  * <ul>
- *   <li>Rows that were {@linkplain #put put} are found by their hashes. Those of a load are only {@linkplain #add added}: nobody looks for them.
- *   <li>Their order is made as far as cursors ask for it, as sorted <i>runs</i> of entries. What came since the last cursor is sorted together with
- *       the runs before it that are not twice as long; long runs only when there are many. So there are few runs, and a table that no cursor asks is sorted once, at its end.
+ *   <li>Rows that are {@linkplain #put put} are indexed by hash. The rows of a bulk load are only
+ *       {@linkplain #add added}, because they are never looked up.
+ *   <li>Entries are sorted lazily, when a cursor is opened, into sorted <i>runs</i>. New entries are sorted together
+ *       with preceding runs that are at most twice as long; long runs are merged only when there are many. This keeps
+ *       the number of runs small, and a table without cursors is sorted only once, when it is flushed.
  * </ul>
  *
- * <p>One thread writes at a time, any number read: a row that was put before a reader began is found. <i>Thread-safe.</i>
+ * <p>Supports one writer at a time and any number of readers. A reader finds every row that was put before the read
+ * began. <i>Thread-safe.</i>
  */
 public final class Table {
     private static final VarHandle INTS = MethodHandles.arrayElementVarHandle(int[].class);
-    private static final int ENTRIES_LEAST = 64;
+    private static final int MIN_ENTRIES = 64;
 
-    /** An event loop sorts so many entries at most, in a third of a millisecond. */
-    private static final int SORTED_AT_ONCE = 1 << 13;
+    /** The maximum number of entries that an event loop may sort, which takes about a third of a millisecond. */
+    private static final int NONBLOCKING_SORT_MAX = 1 << 13;
 
     private static final int RUNS_MAX = 20;
 
     private final Family family;
     private final Records records;
     private final AtomicReference<int[][]> runs = new AtomicReference<>(new int[0][]);
-    private volatile int[] places;
+    private volatile int[] addresses;
 
-    /** Twice as many as there may be entries. Each has the upper bits of a hash, and below them the entry plus one; 0 is free. */
+    /**
+     * An open-addressing hash table with twice the entry capacity. A slot holds the upper bits of the hash and, below
+     * them, the entry number plus one; 0 means empty.
+     */
     private volatile int[] slots = {};
 
     private volatile int size;
 
-    // For the writer.
+    // Accessed only by the writer.
     private int[] hashes = {};
     private int count;
     private long bytes;
-    private int unused; // kept, so that looking is not optimised away
+    private int unused; // keeps the prefetching from being optimized away
 
-    /** An empty one, for about so many keys. */
+    /** Creates an empty table sized for about {@code keys} keys. */
     public Table(Family family, Records records, int keys) {
         this.family = family;
         this.records = records;
-        this.places = new int[Integer.highestOneBit(2 * Math.max(ENTRIES_LEAST, keys) - 1)];
+        this.addresses = new int[Integer.highestOneBit(2 * Math.max(MIN_ENTRIES, keys) - 1)];
     }
 
     public Family family() {
@@ -66,24 +73,27 @@ public final class Table {
         return records;
     }
 
-    /** Keys. */
+    /** The number of keys. */
     public int size() {
         return size;
     }
 
-    /** About the bytes of keys and rows that a file would have. For the writer, or when nothing is written any more. */
+    /**
+     * The approximate size of the keys and rows in an SST file. Only the writer may call this until writing has
+     * finished.
+     */
     public long bytes() {
         return bytes;
     }
 
     // ---- the writer
 
-    /** Adds the row of a key that has none here, and that {@link #find} is not asked for. */
+    /** Adds a row without indexing it. The key must be new to this table, and {@link #find} will not return it. */
     public void add(int namespace, byte[] key, byte[] row) {
-        if (count == places.length) {
-            places = Arrays.copyOf(places, 2 * count);
+        if (count == addresses.length) {
+            addresses = Arrays.copyOf(addresses, 2 * count);
         }
-        places[count++] = records.append(family, 0, namespace, key, row, 0);
+        addresses[count++] = records.append(family, 0, namespace, key, row, 0);
         bytes += key.length + (long) row.length;
         size = count;
     }
@@ -92,12 +102,12 @@ public final class Table {
     void put(RowChanges changes) {
         int[] table = slots;
         for (int i = 0; i < changes.size() && table.length > 0; i++) {
-            unused += table[changes.hash(i) & table.length - 1]; // all come from main memory side by side
+            unused += table[changes.hash(i) & table.length - 1]; // prefetch, so that the cache misses overlap
         }
         for (int i = 0; i < changes.size() && table.length > 0; i++) {
             int slot = table[changes.hash(i) & table.length - 1];
             if (slot != 0 && ((slot ^ changes.hash(i)) & -table.length) == 0) {
-                unused += records.touch(places[(slot & table.length - 1) - 1], 1);
+                unused += records.touch(addresses[(slot & table.length - 1) - 1], 1);
             }
         }
         for (int i = 0; i < changes.size(); i++) {
@@ -106,14 +116,17 @@ public final class Table {
         publish();
     }
 
-    /** Has cursors see what was put. */
+    /** Makes the rows put so far visible to cursors. */
     void publish() {
         if (size != count) {
             size = count;
         }
     }
 
-    /** Puts a row, or {@link RowChanges#DELETED}, over what the key had; {@code isNew}: no row of the key can be read before. */
+    /**
+     * Puts a row or {@link RowChanges#DELETED}, replacing the key's previous row. {@code isNew} means that no older row
+     * of the key is readable.
+     */
     void put(int hash, int namespace, byte[] key, byte[] row, boolean isNew) {
         if (count == hashes.length) {
             grow();
@@ -123,34 +136,35 @@ public final class Table {
         int at = hash & mask;
         for (; table[at] != 0; at = at + 1 & mask) {
             int entry = (table[at] & mask) - 1;
-            if (((table[at] ^ hash) & ~mask) == 0 && isOf(places[entry], namespace, key)) {
+            if (((table[at] ^ hash) & ~mask) == 0 && hasKey(addresses[entry], namespace, key)) {
                 replace(entry, namespace, key, row);
                 return;
             }
         }
         hashes[count] = hash;
-        places[count++] = records.append(family, isNew ? Records.NEW : 0, namespace, key, row, 0);
+        addresses[count++] = records.append(family, isNew ? Records.NEW : 0, namespace, key, row, 0);
         bytes += key.length + (long) row.length;
         INTS.setRelease(table, at, hash & ~mask | count);
     }
 
     private void replace(int entry, int namespace, byte[] key, byte[] row) {
-        int place = places[entry];
-        int before = Math.max(0, records.rowLength(place));
+        int address = addresses[entry];
+        int before = Math.max(0, records.rowLength(address));
         bytes += row.length - before;
-        if (!records.replace(place, row)) {
-            int spare = before > 0 && row.length > before ? row.length / 2 : 0; // what has grown goes on growing
-            int kind = records.isNew(place) ? Records.NEW : 0;
-            INTS.setRelease(places, entry, records.append(family, kind, namespace, key, row, spare));
+        if (!records.replace(address, row)) {
+            // A row that has grown will probably grow again.
+            int spare = before > 0 && row.length > before ? row.length / 2 : 0;
+            int kind = records.isNew(address) ? Records.NEW : 0;
+            INTS.setRelease(addresses, entry, records.append(family, kind, namespace, key, row, spare));
         }
     }
 
     private void grow() {
-        if (count == places.length) {
-            places = Arrays.copyOf(places, 2 * count);
+        if (count == addresses.length) {
+            addresses = Arrays.copyOf(addresses, 2 * count);
         }
-        hashes = Arrays.copyOf(hashes, places.length);
-        int[] larger = new int[2 * places.length];
+        hashes = Arrays.copyOf(hashes, addresses.length);
+        int[] larger = new int[2 * addresses.length];
         int mask = larger.length - 1;
         for (int entry = 0; entry < count; entry++) {
             int at = hashes[entry] & mask;
@@ -164,27 +178,30 @@ public final class Table {
 
     // ---- readers
 
-    private boolean isOf(int place, int namespace, byte[] key) {
+    private boolean hasKey(int address, int namespace, byte[] key) {
         return family == Family.META
-                ? (int) (records.word(place, 0) >>> Integer.SIZE) == namespace
-                        && records.compare(place, MetaKey.NAMESPACE_BYTES, key) == 0
-                : records.compare(place, 0, key) == 0;
+                ? (int) (records.word(address, 0) >>> Integer.SIZE) == namespace
+                        && records.compare(address, MetaKey.NAMESPACE_BYTES, key) == 0
+                : records.compare(address, 0, key) == 0;
     }
 
-    /** The key's row, {@link RowChanges#DELETED}, or null if the key has no entry or the records are retired. */
+    /**
+     * Returns the key's row or {@link RowChanges#DELETED}, or null if the key has no entry or the records are retired.
+     */
     byte @Nullable [] find(int hash, int namespace, byte[] key) {
         int[] table = slots;
         int mask = table.length - 1;
         for (int at = hash & mask; table.length > 0; at = at + 1 & mask) {
-            int slot = (int) INTS.getAcquire(table, at); // once: one that was free may be another key's a moment later
+            // Read once: an empty slot may be taken by another key at any time.
+            int slot = (int) INTS.getAcquire(table, at);
             if (slot == 0) {
                 break;
             }
             if (((slot ^ hash) & ~mask) == 0 && records.enter()) {
                 try {
-                    int place = (int) INTS.getAcquire(places, (slot & mask) - 1);
-                    if (isOf(place, namespace, key)) {
-                        return records.row(place);
+                    int address = (int) INTS.getAcquire(addresses, (slot & mask) - 1);
+                    if (hasKey(address, namespace, key)) {
+                        return records.row(address);
                     }
                 } finally {
                     records.leave();
@@ -195,9 +212,10 @@ public final class Table {
     }
 
     /**
-     * Adds cursors over the rows of a range that were put before the call; no key is in two of them. None if the records are retired.
+     * Adds cursors over the rows in a range that were put before the call. No key appears in two of them. Adds none if
+     * the records are retired.
      *
-     * @throws WouldBlockException if the thread may not wait, and there is much to sort
+     * @throws WouldBlockException if there is much to sort and the thread must not block
      */
     void cursors(byte[] from, byte @Nullable [] to, boolean mayWait, List<RowCursor> into) {
         if (size == 0 || !records.enter()) {
@@ -205,10 +223,10 @@ public final class Table {
         }
         try {
             int[][] sorted = runs(mayWait);
-            int[] known = places; // of all entries that are in a run
+            int[] known = addresses; // read after the runs, so it covers all their entries
             for (int[] run : sorted) {
-                Run all = new Run(records, known, run);
-                Run part = all.within(from, to);
+                SortedRun all = new SortedRun(records, known, run);
+                SortedRun part = all.within(from, to);
                 if (part != null) {
                     into.add(part);
                 }
@@ -225,18 +243,21 @@ public final class Table {
         if (unsorted == 0) {
             return known;
         }
-        if (unsorted <= SORTED_AT_ONCE && known.length < RUNS_MAX) {
-            int[][] more = extended(known, wanted, 0, 2, SORTED_AT_ONCE);
+        if (unsorted <= NONBLOCKING_SORT_MAX && known.length < RUNS_MAX) {
+            int[][] more = extended(known, wanted, 0, 2, NONBLOCKING_SORT_MAX);
             runs.compareAndSet(known, more);
             return more;
         }
         if (!mayWait) {
             throw WouldBlockException.INSTANCE;
         }
-        return sort(SORTED_AT_ONCE);
+        return sort(NONBLOCKING_SORT_MAX);
     }
 
-    /** Sorts what is in no run, with all runs of up to so many entries; one thread at a time, so that others find it done. */
+    /**
+     * Sorts the unsorted entries together with all runs of up to {@code absorbed} entries. Synchronized so that
+     * concurrent callers do not repeat the work.
+     */
     private synchronized int[][] sort(int absorbed) {
         int[][] known = Objects.requireNonNull(runs.get());
         int[][] more = extended(known, size, absorbed, known.length < RUNS_MAX ? 0 : 2, Integer.MAX_VALUE);
@@ -244,7 +265,10 @@ public final class Table {
         return more;
     }
 
-    /** With a last run up to an entry. It takes in those before it that are short, or at most so many times as long, while it stays short enough. */
+    /**
+     * Returns the runs with a new last run that ends at entry {@code to}. It absorbs preceding runs that have at most
+     * {@code absorbed} entries or are at most {@code times} its length, as long as it stays within {@code longest}.
+     */
     private int[][] extended(int[][] known, int to, int absorbed, long times, int longest) {
         int kept = known.length;
         int from = entries(known, kept);
@@ -260,9 +284,9 @@ public final class Table {
             return known;
         }
         int[][] more = Arrays.copyOf(known, kept + 1);
-        int[] now = places;
+        int[] now = addresses;
         VarHandle.acquireFence();
-        more[kept] = KeyOrder.of(records, now, from, to);
+        more[kept] = KeySorter.of(records, now, from, to);
         return more;
     }
 
@@ -274,11 +298,14 @@ public final class Table {
         return entries;
     }
 
-    /** All rows but those of some ranges, when nothing is written any more. The cursor need not be closed, and lasts as long as the records. */
-    public Run sorted(List<RowRange> without) {
+    /**
+     * Returns all rows in order, except those in the given ranges. Valid only once the table is no longer written. The
+     * cursor need not be closed, and is valid as long as the records are.
+     */
+    public SortedRun sorted(List<RowRange> without) {
         int[][] one = sort(Integer.MAX_VALUE);
         int[] entries = one.length == 0 ? new int[0] : one[0];
-        Run all = new Run(records, places, entries);
+        SortedRun all = new SortedRun(records, addresses, entries);
         BitSet kept = new BitSet();
         kept.set(0, entries.length);
         for (RowRange range : without) {
@@ -288,6 +315,7 @@ public final class Table {
         }
         return kept.cardinality() == entries.length
                 ? all
-                : new Run(records, places, kept.stream().map(at -> entries[at]).toArray());
+                : new SortedRun(
+                        records, addresses, kept.stream().map(at -> entries[at]).toArray());
     }
 }

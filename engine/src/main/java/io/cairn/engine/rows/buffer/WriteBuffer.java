@@ -25,117 +25,122 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Rows that are written and in no file of RocksDB's yet: the store's only memtable.
+ * Holds rows that are committed but not yet in an SST file. It takes the place of RocksDB's own memtables.
  *
  * <ul>
- *   <li>The <i>active</i> {@link Window} takes what is written. When it is full it is <i>frozen</i>, and the thread {@code rows-flush} has it made
- *       durable as one, while the next one fills. So a crash takes whole batches, the latest first.
- *   <li>Readers look into both, and only then into RocksDB: a window is left only after RocksDB has it.
- *   <li>Every few megabytes, or after a quarter of a second, the thread {@code rows-journal} copies what is new to the {@link Journal}.
- *   <li>{@link #add} never waits for the disk, since its caller holds locks. Writers wait before they take any, while {@link #isBehind} says so
- *       ({@link Pace}); what was under way by then is added still.
- *   <li>A window that there is no room for, on the disk or in memory, stays and is tried again; meanwhile {@link #requireRoom} refuses writes if the
- *       disk is full and so is the next window. If a window cannot be flushed for another reason it stays readable, and every later write fails.
+ *   <li>Writes go to the <i>active</i> {@link Memtable}. When it is full it is <i>frozen</i>, and the {@code rows-flush}
+ *       thread flushes it atomically while the next one fills. A crash therefore loses only complete batches, newest
+ *       first.
+ *   <li>Readers check both memtables before RocksDB. A memtable is released only after RocksDB has its rows.
+ *   <li>Every few megabytes, or after a quarter of a second, the {@code rows-journal} thread copies new records to the
+ *       {@link Journal}.
+ *   <li>{@link #add} never waits for the disk, because its caller holds locks. Instead, writers wait before they take
+ *       any lock while {@link #isBehind} is true (see {@link WriteThrottle}). Batches that are already in progress are still
+ *       added.
+ *   <li>If a flush fails for lack of disk space or memory, the memtable is kept and the flush is retried. If the disk
+ *       is full and the next memtable fills too, {@link #requireRoom} rejects writes. If a flush fails for any other
+ *       reason, the memtable stays readable and all later writes fail.
  * </ul>
  *
  * <p><i>Thread-safe.</i>
  */
 public final class WriteBuffer {
     private static final Logger LOG = LoggerFactory.getLogger(WriteBuffer.class);
-    private static final long LOOK_AGAIN_NANOS = 250_000_000;
-    private static final int SHORTAGES_MAX = 40;
+    private static final long POLL_NANOS = 250_000_000;
+    private static final int OUT_OF_MEMORY_RETRIES = 40;
 
-    /** Rows that are written again within so many bytes take room once. */
+    /** The size of a journal frame. A row that is rewritten within one frame takes space only once. */
     private static final long FRAME_BYTES = Journal.FRAME_BYTES_MAX / 8;
 
-    /** Where windows go. */
+    /** The destination of flushes. */
     @FunctionalInterface
     public interface Target {
         /**
-         * Makes all of a window durable and readable, as one. If that fails it is called for the same window again, or never.
+         * Atomically makes all of a memtable durable and readable. After a failure, the next call, if any, passes the
+         * same memtable.
          *
-         * @param progress is told now and then which part of it is done
+         * @param progress periodically receives the fraction that is done
          */
-        void flush(Window window, DoubleConsumer progress);
+        void flush(Memtable memtable, DoubleConsumer progress);
 
-        /** How many bytes of rows it takes a second; 0 for any number. */
+        /** The write rate that the target currently accepts, in bytes per second; 0 means unlimited. */
         default long bytesPerSecond() {
             return 0;
         }
     }
 
-    private record Windows(Window active, @Nullable Window frozen) {}
+    private record Memtables(Memtable active, @Nullable Memtable frozen) {}
 
     private final Target target;
-    private final long windowBytes;
+    private final long memtableBytes;
     private final long frameBytes;
     private final Journal journal;
-    private final Pace pace = new Pace();
+    private final WriteThrottle throttle = new WriteThrottle();
     private final Queue<Journal.Frame> frames = new ConcurrentLinkedQueue<>();
-    private final Thread flusher = new Thread(this::flushAsTheyFill, "rows-flush");
-    private final Thread copier = new Thread(this::copyAsTheyCome, "rows-journal");
+    private final Thread flusher = new Thread(this::runFlusher, "rows-flush");
+    private final Thread journalWriter = new Thread(this::runJournalWriter, "rows-journal");
     private final ReentrantLock flushing = new ReentrantLock();
-    private final ReentrantLock adding = new ReentrantLock(); // taken last
-    private volatile Windows windows;
-    private volatile boolean isDue; // the active window
+    private final ReentrantLock adding = new ReentrantLock(); // last in the lock order
+    private volatile Memtables memtables;
+    private volatile boolean isFlushDue; // the active memtable should be flushed
     private volatile boolean isUnsealed;
     private volatile long excessBytes;
     private volatile long flushedFrame;
     private volatile @Nullable StorageException failure;
-    private volatile @Nullable StoreFullException fullDisk; // why the frozen window waits
+    private volatile @Nullable StoreFullException fullDisk; // why the frozen memtable cannot be flushed
     private volatile boolean closed;
     private long lastFrame; // guarded by adding
-    private int shortages; // of memory, one after another: others may take it only for a while; guarded by flushing
+    private int outOfMemoryFailures; // consecutive out-of-memory failures, which may be temporary; guarded by flushing
 
     /**
-     * Begins with what the journal in a directory has.
+     * Creates a write buffer and recovers its content from the journal in a directory.
      *
-     * @param flushedFrame {@link Window#lastFrame} of the last window that the target has; 0 if there was none
+     * @param flushedFrame {@link Memtable#lastFrame} of the last memtable that the target holds, or 0 if there is none
      */
-    public WriteBuffer(Target target, long windowBytes, Path directory, long flushedFrame) {
+    public WriteBuffer(Target target, long memtableBytes, Path directory, long flushedFrame) {
         this.target = target;
-        this.windowBytes = windowBytes;
-        this.frameBytes = Math.min(FRAME_BYTES, windowBytes / 4);
+        this.memtableBytes = memtableBytes;
+        this.frameBytes = Math.min(FRAME_BYTES, memtableBytes / 4);
         this.flushedFrame = flushedFrame;
         this.lastFrame = flushedFrame;
-        this.windows = new Windows(new Window(windowBytes, null), null);
+        this.memtables = new Memtables(new Memtable(memtableBytes, null), null);
         this.journal = new Journal(directory);
         journal.read(flushedFrame, this::recover);
-        windows.active.records.seal();
-        look();
-        for (Thread thread : List.of(flusher, copier)) {
+        memtables.active.records.seal();
+        updateFillLevel();
+        for (Thread thread : List.of(flusher, journalWriter)) {
             thread.setDaemon(true);
             thread.start();
         }
     }
 
     private void recover(ByteBuffer frame, long number) {
-        Window active = windows.active;
-        if (active.fill() >= 1 && windows.frozen == null) {
+        Memtable active = memtables.active;
+        if (active.fill() >= 1 && memtables.frozen == null) {
             active.lastFrame = lastFrame;
-            windows = new Windows(new Window(windowBytes, active), active);
+            memtables = new Memtables(new Memtable(memtableBytes, active), active);
         }
-        windows.active.add(frame);
+        memtables.active.add(frame);
         lastFrame = number;
     }
 
     // ---- readers
 
-    /** The key's row, {@link RowChanges#DELETED}, or null if RocksDB has what counts. */
+    /** Returns the key's row or {@link RowChanges#DELETED}, or null if the caller must look in RocksDB. */
     public byte @Nullable [] find(Family family, int hash, int namespace, byte[] key) {
-        Windows now = windows;
-        Window frozen = now.frozen;
+        Memtables now = memtables;
+        Memtable frozen = now.frozen;
         byte[] row = now.active.table(family).find(hash, namespace, key);
         return row != null || frozen == null ? row : frozen.table(family).find(hash, namespace, key);
     }
 
     /**
-     * Cursors over the rows of a range, to be laid over RocksDB's, those of the newer window first. A cursor that is opened there afterwards misses
-     * none; what is flushed meanwhile is found in both places, which makes no difference.
+     * Returns cursors over a range, newest memtable first, to be merged over a RocksDB cursor. If that cursor is opened
+     * afterwards, no row is missed. Rows that are flushed in between appear in both, which is harmless.
      */
     public List<RowCursor> cursors(Family family, byte[] from, byte @Nullable [] to, boolean mayWait) {
-        Windows now = windows;
-        Window frozen = now.frozen;
+        Memtables now = memtables;
+        Memtable frozen = now.frozen;
         List<RowCursor> cursors = new ArrayList<>();
         try {
             now.active.table(family).cursors(from, to, mayWait, cursors);
@@ -149,122 +154,122 @@ public final class WriteBuffer {
         return cursors;
     }
 
-    /** Grows with each flush, before the rows of that are not found here any more. */
+    /** The last flushed frame. It increases with each flush, before the flushed rows disappear from this buffer. */
     public long flushedFrame() {
         return flushedFrame;
     }
 
-    /** Whether it has rows of a family. */
+    /** Whether the buffer has any rows of a column family. */
     public boolean hasRows(Family family) {
-        Windows now = windows;
-        Window frozen = now.frozen;
+        Memtables now = memtables;
+        Memtable frozen = now.frozen;
         return now.active.table(family).size() > 0
                 || frozen != null && frozen.table(family).size() > 0;
     }
 
-    /** Bytes of the heap that rows take beyond what windows should have, as they do with large values. */
+    /** The heap that memtables use beyond their normal limit, as happens with large values. */
     public long excessBytes() {
         return excessBytes;
     }
 
-    /** Adds its figures to those of RocksDB. */
+    /** Adds this buffer's statistics to RocksDB's. */
     public void stats(Map<String, Long> stats) {
-        Windows now = windows;
-        Window frozen = now.frozen;
+        Memtables now = memtables;
+        Memtable frozen = now.frozen;
         long bytes = now.active.records.bytes() + (frozen == null ? 0 : frozen.records.bytes());
         stats.put("pending_rows", (long) now.active.rows() + (frozen == null ? 0 : frozen.rows()));
         stats.merge("memtable_bytes", bytes, Long::sum);
         stats.merge("running_flushes", isFlushing() ? 1L : 0L, Math::max);
-        stats.merge("stall_micros", pace.stalledMicros(), Long::sum);
+        stats.merge("stall_micros", throttle.stalledMicros(), Long::sum);
     }
 
     // ---- writers
 
-    /** Adds a batch; it is visible when the call returns. */
+    /** Adds a batch, which is visible when the call returns. */
     public void add(BatchRows batch) {
-        change(window -> window.add(batch), batch.bytes());
+        change(memtable -> memtable.add(batch), batch.bytes());
     }
 
-    /** Has all rows of some ranges deleted when the window is flushed. */
+    /** Schedules ranges for deletion when the active memtable is flushed. */
     public void drop(List<RowRange> ranges) {
-        change(window -> ranges.forEach(window::drop), 0);
+        change(memtable -> ranges.forEach(memtable::drop), 0);
     }
 
-    private void change(Consumer<Window> change, long bytes) {
+    private void change(Consumer<Memtable> change, long bytes) {
         adding.lock();
         try {
-            requireSound();
-            Window active = windows.active;
+            requireUsable();
+            Memtable active = memtables.active;
             try {
                 change.accept(active);
             } catch (RuntimeException | Error e) {
-                throw failed(e); // half a batch must not become durable
+                throw failed(e); // a partial batch must never become durable
             }
             if (active.records.unsealedBytes() >= frameBytes) {
                 seal();
             } else if (!isUnsealed) {
                 isUnsealed = true;
-                LockSupport.unpark(copier);
+                LockSupport.unpark(journalWriter);
             }
-            pace.added(bytes);
-            look();
+            throttle.added(bytes);
+            updateFillLevel();
         } finally {
             adding.unlock();
         }
     }
 
-    /** Draws the conclusions from how full the windows are. */
-    private void look() {
-        Window frozen = windows.frozen;
-        Window active = windows.active;
+    /** Updates the throttle and the excess heap from the memtables' fill levels, and triggers a flush if one is due. */
+    private void updateFillLevel() {
+        Memtable frozen = memtables.frozen;
+        Memtable active = memtables.active;
         double fill = active.fill();
-        pace.filled(fill);
-        long excess = excess(active) + (frozen == null ? 0 : 2 * excess(frozen)); // and as RocksDB takes it
+        throttle.filled(fill);
+        long excess = excess(active) + (frozen == null ? 0 : 2 * excess(frozen)); // twice: RocksDB copies it
         if (excess != excessBytes) {
             excessBytes = excess;
         }
-        if (fill >= 1 && !isDue) {
-            due();
+        if (fill >= 1 && !isFlushDue) {
+            requestFlush();
         }
     }
 
-    private void due() {
-        isDue = true;
+    private void requestFlush() {
+        isFlushDue = true;
         LockSupport.unpark(flusher);
     }
 
-    private static long excess(Window window) {
-        return Math.max(0, window.records.heapBytes() - Records.HEAP_BYTES_MAX);
+    private static long excess(Memtable memtable) {
+        return Math.max(0, memtable.records.heapBytes() - Records.HEAP_BYTES_MAX);
     }
 
     /**
-     * Asked before a change is logged.
+     * Called before a change is appended to the WAL.
      *
-     * @throws StoreFullException if the disk is full and so is the memory for rows that wait
+     * @throws StoreFullException if both the disk and the memtables are full
      */
     public void requireRoom() {
         StoreFullException cause = fullDisk;
-        if (cause != null && isDue) {
+        if (cause != null && isFlushDue) {
             throw new StoreFullException(
                     Refusal.DISK_FULL.text() + ": " + cause.getMessage()
-                            + ". They come back by themselves when there is space.",
+                            + ". Writes resume automatically when space is available.",
                     cause);
         }
     }
 
-    /** Why no window can be flushed any more, or null. */
+    /** The failure that permanently stopped flushing, or null. */
     public @Nullable StorageException failure() {
         return failure;
     }
 
-    /** Whether rows come faster than they leave: a writer that holds no lock yet waits until this is over. */
+    /** Whether rows arrive faster than they are flushed. A writer that holds no lock yet waits until this is false. */
     public boolean isBehind() {
-        return pace.isBehind() && canCatchUp();
+        return throttle.isBehind() && canCatchUp();
     }
 
-    /** The same a little earlier, for writers that give way to clients. */
+    /** Like {@link #isBehind}, but true slightly earlier, for background writers that yield to clients. */
     public boolean isNearlyBehind() {
-        return pace.isNearlyBehind() && canCatchUp();
+        return throttle.isNearlyBehind() && canCatchUp();
     }
 
     private boolean canCatchUp() {
@@ -274,20 +279,20 @@ public final class WriteBuffer {
     // ---- the journal
 
     private void seal() {
-        Records records = windows.active.records;
+        Records records = memtables.active.records;
         if (records.unsealedBytes() > 0) {
             Journal.Frame frame = new Journal.Frame(++lastFrame, records, records.seal());
             frames.add(frame);
             if (frame.bytes() > Journal.FRAME_BYTES_MAX) {
-                due(); // the journal ends here
+                requestFlush(); // the journal omits this frame, so it has a gap until the flush
             }
-            LockSupport.unpark(copier);
+            LockSupport.unpark(journalWriter);
         }
         isUnsealed = false;
     }
 
-    private void copyAsTheyCome() {
-        long sealNanos = System.nanoTime() + LOOK_AGAIN_NANOS;
+    private void runJournalWriter() {
+        long sealNanos = System.nanoTime() + POLL_NANOS;
         while (!closed) {
             journal.flushed(flushedFrame);
             Journal.Frame frame = frames.poll();
@@ -300,16 +305,16 @@ public final class WriteBuffer {
                 LockSupport.parkNanos(this, sealNanos - System.nanoTime());
                 continue;
             } else {
-                whileAdding(this::sealIfSound);
+                whileAdding(this::sealUnlessFailed);
             }
-            sealNanos = System.nanoTime() + LOOK_AGAIN_NANOS;
+            sealNanos = System.nanoTime() + POLL_NANOS;
         }
         frames.forEach(journal::append);
         journal.flushed(flushedFrame);
         journal.close();
     }
 
-    private void sealIfSound() {
+    private void sealUnlessFailed() {
         if (failure == null) {
             seal();
         }
@@ -326,15 +331,15 @@ public final class WriteBuffer {
 
     // ---- flushes
 
-    /** Whether a window is on its way to the disk. */
+    /** Whether a flush is in progress. */
     public boolean isFlushing() {
-        return windows.frozen != null && fullDisk == null && failure == null;
+        return memtables.frozen != null && fullDisk == null && failure == null;
     }
 
     /**
      * Makes everything durable that was added before the call.
      *
-     * @throws StoreFullException if the disk has no room for a window: it stays frozen, and is flushed before the next
+     * @throws StoreFullException if the disk is full; the memtable stays frozen and is flushed before the next one
      */
     public void flush() {
         between(() -> {
@@ -344,7 +349,7 @@ public final class WriteBuffer {
         });
     }
 
-    /** Does something while no other thread flushes a window. */
+    /** Runs a task while no other thread is flushing. */
     public void between(Runnable work) {
         flushing.lock();
         try {
@@ -355,118 +360,122 @@ public final class WriteBuffer {
     }
 
     private void freeze() {
-        Window next = new Window(windowBytes, windows.active);
+        Memtable next = new Memtable(memtableBytes, memtables.active);
         whileAdding(() -> {
-            requireSound();
-            Window active = windows.active;
+            requireUsable();
+            Memtable active = memtables.active;
             if (active.records.bytes() > 0) {
                 seal();
                 active.lastFrame = lastFrame;
-                windows = new Windows(next, active);
-                isDue = false;
-                look();
-                pace.flushed(0); // not before: by the old window's fill, writers would be behind for a moment
+                memtables = new Memtables(next, active);
+                isFlushDue = false;
+                updateFillLevel();
+                // Only after the fill level is updated: the old memtable's level would briefly stall writers.
+                throttle.flushed(0);
             }
         });
     }
 
     private void flushFrozen() {
-        requireSound();
-        Window frozen = windows.frozen;
+        requireUsable();
+        Memtable frozen = memtables.frozen;
         if (frozen == null) {
             return;
         }
         try {
-            target.flush(frozen, part -> whileAdding(() -> pace.flushed(part)));
-            shortages = 0;
+            target.flush(frozen, part -> whileAdding(() -> throttle.flushed(part)));
+            outOfMemoryFailures = 0;
         } catch (OutOfMemoryError e) {
-            if (++shortages < SHORTAGES_MAX) {
+            if (++outOfMemoryFailures < OUT_OF_MEMORY_RETRIES) {
                 throw e;
             }
             throw failed(e);
         } catch (StoreFullException e) {
             if (fullDisk == null) {
-                LOG.warn("rows wait for room on the disk reason=\"{}\"", e.getMessage());
+                LOG.warn("cannot flush the memtable, waiting for free disk space reason=\"{}\"", e.getMessage());
             }
             fullDisk = e;
             throw e;
         } catch (RuntimeException | Error e) {
             throw failed(e);
         } finally {
-            LockSupport.unpark(flusher); // to try again, or to ask for the pace
+            LockSupport.unpark(flusher); // to retry, or to update the write rate
         }
-        leave(frozen);
+        release(frozen);
     }
 
-    /** RocksDB has the frozen window's rows: no reader has to look there any more. */
-    private void leave(Window frozen) {
+    /** Releases the frozen memtable after RocksDB has received its rows. */
+    private void release(Memtable frozen) {
         flushedFrame = frozen.lastFrame;
         whileAdding(() -> {
-            windows = new Windows(windows.active, null);
-            pace.flushed(1);
-            look();
+            memtables = new Memtables(memtables.active, null);
+            throttle.flushed(1);
+            updateFillLevel();
         });
         frozen.records.retire();
-        LockSupport.unpark(copier);
+        LockSupport.unpark(journalWriter);
         if (fullDisk != null) {
             fullDisk = null;
-            LOG.info("rows are flushed again, the disk has room");
+            LOG.info("memtable flushes resumed, disk space is available");
         }
     }
 
-    private void flushAsTheyFill() {
+    private void runFlusher() {
         while (!closed) {
             try {
                 between(() -> {
-                    if (isDue && windows.frozen == null) {
+                    if (isFlushDue && memtables.frozen == null) {
                         freeze();
                     }
                     flushFrozen();
                 });
                 long rate = target.bytesPerSecond();
-                whileAdding(() -> pace.limit(rate));
-                if (!isDue && windows.frozen == null && !closed) {
-                    LockSupport.parkNanos(this, rate > 0 ? LOOK_AGAIN_NANOS : Long.MAX_VALUE);
+                whileAdding(() -> throttle.limit(rate));
+                if (!isFlushDue && memtables.frozen == null && !closed) {
+                    LockSupport.parkNanos(this, rate > 0 ? POLL_NANOS : Long.MAX_VALUE);
                 }
             } catch (StoreFullException e) {
-                rest();
+                pauseBeforeRetry();
             } catch (StorageException e) {
                 if (!closed) {
-                    LOG.error("rows cannot be flushed any more reason={}", Refusal.STORAGE_FAILURE.code(), failed(e));
+                    LOG.error(
+                            "memtable flushes stopped after a failure reason={}",
+                            Refusal.STORAGE_FAILURE.code(),
+                            failed(e));
                 }
                 return;
             } catch (OutOfMemoryError e) {
-                LOG.warn("no memory to flush rows, it will be tried again", e);
-                rest();
+                LOG.warn("out of memory while flushing the memtable; will retry", e);
+                pauseBeforeRetry();
             }
         }
     }
 
-    private void rest() {
-        long until = System.nanoTime() + LOOK_AGAIN_NANOS;
+    private void pauseBeforeRetry() {
+        long until = System.nanoTime() + POLL_NANOS;
         while (!closed && System.nanoTime() - until < 0) {
             LockSupport.parkNanos(this, until - System.nanoTime());
         }
     }
 
-    /** Whatever it is: a writer that waits must be told. */
+    /** Latches a failure of any type, so that stalled writers are released and see it. */
     private synchronized StorageException failed(Throwable cause) {
         StorageException failed = cause instanceof StorageException known
                 ? known
-                : new StorageException("rows could not be kept: " + cause, cause);
+                : new StorageException("write buffer failed: " + cause, cause);
         if (failure == null) {
             failure = failed;
         }
         return failed;
     }
 
-    private void requireSound() {
+    private void requireUsable() {
         StorageException cause = failure;
         if (closed) {
             throw new StorageException("row store is closed");
         }
         if (cause != null) {
-            throw new StorageException("rows could not be flushed before: " + cause.getMessage(), cause);
+            throw new StorageException("an earlier memtable flush failed: " + cause.getMessage(), cause);
         }
     }
 
@@ -474,10 +483,10 @@ public final class WriteBuffer {
         return closed;
     }
 
-    /** Ends the threads; what waits is not flushed, and the last of it is not in the journal. */
+    /** Stops the threads without flushing. The most recent rows may be missing from the journal. */
     public void close() {
         closed = true;
-        for (Thread thread : List.of(flusher, copier)) {
+        for (Thread thread : List.of(flusher, journalWriter)) {
             LockSupport.unpark(thread);
             ThreadEnd.await(thread);
         }

@@ -1,6 +1,7 @@
 /**
- * Rows that are written but in no file of RocksDB's yet: the {@link io.cairn.engine.rows.buffer.WriteBuffer} of a store in use, and the
- * {@link io.cairn.engine.rows.buffer.Table}s in which it, bulk loads and large results gather and sort rows. Knows nothing of RocksDB.
+ * Holds rows that are committed but not yet in an SST file. {@link io.cairn.engine.rows.buffer.WriteBuffer} manages the
+ * memtables of a live store. {@link io.cairn.engine.rows.buffer.Table} collects and sorts rows for memtables, bulk
+ * loads and large command results. This package does not depend on RocksDB.
  *
  * <p>Used by {@code rocks}, {@code bulk} and {@code disk}.
  */

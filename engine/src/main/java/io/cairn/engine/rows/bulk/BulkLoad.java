@@ -10,7 +10,7 @@ import io.cairn.engine.rows.rocks.RocksDatabase;
 import io.cairn.engine.rows.rocks.RocksOptions;
 import io.cairn.engine.rows.rocks.RocksTuning;
 import io.cairn.engine.rows.rocks.RocksWriter;
-import io.cairn.engine.rows.rocks.SortedFiles;
+import io.cairn.engine.rows.rocks.SstIngester;
 import io.cairn.wal.ThreadEnd;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -21,32 +21,32 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes a row store of rows that come once each, in any order.
+ * Builds a row store from rows that arrive in any order, each key at most once.
  *
- * <p>Rows are gathered ({@link NewFiles}); each table is sorted and becomes a file of the store on a thread of its own, while the next is gathered.
- * Rows that came in order lie where RocksDB would have merged them to; others are merged once the store is in use, or here if they are so many that
- * the first writes would have to wait for it.
+ * <p>{@link NewFiles} collects the rows in tables. Each table is sorted and ingested as an SST file on its own thread
+ * while the next one fills. Rows that arrived in key order go directly to their final level. Others are compacted once
+ * the store is in use, or here if there are so many files that the first writes would stall.
  *
- * <p>Life: {@link #begin}, batches, {@link #finish}; then the directory is opened as any other. If it is closed
- * or dies before, the directory is worth what it held at the last {@link #keep}, from where {@link #goOn} leads on; without
- * one it is worth nothing.
+ * <p>Life cycle: {@link #begin}, batches, {@link #finish}; the directory can then be opened like any other store. After
+ * an early close or a crash, the directory is valid up to the last {@link #keep}, and {@link #goOn} resumes from there.
+ * Without such a call, the directory is unusable.
  *
  * <p><i>Confined to the loading thread.</i>
  */
 public final class BulkLoad implements RowSink, AutoCloseable {
-    private static final int FILES_UNMERGED_MAX = 12;
+    private static final int LEVEL_0_FILES_MAX = 12;
     private static final int WRITERS_MAX = 4;
 
-    /** A key behind all that begin with a version. */
-    private static final byte[] BEHIND_VERSIONS = {-1};
+    /** A key that sorts after all keys that start with a version. */
+    private static final byte[] AFTER_ALL_VERSIONS = {-1};
 
     private final RocksDatabase database;
     private final RocksWriter writer;
-    private final SortedFiles files;
-    private final NewFiles gathered;
+    private final SstIngester files;
+    private final NewFiles pending;
     private final RowBatch batch = new Rows();
     private final int writersMax;
-    private final Deque<Thread> writers = new ArrayDeque<>(); // one table each, so memory is bounded
+    private final Deque<Thread> writers = new ArrayDeque<>(); // one table each, which bounds memory
     private final AtomicReference<@Nullable Throwable> failure = new AtomicReference<>();
     private int tables;
 
@@ -56,30 +56,30 @@ public final class BulkLoad implements RowSink, AutoCloseable {
         this.database = RocksDatabase.open(directory, tuning, false);
         this.writer = new RocksWriter(database, directory);
         try {
-            this.files = new SortedFiles(database, writer, directory);
+            this.files = new SstIngester(database, writer, directory);
         } catch (RuntimeException e) {
             writer.close();
             throw e;
         }
-        this.gathered = NewFiles.outsideHeap(Math.min(64 << 20, options.blockCacheBytes() / 4), this::write);
+        this.pending = NewFiles.outsideHeap(Math.min(64 << 20, options.blockCacheBytes() / 4), this::write);
         this.writersMax = Math.max(1, Math.min(WRITERS_MAX, options.backgroundJobs() / 2));
     }
 
-    /** Begins in a new or empty directory. */
+    /** Starts a load in a new or empty directory. */
     public static BulkLoad begin(Path directory, RocksOptions options) {
         return new BulkLoad(directory, options, true);
     }
 
     /**
-     * Goes on behind the last {@link #keep} of a load that was interrupted. What came later may be there in part, so it must come
-     * again: keys as they were, and rows under versions above {@code versions}, which are deleted here.
+     * Resumes an interrupted load after its last {@link #keep}. Later rows may be partly present and must be loaded
+     * again. Keys are overwritten with the same content; rows of versions above {@code versions} are deleted here.
      */
     public static BulkLoad goOn(Path directory, RocksOptions options, long versions) {
         BulkLoad load = new BulkLoad(directory, options, false);
         try {
             byte[] later = ByteBuffer.allocate(Long.BYTES).putLong(versions + 1).array();
             for (Family family : List.of(Family.ROWS, Family.SCORES)) {
-                load.writer.delete(new RowRange(family, later, BEHIND_VERSIONS));
+                load.writer.delete(new RowRange(family, later, AFTER_ALL_VERSIONS));
             }
             load.writer.flush();
         } catch (RuntimeException e) {
@@ -94,14 +94,16 @@ public final class BulkLoad implements RowSink, AutoCloseable {
         return batch;
     }
 
-    /** Does nothing but tell of failures: rows are taken as they are put into the batch. */
+    /** Only reports failures, because rows are consumed as soon as they are put into the batch. */
     @Override
     public void write(RowBatch rows) {
         awaitAtMost(writersMax);
         rows.clear();
     }
 
-    /** Rows of SYSTEM become durable last, so that they say of others only what is there. */
+    /**
+     * Writes a table in the background. SYSTEM rows are made durable last, so that they never describe missing rows.
+     */
     private void write(Table table) {
         awaitAtMost(table.family() == Family.SYSTEM ? 0 : writersMax - 1);
         Thread thread = new Thread(() -> add(table), "bulk-" + (tables++ % writersMax + 1));
@@ -128,22 +130,22 @@ public final class BulkLoad implements RowSink, AutoCloseable {
         if (failed != null) {
             throw failed instanceof StorageException known
                     ? known
-                    : new StorageException("rows could not be written: " + failed.getMessage(), failed);
+                    : new StorageException("cannot write rows: " + failed.getMessage(), failed);
         }
     }
 
-    /** Makes what was taken so far durable, and goes on taking. Rows of SYSTEM may come again after it. */
+    /** Makes all rows so far durable as a resume point. SYSTEM rows may be written again afterwards. */
     public void keep() {
-        gathered.finish();
+        pending.finish();
         awaitAtMost(0);
     }
 
-    /** Makes the store of what was taken, durably, and closes. */
+    /** Makes all rows durable, compacts if necessary, and closes the load. */
     public void finish() {
         try {
             keep();
             for (Family family : Family.values()) {
-                if (database.unmergedFiles(family) > FILES_UNMERGED_MAX) {
+                if (database.level0Files(family) > LEVEL_0_FILES_MAX) {
                     writer.compact(family);
                 }
             }
@@ -152,37 +154,37 @@ public final class BulkLoad implements RowSink, AutoCloseable {
         }
     }
 
-    /** Waits for the files that are being written. */
+    /** Closes the store after the files in progress are written. */
     @Override
     public void close() {
         failure.compareAndSet(null, new StorageException("bulk load is closed"));
         writer.close();
     }
 
-    /** Rows on their way into the tables. */
+    /** A batch that passes its rows directly to the tables. */
     private final class Rows implements RowBatch {
         private int size;
 
         @Override
         public void putMeta(int hash, int namespace, byte[] key, byte[] row) {
-            gathered.put(Family.META, namespace, key, row);
+            pending.put(Family.META, namespace, key, row);
             size++;
         }
 
         @Override
         public void put(Family family, byte[] key, byte[] value) {
-            gathered.put(family, key, value);
+            pending.put(family, key, value);
             size++;
         }
 
         @Override
         public void deleteMeta(int hash, int namespace, byte[] key) {
-            throw new UnsupportedOperationException("a bulk load only adds");
+            throw new UnsupportedOperationException("a bulk load cannot delete rows");
         }
 
         @Override
         public void delete(Family family, byte[] key) {
-            throw new UnsupportedOperationException("a bulk load only adds");
+            throw new UnsupportedOperationException("a bulk load cannot delete rows");
         }
 
         @Override

@@ -9,7 +9,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Gathers rows that come once each in a {@link Table} a family, and hands over the largest whenever all have enough for a file.
+ * Collects rows with unique keys in one {@link Table} per column family. Whenever their total size is enough for an SST
+ * file, it hands over the largest table.
  *
  * <p><i>Confined to the calling thread.</i>
  */
@@ -28,18 +29,24 @@ public final class NewFiles implements RowFiles {
         this.files = files;
     }
 
-    /** For a command, of which there may be many: its rows wait in the heap, of which it has its share. */
+    /**
+     * Creates a collector for a command. Many may run at once, so the rows are kept on the heap, within the command's
+     * share.
+     */
     public static NewFiles inHeap(Consumer<Table> files) {
         long bytes = Math.max(1 << 20, Math.min(32 << 20, Runtime.getRuntime().maxMemory() / 32));
         return new NewFiles(bytes, bytes, 0, files);
     }
 
-    /** For a load: the first tables are small, so that files are written from early on. Whatever takes a table retires its records. */
+    /**
+     * Creates a collector for a bulk load. The first tables are small, so that file writing starts early. The consumer
+     * of a table must retire its records.
+     */
     static NewFiles outsideHeap(long bytesMax, Consumer<Table> files) {
         return new NewFiles(bytesMax / 8, bytesMax, Long.MAX_VALUE, files);
     }
 
-    /** To put rows in order takes half as much again. */
+    /** Includes an extra 50% for sorting. */
     @Override
     public long heapBytes() {
         return bytes + bytes / 2 & -1L << 16;
@@ -50,7 +57,7 @@ public final class NewFiles implements RowFiles {
         put(family.requireNotMeta(), 0, key, row);
     }
 
-    /** The namespace counts for META alone. Rows of SYSTEM wait for {@link #finish}. */
+    /** The namespace is meaningful only for META. SYSTEM rows are held back until {@link #finish}. */
     void put(Family family, int namespace, byte[] key, byte[] row) {
         RowLimits.requireKey(key);
         Table table = tables[family.ordinal()];
@@ -88,7 +95,7 @@ public final class NewFiles implements RowFiles {
         files.accept(table);
     }
 
-    /** Hands over all tables, that of SYSTEM last. */
+    /** Hands over all tables, the SYSTEM table last. */
     @Override
     public void finish() {
         for (int i = tables.length - 1; i >= 0; i--) {

@@ -1,7 +1,7 @@
 /**
- * Bulk loading: {@link io.cairn.engine.rows.bulk.BulkLoad} makes the files of a whole store out of rows that come in any order.
+ * Bulk loading: {@link io.cairn.engine.rows.bulk.BulkLoad} builds the SST files of a new store from rows in any order.
  *
- * <p>Used where a snapshot is loaded, and for large results of commands.
+ * <p>Used to load snapshots and to store large command results.
  */
 @NullMarked
 package io.cairn.engine.rows.bulk;

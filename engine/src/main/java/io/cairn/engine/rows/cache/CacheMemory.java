@@ -14,13 +14,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The memory of all row caches, outside the heap, in segments that go from one to another: what one cache does not need is another's. A cache
- * that needs more and has less than its share is given a segment by one that has more than its own. Tables of indexes stay where they are.
+ * Allocates the off-heap memory of all row caches in segments, which can move between caches. A cache that needs more
+ * memory and has less than its share takes a segment from one that has more than its share. Index tables never move.
  *
- * <p>New memory is cleared, and on a virtual machine a page may take 25 us when it is touched for the first time. Caches grow in the midst of
- * commits, for which everybody waits. So a thread ({@code cache-memory}) has some ready.
+ * <p>New memory must be zeroed, and on a virtual machine the first access to a page can take 25 microseconds. Caches
+ * grow during commits, which block all writers, so the {@code cache-memory} thread allocates some memory in advance.
  *
- * <p>If the system gives no more, caches get along with what they have.
+ * <p>If direct memory runs out, the caches continue at their current size.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -28,73 +28,75 @@ public final class CacheMemory implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(CacheMemory.class);
     static final int SEGMENT_BYTES = 256 << 10;
 
-    /** A cache has so many at least, whatever others have. */
-    static final int SEGMENTS_LEAST = 4;
+    /** The number of segments that every cache gets, regardless of the others. */
+    static final int MIN_SEGMENTS = 4;
 
-    /** One part in so many of what caches may take is for their indexes. */
+    /** The divisor of the cache size that gives the share reserved for indexes. */
     private static final int INDEX_SHARE = 8;
 
-    /** The size that is there before it is asked for: large enough for huge pages, and cleared within a few milliseconds. */
-    private static final int PIECE_BYTES = 4 << 20;
+    /** The unit of preallocation: large enough for huge pages, and zeroed within a few milliseconds. */
+    private static final int CHUNK_BYTES = 4 << 20;
 
     private static final int READY = 4;
 
-    /** What is ready is a small part of caches of this size. */
-    private static final long CACHES_LEAST = 256L << 20;
+    /** The smallest total cache size for which the preallocated memory is a small fraction. */
+    private static final long PREALLOCATION_THRESHOLD_BYTES = 256L << 20;
 
-    /** What the processor fetches from main memory at once; a bucket of an index should not lie in two of them. */
+    /** The size of a CPU cache line. An index bucket should not straddle two of them. */
     private static final int LINE_BYTES = 64;
 
-    private final IntFunction<ByteBuffer> system;
+    private final IntFunction<ByteBuffer> allocator;
     private final BlockingQueue<ByteBuffer> ready = new ArrayBlockingQueue<>(READY);
     private final Thread thread = new Thread(this::prepare, "cache-memory");
-    private final int segmentsMost;
+    private final int maxSegments;
     private volatile List<RowCache> caches = List.of();
     private final Deque<ByteBuffer> free = new ArrayDeque<>();
-    private ByteBuffer piece = ByteBuffer.allocate(0);
+    private ByteBuffer chunk = ByteBuffer.allocate(0);
     private int left;
-    private boolean isSpent; // the system gives no more
+    private boolean isExhausted; // direct memory is exhausted
 
-    /** For caches that take so many bytes together, with their indexes. */
+    /** Creates the allocator for caches with the given total size, including their indexes. */
     public CacheMemory(long bytes) {
         this(bytes, ByteBuffer::allocateDirect);
     }
 
-    CacheMemory(long bytes, IntFunction<ByteBuffer> system) {
-        this.system = system;
-        segmentsMost = segments(bytes);
-        left = segmentsMost;
-        if (bytes >= CACHES_LEAST) {
+    CacheMemory(long bytes, IntFunction<ByteBuffer> allocator) {
+        this.allocator = allocator;
+        maxSegments = segments(bytes);
+        left = maxSegments;
+        if (bytes >= PREALLOCATION_THRESHOLD_BYTES) {
             thread.setDaemon(true);
             thread.start();
         }
     }
 
-    /** Segments for caches that take so many bytes with their indexes. */
+    /** The number of segments for caches of the given total size, including their indexes. */
     static int segments(long bytes) {
         long indexBytes = Math.max(bytes / INDEX_SHARE, RowIndex.TABLE_BYTES);
-        return (int) Math.min(1 << 20, Math.max(SEGMENTS_LEAST, (bytes - indexBytes) / SEGMENT_BYTES));
+        return (int) Math.min(1 << 20, Math.max(MIN_SEGMENTS, (bytes - indexBytes) / SEGMENT_BYTES));
     }
 
-    /** As many as one cache can ever have. */
-    int segmentsMost() {
-        return segmentsMost + SEGMENTS_LEAST;
+    /** The maximum number of segments that one cache can have. */
+    int maxSegments() {
+        return maxSegments + MIN_SEGMENTS;
     }
 
-    /** Says between which caches segments may go. */
+    /** Registers the caches between which segments may move. */
     public void shareAmong(Collection<RowCache> all) {
         caches = List.copyOf(all);
     }
 
-    /** One more segment for a cache that has so many, or null if it has to make room itself. */
+    /**
+     * Returns another segment for a cache that already has {@code has}, or null if the cache must evict one of its own.
+     */
     @Nullable
     ByteBuffer segment(RowCache asking, int has) {
-        ByteBuffer own = take(has < SEGMENTS_LEAST);
+        ByteBuffer own = take(has < MIN_SEGMENTS);
         if (own != null || has >= asking.share()) {
             return own;
         }
         for (RowCache other : caches) {
-            ByteBuffer given = other == asking ? null : other.giveUpOldest();
+            ByteBuffer given = other == asking ? null : other.releaseSpareSegment();
             if (given != null) {
                 return given;
             }
@@ -102,60 +104,62 @@ public final class CacheMemory implements AutoCloseable {
         return null;
     }
 
-    private synchronized @Nullable ByteBuffer take(boolean must) {
+    private synchronized @Nullable ByteBuffer take(boolean isRequired) {
         ByteBuffer known = free.poll();
-        if (known != null || left <= 0 && !must) {
+        if (known != null || left <= 0 && !isRequired) {
             return known;
         }
-        ByteBuffer segment = next(must);
+        ByteBuffer segment = next(isRequired);
         if (segment != null) {
             left--;
         }
         return segment;
     }
 
-    /** A table for an index, all free; null if the system gives no more. What indexes may take is set aside for them. */
+    /**
+     * Allocates a zeroed index table, or returns null if direct memory is exhausted. Indexes have a separate allowance.
+     */
     @Nullable
-    synchronized ByteBuffer table(boolean must) {
-        return next(must);
+    synchronized ByteBuffer table(boolean isRequired) {
+        return next(isRequired);
     }
 
-    private @Nullable ByteBuffer next(boolean must) {
-        if (!piece.hasRemaining()) {
-            if (isSpent && !must) {
+    private @Nullable ByteBuffer next(boolean isRequired) {
+        if (!chunk.hasRemaining()) {
+            if (isExhausted && !isRequired) {
                 return null;
             }
             try {
-                piece = piece(must);
+                chunk = chunk(isRequired);
             } catch (OutOfMemoryError e) {
-                if (must) {
+                if (isRequired) {
                     throw e;
                 }
                 LOG.warn(
-                        "row caches stay smaller than they were meant to be bytes={} reason=\"{}\"",
-                        (long) (segmentsMost - left) * SEGMENT_BYTES,
+                        "cannot allocate direct memory; row caches stay smaller than configured bytes={} reason=\"{}\"",
+                        (long) (maxSegments - left) * SEGMENT_BYTES,
                         e.getMessage());
-                isSpent = true;
+                isExhausted = true;
                 return null;
             }
         }
-        ByteBuffer segment = piece.slice(piece.position(), SEGMENT_BYTES).order(ByteOrder.nativeOrder());
-        piece.position(piece.position() + SEGMENT_BYTES);
+        ByteBuffer segment = chunk.slice(chunk.position(), SEGMENT_BYTES).order(ByteOrder.nativeOrder());
+        chunk.position(chunk.position() + SEGMENT_BYTES);
         return segment;
     }
 
-    private ByteBuffer piece(boolean must) {
-        // No more than is needed at first, or each start would wait for it.
-        int bytes = must ? SEGMENT_BYTES : (int) Math.min(PIECE_BYTES, Math.max(1L, left) * SEGMENT_BYTES);
-        ByteBuffer made = bytes == PIECE_BYTES ? ready.poll() : null;
-        return made == null ? make(bytes) : made;
+    private ByteBuffer chunk(boolean isRequired) {
+        // Required segments are allocated one at a time, so that startup does not wait for a large allocation.
+        int bytes = isRequired ? SEGMENT_BYTES : (int) Math.min(CHUNK_BYTES, Math.max(1L, left) * SEGMENT_BYTES);
+        ByteBuffer made = bytes == CHUNK_BYTES ? ready.poll() : null;
+        return made == null ? allocate(bytes) : made;
     }
 
-    private ByteBuffer make(int bytes) {
-        return system.apply(bytes + LINE_BYTES).alignedSlice(LINE_BYTES).slice(0, bytes);
+    private ByteBuffer allocate(int bytes) {
+        return allocator.apply(bytes + LINE_BYTES).alignedSlice(LINE_BYTES).slice(0, bytes);
     }
 
-    /** Takes back what a cache has no use for. */
+    /** Takes back segments that a cache no longer needs. */
     synchronized void giveBack(List<ByteBuffer> segments) {
         free.addAll(segments);
     }
@@ -163,14 +167,14 @@ public final class CacheMemory implements AutoCloseable {
     private void prepare() {
         try {
             while (true) {
-                ready.put(make(PIECE_BYTES));
+                ready.put(allocate(CHUNK_BYTES));
             }
         } catch (InterruptedException | OutOfMemoryError e) {
-            // Closed; or there is no more, which the next cache that asks finds out and says.
+            // Either closed, or out of memory, which the next cache that needs memory detects and logs.
         }
     }
 
-    /** Ends the thread. What was given stays. */
+    /** Stops the thread. Memory that was handed out stays valid. */
     @Override
     public void close() {
         thread.interrupt();

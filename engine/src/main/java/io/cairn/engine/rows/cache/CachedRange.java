@@ -3,9 +3,10 @@ package io.cairn.engine.rows.cache;
 import java.util.Arrays;
 
 /**
- * All rows of a collection from one key (inclusive) to another (exclusive), as they are now.
+ * All current rows of a collection from one key (inclusive) to another (exclusive).
  *
- * <p><i>Guarded by its shard's lock.</i> Its rows may be read without: they are replaced, never changed.
+ * <p><i>Guarded by its shard's lock.</i> The rows may be read without the lock, because they are replaced, never
+ * modified.
  */
 final class CachedRange {
     private static final int OVERHEAD_BYTES = 224;
@@ -18,7 +19,7 @@ final class CachedRange {
     boolean used = true;
     boolean gone;
 
-    /** Commits that changed it since it was read, and the last of them. */
+    /** The number of commits that changed this range since it was last read, and the number of the last such commit. */
     int changes;
 
     long commit;
@@ -35,14 +36,14 @@ final class CachedRange {
         return Arrays.compareUnsigned(key, from) >= 0 && Arrays.compareUnsigned(key, to) < 0;
     }
 
-    /** Comes of another one. */
+    /** Copies the usage state of the range that this one replaces. */
     void inherit(CachedRange other) {
         used = other.used;
         changes = other.changes;
         commit = other.commit;
     }
 
-    /** About the memory that it takes. */
+    /** The approximate heap size. */
     long heapBytes() {
         return OVERHEAD_BYTES + from.length + to.length + rows.heapBytes();
     }

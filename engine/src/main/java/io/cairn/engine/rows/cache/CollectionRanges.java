@@ -12,10 +12,10 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a {@link RangeCache} knows of one collection: ranges that do not overlap, in order.
+ * The cached ranges of one collection in a {@link RangeCache}, sorted and non-overlapping.
  *
- * <p>They stand in an array, with what is asked of many of them for each search beside it: so a search, or a row drawn at random, reads
- * one range from main memory and not a dozen.
+ * <p>The data needed for searching is kept in parallel arrays, so that a search or a random sample dereferences one
+ * range instead of a dozen.
  *
  * <p><i>Guarded by its shard's lock.</i>
  */
@@ -28,10 +28,10 @@ final class CollectionRanges {
     private final long version;
     private @Nullable CachedRange[] list = new CachedRange[INITIAL];
 
-    /** The first bytes behind the version of the key at which each range starts. */
+    /** The first eight bytes after the version of each range's start key. */
     private long[] heads = new long[INITIAL];
 
-    /** Number of rows of each range. */
+    /** The number of rows in each range. */
     private short[] sizes = new short[INITIAL];
 
     private int size;
@@ -39,15 +39,15 @@ final class CollectionRanges {
     private int found;
     private byte[] gap = RowBlock.NO_KEY;
 
-    private int unused; // kept, so that looking is not optimised away
+    private int unused; // keeps the prefetching from being optimized away
 
-    /** Where the last reading behind the cache began and ended, and how many rows it brought at most. */
+    /** The start, end and row limit of the last read from the underlying store. */
     byte[] readFrom = RowBlock.NO_KEY;
 
     byte[] readTo = RowBlock.NO_KEY;
     int readRows;
 
-    /** Knows nothing yet of the collection whose rows have keys that begin with a version. */
+    /** Creates an empty set of ranges for the collection whose row keys start with {@code version}. */
     CollectionRanges(long version) {
         this.version = version;
     }
@@ -62,7 +62,7 @@ final class CollectionRanges {
 
     // ---- searches
 
-    /** Place of the last range that starts at a key or before it, -1 if there is none. */
+    /** The index of the last range that starts at or before a key, or -1 if there is none. */
     private int floor(byte[] key) {
         long head = head(key);
         int low = 0;
@@ -80,7 +80,10 @@ final class CollectionRanges {
         return found;
     }
 
-    /** Stands for a key in the order of keys, but for those with the same. The end of all rows has another version. */
+    /**
+     * A sort key that orders like the key, except for ties. The collection's end key has another version and sorts
+     * last.
+     */
     private long head(byte[] key) {
         if ((long) LONG.get(key, 0) != version) {
             return -1;
@@ -88,41 +91,42 @@ final class CollectionRanges {
         return (long) LONG.get(key.length < 2 * Long.BYTES ? Arrays.copyOf(key, 2 * Long.BYTES) : key, Long.BYTES);
     }
 
-    private CachedRange at(int place) {
-        return Objects.requireNonNull(list[place]);
+    private CachedRange at(int index) {
+        return Objects.requireNonNull(list[index]);
     }
 
-    private @Nullable CachedRange orNull(int place) {
-        return place < 0 || place >= size ? null : at(place);
+    private @Nullable CachedRange orNull(int index) {
+        return index < 0 || index >= size ? null : at(index);
     }
 
-    private boolean starts(int place, byte[] key) {
-        return place >= 0 && place < size && Arrays.equals(at(place).from, key);
+    private boolean starts(int index, byte[] key) {
+        return index >= 0 && index < size && Arrays.equals(at(index).from, key);
     }
 
-    /** The range in which a key lies. */
+    /** The range that contains a key, or null. */
     @Nullable
     CachedRange at(byte[] key) {
-        int place = floor(key);
-        CachedRange last = orNull(place);
-        boolean reachesToNext = joints == size - 1 && place < size - 1; // then nothing of it need be read
+        int index = floor(key);
+        CachedRange last = orNull(index);
+        // With no gaps, the range's end need not be read.
+        boolean reachesToNext = joints == size - 1 && index < size - 1;
         return last == null || !reachesToNext && Arrays.compareUnsigned(key, last.to) >= 0 ? null : last;
     }
 
-    /** The range that starts at a key or next behind it. */
+    /** The first range that starts at or after a key. */
     @Nullable
     CachedRange from(byte[] key) {
         int last = floor(key);
         return orNull(starts(last, key) ? last : last + 1);
     }
 
-    /** The range that starts next behind a key. */
+    /** The first range that starts after a key. */
     @Nullable
     CachedRange above(byte[] key) {
         return orNull(floor(key) + 1);
     }
 
-    /** The range that starts next before a key. */
+    /** The last range that starts before a key. */
     @Nullable
     CachedRange below(byte[] key) {
         int last = floor(key);
@@ -132,56 +136,59 @@ final class CollectionRanges {
     // ---- changes
 
     void add(CachedRange range) {
-        int place = floor(range.from) + 1;
+        int index = floor(range.from) + 1;
         if (size == list.length) {
             list = Arrays.copyOf(list, 2 * size);
             heads = Arrays.copyOf(heads, 2 * size);
             sizes = Arrays.copyOf(sizes, 2 * size);
         }
-        move(place, place + 1);
+        move(index, index + 1);
         size++;
-        list[place] = range;
-        heads[place] = head(range.from);
-        sizes[place] = (short) range.rows.size();
-        joints += joints(place);
+        list[index] = range;
+        heads[index] = head(range.from);
+        sizes[index] = (short) range.rows.size();
+        joints += joints(index);
     }
 
     void remove(CachedRange range) {
-        int place = place(range);
-        joints -= joints(place);
-        move(place + 1, place);
-        list[--size] = null; // else it would keep the rows of what goes later
+        int index = index(range);
+        joints -= joints(index);
+        move(index + 1, index);
+        list[--size] = null; // a stale reference would keep rows reachable after their eviction
     }
 
-    /** Moves all ranges from a place on. */
+    /** Shifts all ranges from an index onwards. */
     private void move(int from, int to) {
         System.arraycopy(list, from, list, to, size - from);
         System.arraycopy(heads, from, heads, to, size - from);
         System.arraycopy(sizes, from, sizes, to, size - from);
     }
 
-    private int place(CachedRange range) {
+    private int index(CachedRange range) {
         return orNull(found) == range ? found : floor(range.from);
     }
 
-    /** A range has another number of rows. */
+    /** Records that a range's row count has changed. */
     void resized(CachedRange range) {
-        sizes[place(range)] = (short) range.rows.size();
+        sizes[index(range)] = (short) range.rows.size();
     }
 
-    /** With how many ranges one has an end in common. */
-    private int joints(int place) {
-        return (place > 0 && starts(place, at(place - 1).to) ? 1 : 0) + (starts(place + 1, at(place).to) ? 1 : 0);
+    /** The number of neighbors that a range is adjacent to, from 0 to 2. */
+    private int joints(int index) {
+        return (index > 0 && starts(index, at(index - 1).to) ? 1 : 0) + (starts(index + 1, at(index).to) ? 1 : 0);
     }
 
-    // ---- all of them
+    // ---- the entire collection
 
-    /** Whether every row from one key to another one is known, and no others are. */
+    /** Whether the cached ranges cover exactly the keys from {@code from} to {@code to}, without gaps. */
     boolean isAll(byte[] from, byte[] to) {
         return size > 0 && joints == size - 1 && starts(0, from) && Arrays.equals(at(size - 1).to, to);
     }
 
-    /** A key of a range that lies in no cached one. They are found in their order, again and again; null once at the end. */
+    /**
+     * Returns a key in the given range that no cached range covers. Successive calls cycle through the gaps in order,
+     * and return null once at the end of each cycle.
+     */
     byte @Nullable [] gap(byte[] from, byte[] to) {
         byte[] key = Arrays.compareUnsigned(gap, from) < 0 ? from : gap;
         for (CachedRange at = at(key); at != null; at = at(key)) {
@@ -192,34 +199,34 @@ final class CollectionRanges {
         return isEnd ? null : key;
     }
 
-    /** About the memory that a row takes. */
+    /** The approximate heap size of one row. */
     long rowBytes() {
         RowBlock one = at(0).rows;
         return ROW_OVERHEAD_BYTES + (long) one.bytes() / Math.max(1, one.size());
     }
 
     /**
-     * Rows drawn from all, each with the same probability; none if many tries find none. What will be read is looked at together, so that
-     * it comes from main memory side by side.
+     * Samples rows uniformly by rejection sampling; returns none if many tries fail. The rows are prefetched together,
+     * so that their cache misses overlap.
      */
     List<RowCursor.Pick> random(int wanted, RandomGenerator random) {
-        int[] places = new int[wanted];
+        int[] indexes = new int[wanted];
         int[] rows = new int[wanted];
         int drawn = 0;
         for (int tries = wanted * TRIES; drawn < wanted && tries > 0; tries--) {
-            places[drawn] = random.nextInt(size);
-            rows[drawn] = random.nextInt(RangeShard.ROWS_MOST);
-            drawn += rows[drawn] < sizes[places[drawn]] ? 1 : 0;
+            indexes[drawn] = random.nextInt(size);
+            rows[drawn] = random.nextInt(RangeShard.MAX_ROWS);
+            drawn += rows[drawn] < sizes[indexes[drawn]] ? 1 : 0;
         }
         for (int i = 0; i < drawn; i++) {
-            unused += at(places[i]).rows.size();
+            unused += at(indexes[i]).rows.size();
         }
         for (int i = 0; i < drawn; i++) {
-            unused += at(places[i]).rows.touch(rows[i]);
+            unused += at(indexes[i]).rows.touch(rows[i]);
         }
         List<RowCursor.Pick> picks = new ArrayList<>(drawn);
         for (int i = 0; i < drawn; i++) {
-            CachedRange range = at(places[i]);
+            CachedRange range = at(indexes[i]);
             RangeShard.used(range);
             picks.add(new RowCursor.Pick(1, range.rows.key(rows[i]), range.rows.value(rows[i])));
         }

@@ -3,25 +3,27 @@ package io.cairn.engine.rows.cache;
 import io.cairn.engine.rows.BatchRows;
 
 /**
- * Something in memory that says which rows there are, and so follows every batch that is written.
+ * An in-memory structure that describes which rows exist, and must therefore observe every committed batch.
  *
- * <p>All of them stay right through one order:
+ * <p>All listeners stay consistent through this protocol:
  *
  * <ul>
- *   <li>The store first makes the rows of a batch readable behind the caches: they wait to be applied, or RocksDB has them. Then it
- *       tells each listener, one batch after the other. A listener changes its stamp and what it knows. If it has the key's row, no
- *       reader adds another: then the stamp may wait until it lets go of that.
- *   <li>A reader that finds nothing notes the stamp, reads behind the caches, and adds what it found only if the stamp is still
- *       the same. If it read the old row, either the writer comes later and changes what was added, or it has come and nothing is
- *       added.
- *   <li>What proves that a key is absent hears of the key before the cache that has its row and may let go of it.
+ *   <li>The store first makes a batch's rows readable below the caches, in the write buffer or RocksDB. It then
+ *       notifies each listener, one batch at a time. The listener advances its <i>stamp</i>, a change counter, and
+ *       updates its content. If it already caches the key's row, no reader will add another, so the stamp need not
+ *       advance until that row is evicted.
+ *   <li>After a miss, a reader notes the stamp, reads from the underlying store, and caches the result only if the
+ *       stamp is unchanged. If it read an old row, then either the writer comes later and updates the cached row, or
+ *       the writer came first and nothing is cached.
+ *   <li>A structure that proves keys absent is notified of a key before the cache that holds the row and may evict it.
  * </ul>
  *
- * So once a write has returned, every read that begins finds its rows, and while it runs a read finds either.
+ * <p>As a result, every read that starts after a write has returned sees that write, and a concurrent read sees the old
+ * or the new row.
  *
  * <p><i>Thread-safe.</i>
  */
 public interface CommitListener {
-    /** A batch was written. */
+    /** Called after a batch was written. */
     void committed(BatchRows batch);
 }

@@ -4,99 +4,103 @@ import java.util.Arrays;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * The versions of which a row cache has every row, but for a few that are noted, so that any other row which it lacks is known
- * not to be there.
+ * Tracks the collection versions for which a row cache holds every row, apart from a few recorded exceptions. For
+ * these, a cache miss proves that the row does not exist.
  *
- * <p>A version begins without rows, and all that are put under it pass by the cache. It counts from then on, an older one once all its rows were added. When the cache lets
- * go of one of its rows, or does not take one, the row's hash is noted: that is to be done before a reader can miss the row.
- * It stays noted even if the row comes back, and costs no more than a look behind the cache. A version that lacks too many
- * rows does not count any more.
+ * <p>A new version starts empty and all its writes pass through the cache, so it is complete from the start. An older
+ * version becomes complete once all its rows were added. When the cache evicts or declines a row of such a version, the
+ * row's hash must be recorded before a reader can miss it. The hash stays recorded even if the row returns, which costs
+ * at most a read from the underlying store. A version with too many exceptions is no longer tracked.
  *
- * <p>Without this it takes three times as much processor time to look for a new element and add it to a set of a million. {@link RangeCache}
- * cannot answer instead: a range proves that a row is absent only while all of its rows stand in the heap.
+ * <p>Without this class, checking for a new element and adding it to a set of a million takes three times as much CPU
+ * time. {@link RangeCache} is no substitute: a range proves absence only while all its rows are on the heap.
  *
- * <p><i>Thread-safe for one writer, under the cache's lock, and any readers.</i>
+ * <p><i>Thread-safe for one writer, under the cache's lock, and any number of readers.</i>
  */
 final class CompleteCollections {
     private static final int VERSION_BYTES = 8;
     private static final int VERSIONS_MAX = 1 << 16;
     private static final int[] NONE = {};
 
-    /** Rows that one version may lack. */
-    static final int LACKING_MAX = 1 << 10;
+    /** The maximum number of exceptions per version. */
+    static final int MAX_UNCACHED_PER_VERSION = 1 << 10;
 
-    /** Rows that all of them may lack. */
-    private static final int LACKING_MAX_OF_ALL = 1 << 16;
+    /** The maximum number of exceptions for all versions together. */
+    private static final int MAX_UNCACHED_TOTAL = 1 << 16;
 
-    /** By version the hashes of rows that may be there though the cache lacks them, in ascending order. */
-    private final ConcurrentHashMap<Long, int[]> lacking = new ConcurrentHashMap<>();
+    /** For each tracked version, the sorted hashes of the rows that may exist although they are not cached. */
+    private final ConcurrentHashMap<Long, int[]> uncached = new ConcurrentHashMap<>();
 
     private volatile boolean any;
     private volatile long learning = -1;
     private volatile int learnedCount;
-    private int lackingOfAll;
-    private boolean givenUp;
+    private int uncachedTotal;
+    private boolean disabled;
 
-    /** Whether the key's row is not there if the cache lacks it. */
+    /** Whether a cache miss for this key proves that its row does not exist. */
     boolean provesAbsent(int hash, byte[] key) {
         if (!any || key.length < VERSION_BYTES) {
             return false;
         }
         long version = version(key);
-        int[] hashes = lacking.get(version);
+        int[] hashes = uncached.get(version);
         return hashes != null && version != learning && (hashes.length == 0 || Arrays.binarySearch(hashes, hash) < 0);
     }
 
-    /** Whether the key's version counts. */
+    /** Whether the key's version is tracked. */
     boolean has(byte[] key) {
-        return any && key.length >= VERSION_BYTES && lacking.containsKey(version(key));
+        return any && key.length >= VERSION_BYTES && uncached.containsKey(version(key));
     }
 
-    /** Whether the cache has all rows of a version. */
+    /** Whether the cache has all rows of a version, without exceptions. */
     boolean lacksNone(long version) {
-        int[] hashes = any ? lacking.get(version) : null;
+        int[] hashes = any ? uncached.get(version) : null;
         return hashes != null && hashes.length == 0 && version != learning;
     }
 
-    /** Whether there are any. */
+    /** Whether any version is tracked. */
     boolean any() {
         return any;
     }
 
-    /** A version begins, without rows. */
+    /** Starts tracking a new, empty version. */
     void begins(long version) {
-        if (!givenUp && lacking.size() < VERSIONS_MAX) {
-            lacking.putIfAbsent(version, NONE);
+        if (!disabled && uncached.size() < VERSIONS_MAX) {
+            uncached.putIfAbsent(version, NONE);
             any = true;
         }
     }
 
-    /** The rows that a version has are about to be added: it counts when they are {@link #learned}. */
+    /** Starts loading the rows of an existing version, which is complete once {@link #learned} is called. */
     void learns(long version) {
-        if (lacking.size() < VERSIONS_MAX / 2 && !lacking.containsKey(version)) { // the rest is for new ones
+        // The other half is reserved for new versions.
+        if (uncached.size() < VERSIONS_MAX / 2 && !uncached.containsKey(version)) {
             learning = version;
             begins(version);
         }
     }
 
-    @SuppressWarnings("NonAtomicVolatileUpdate") // there is one writer
+    @SuppressWarnings("NonAtomicVolatileUpdate") // there is only one writer
     void learned() {
         learnedCount++;
         learning = -1;
     }
 
-    /** A reader has to ask this first and last: a row that it has missed may have come in between. */
+    /**
+     * A reader must compare this before and after its lookup, because a row that it missed may have been loaded
+     * meanwhile.
+     */
     int learnedCount() {
         return learnedCount;
     }
 
-    /** The row of a key is not in the cache, or soon will not be. */
+    /** Records that a key's row is not cached, or is about to be evicted. */
     void lacks(int hash, byte[] key) {
         if (!any || key.length < VERSION_BYTES) {
             return;
         }
         long version = version(key);
-        int[] hashes = lacking.get(version);
+        int[] hashes = uncached.get(version);
         if (hashes == null) {
             return;
         }
@@ -104,7 +108,7 @@ final class CompleteCollections {
         if (at >= 0) {
             return;
         }
-        if (hashes.length == LACKING_MAX || lackingOfAll == LACKING_MAX_OF_ALL) {
+        if (hashes.length == MAX_UNCACHED_PER_VERSION || uncachedTotal == MAX_UNCACHED_TOTAL) {
             ends(version);
             return;
         }
@@ -112,29 +116,29 @@ final class CompleteCollections {
         System.arraycopy(hashes, 0, more, 0, ~at);
         more[~at] = hash;
         System.arraycopy(hashes, ~at, more, ~at + 1, hashes.length - ~at);
-        lacking.put(version, more);
-        lackingOfAll++;
+        uncached.put(version, more);
+        uncachedTotal++;
     }
 
-    /** The version does not count any more. */
+    /** Stops tracking a version. */
     void ends(long version) {
-        int[] hashes = any ? lacking.remove(version) : null;
+        int[] hashes = any ? uncached.remove(version) : null;
         if (hashes != null) {
-            lackingOfAll -= hashes.length;
-            any = !lacking.isEmpty();
+            uncachedTotal -= hashes.length;
+            any = !uncached.isEmpty();
         }
     }
 
-    /** Rows of whatever versions may be missing, for good. */
+    /** Permanently stops all tracking, because rows of any version may be missing from the cache. */
     void giveUp() {
-        givenUp = true;
+        disabled = true;
         any = false;
-        lacking.clear();
+        uncached.clear();
     }
 
-    /** So many there are. */
+    /** The number of tracked versions. */
     long size() {
-        return lacking.size();
+        return uncached.size();
     }
 
     private static long version(byte[] key) {

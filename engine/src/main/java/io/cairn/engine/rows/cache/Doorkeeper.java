@@ -3,35 +3,37 @@ package io.cairn.engine.rows.cache;
 import java.util.Arrays;
 
 /**
- * Tells a full cache which keys come again: a key that is asked for once would only take the place of one that is asked for often.
+ * The admission filter of a full cache, like the doorkeeper of TinyLFU. It admits a key only on its second request, so
+ * that keys that are read once do not evict frequently read ones.
  *
- * <p>It has a bit a key, by hash, and forgets all when it has seen as many keys as the cache has rows. With keys drawn from 4,000,000 by a zipfian
- * distribution (0.99) a cache of 230,000 rows answers 78 of 100 requests, without it 75; and it adds 4 rows for 100 requests, not 25.
+ * <p>It keeps one bit per key hash, and resets after seeing as many keys as the cache has rows. With 4,000,000 keys in
+ * a Zipfian distribution (0.99) and a cache of 230,000 rows, it raises the hit rate from 75% to 78% and reduces
+ * insertions from 25 to 4 per 100 requests.
  *
- * <p><i>Confined to the cache's lock.</i>
+ * <p><i>Guarded by the cache's lock.</i>
  */
 final class Doorkeeper {
-    /** Rows are seldom smaller, so there are several bits for each. */
+    /** Rows are rarely smaller than this, so there are several bits per row. */
     private static final int BYTES_PER_BIT = 64;
 
-    private static final int BITS_MOST = 30;
+    private static final int MAX_BITS = 30;
 
-    /** Spreads hashes whose low or high bits have something in common. */
+    /** Spreads hashes that share their low or high bits. */
     private static final int SPREAD = 0x9E3779B9;
 
     private final long[] seen;
     private final int shift;
     private long count;
 
-    /** For a cache of so many bytes. */
+    /** Creates a filter for a cache of the given size. */
     Doorkeeper(long bytes) {
-        long least = Math.max(Long.SIZE, Math.min(1L << BITS_MOST, bytes / BYTES_PER_BIT));
-        int bits = Long.SIZE - Long.numberOfLeadingZeros(least - 1);
+        long minSize = Math.max(Long.SIZE, Math.min(1L << MAX_BITS, bytes / BYTES_PER_BIT));
+        int bits = Long.SIZE - Long.numberOfLeadingZeros(minSize - 1);
         seen = new long[1 << bits - 6];
         shift = Integer.SIZE - bits;
     }
 
-    /** Whether a key was asked for before, not long ago. */
+    /** Records a request, and returns whether the key was already requested recently. */
     boolean admits(int hash, long rows) {
         int bit = hash * SPREAD >>> shift;
         long mask = 1L << bit;

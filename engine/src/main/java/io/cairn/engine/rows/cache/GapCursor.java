@@ -8,34 +8,37 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A cursor over keys that steps over many deleted ones only once.
+ * A cursor that skips each long run of tombstones only once.
  *
- * <p>It lies over a cursor that gives up where it would have to step over many. Then the first row behind them is looked for
- * patiently, and {@link Gaps} remembers that there is none before. An event loop does not look: there the movement throws
- * {@link WouldBlockException}, and the command goes to a thread that may take its time.
+ * <p>It wraps a cursor that throws rather than skip many tombstones. When that happens, it searches for the next live
+ * row without a limit and records the empty range in {@link Gaps}. An event loop does not search: there the move throws
+ * {@link WouldBlockException}, and the command is retried on a thread that may block.
  *
  * <p><i>Confined to the calling thread.</i>
  */
 public final class GapCursor implements RowCursor {
-    /** Opens cursors over the range, which see what was written before the call. */
+    /** Opens cursors over the range that see everything written before the call. */
     @FunctionalInterface
     public interface Opener {
-        /** A cursor from a key on that gives up ({@link WouldBlockException}) where it would step over many deleted rows, unless it is patient. */
+        /**
+         * Opens a cursor from a key onwards. Unless {@code patient}, it throws {@link WouldBlockException} rather than
+         * skip many tombstones.
+         */
         RowCursor open(byte[] from, boolean patient);
     }
 
     private final Gaps gaps;
     private final byte[] from;
     private final byte[] to;
-    private final boolean mayLook;
+    private final boolean maySearch;
     private final Opener opener;
     private RowCursor cursor;
-    private byte @Nullable [] key; // of the row that the cursor is on, if it is known
+    private byte @Nullable [] key; // the current key, if already read
 
-    /** A cursor over a range; one without an end learns nothing. */
+    /** Opens a cursor over a range. Without an upper bound it uses known gaps but records no new ones. */
     public static RowCursor of(Gaps gaps, byte[] from, byte @Nullable [] to, ReadOptions mode, Opener opener) {
         return to == null
-                ? opener.open(gaps.behind(from), mode.mayWait())
+                ? opener.open(gaps.skipGap(from), mode.mayWait())
                 : new GapCursor(gaps, from, to, mode, opener);
     }
 
@@ -43,7 +46,7 @@ public final class GapCursor implements RowCursor {
         this.gaps = gaps;
         this.from = from;
         this.to = to;
-        this.mayLook = mode.mayWait();
+        this.maySearch = mode.mayWait();
         this.opener = opener;
         this.cursor = opener.open(from, false);
     }
@@ -53,31 +56,31 @@ public final class GapCursor implements RowCursor {
         key = null;
         byte[] at = Arrays.compareUnsigned(target, from) < 0 ? from : target;
         while (true) {
-            at = gaps.behind(at);
+            at = gaps.skipGap(at);
             try {
                 cursor.seek(at);
                 return;
             } catch (WouldBlockException e) {
-                if (!mayLook) {
+                if (!maySearch) {
                     throw e;
                 }
             }
-            at = look(at);
+            at = search(at);
             reopen(false);
         }
     }
 
-    /** The first row from a key on, or the end of the range. */
-    private byte[] look(byte[] start) {
-        boolean noted = gaps.beginLook(start);
+    /** Finds the first key at or after {@code start}, or the end of the range, and records the gap before it. */
+    private byte[] search(byte[] start) {
+        boolean isRecording = gaps.beginSearch(start);
         byte[] found = null;
         try (RowCursor patient = opener.open(from, true)) {
             patient.seek(start);
             found = patient.valid() ? patient.key() : to;
             return found;
         } finally {
-            if (noted) {
-                gaps.endLook(found);
+            if (isRecording) {
+                gaps.endSearch(found);
             }
         }
     }
@@ -103,7 +106,7 @@ public final class GapCursor implements RowCursor {
         }
     }
 
-    // ---- backwards: keys are seldom walked so, and nothing is remembered
+    // ---- backwards: rare, so no gaps are recorded
 
     @Override
     public void seekToLast() {
@@ -131,7 +134,7 @@ public final class GapCursor implements RowCursor {
         try {
             movement.accept(cursor);
         } catch (WouldBlockException e) {
-            if (!mayLook) {
+            if (!maySearch) {
                 throw e;
             }
             reopen(true);
@@ -139,7 +142,7 @@ public final class GapCursor implements RowCursor {
         }
     }
 
-    // ---- the row
+    // ---- current row
 
     @Override
     public boolean valid() {

@@ -10,12 +10,12 @@ import java.util.concurrent.ConcurrentSkipListMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Long ranges of a family that are known to have no rows, where many were deleted. RocksDB keeps deleted rows until it compacts
- * them away, and every cursor would step over all of them: over hundreds of thousands when as many keys were deleted, or were due
- * at the same time, since rows of {@link Family#EXPIRES} are worked off from the front.
+ * Long key ranges of a column family that are known to contain only tombstones. RocksDB keeps tombstones until
+ * compaction removes them, and every cursor would have to skip them. There can be hundreds of thousands after a mass
+ * deletion, or after many keys expired together, because {@link Family#EXPIRES} is consumed from the front.
  *
- * <p>A {@link GapCursor} that has stepped over many says so, and a row that is added splits its gap. There are few gaps at a
- * time; when there would be too many all are forgotten, and found again.
+ * <p>A {@link GapCursor} records a gap after skipping many tombstones, and a new row splits the gap that it falls into.
+ * There are usually few gaps; if there are too many, all are discarded and rediscovered later.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -24,49 +24,52 @@ public final class Gaps implements CommitListener, RowChanges.Visitor {
 
     private final Family family;
 
-    /** From where no row lies to the key before which none does; no two touch. */
+    /** Maps the start of each gap (inclusive) to its end (exclusive). No two gaps are adjacent. */
     private final ConcurrentSkipListMap<byte[], byte[]> ends = new ConcurrentSkipListMap<>(Arrays::compareUnsigned);
 
-    /** Whether there are gaps, or a cursor looks for one: else writers have nothing to tell. */
-    private volatile boolean wanted;
+    /** Whether there are gaps or a search is in progress. Otherwise writers can skip this listener. */
+    private volatile boolean isActive;
 
     private int size;
-    private volatile byte @Nullable [] lookingFrom;
-    private byte @Nullable [] added; // the least behind that since the look began
+    private volatile byte @Nullable [] searchStart;
+    private byte @Nullable [] added; // the lowest key at or after the search's start that was written during the search
 
     public Gaps(Family family) {
         this.family = family;
     }
 
-    /** Where a cursor that is to begin at {@code key} may begin as well. */
-    public byte[] behind(byte[] key) {
+    /** The end of the gap that contains {@code key}, or the key itself if it is in no gap. */
+    public byte[] skipGap(byte[] key) {
         Map.Entry<byte[], byte[]> gap = ends.floorEntry(key);
         return gap != null && Arrays.compareUnsigned(key, gap.getValue()) < 0 ? gap.getValue() : key;
     }
 
-    /** Begins to look for the first row from a key on; false if another cursor looks. Rows that were written before are found. */
-    synchronized boolean beginLook(byte[] from) {
-        if (lookingFrom != null) {
+    /**
+     * Starts a search for the first row from a key onwards; returns false if another search is in progress. The search
+     * must see all rows written before this call.
+     */
+    synchronized boolean beginSearch(byte[] from) {
+        if (searchStart != null) {
             return false;
         }
         added = null;
-        lookingFrom = from;
-        wanted = true;
+        searchStart = from;
+        isActive = true;
         return true;
     }
 
-    /** Ends a look; {@code found} is the first row that was there when it began, or null if that is not known. */
-    synchronized void endLook(byte @Nullable [] found) {
-        byte[] from = lookingFrom;
+    /** Ends a search. {@code found} is the first row that existed when it started, or null if that is unknown. */
+    synchronized void endSearch(byte @Nullable [] found) {
+        byte[] from = searchStart;
         byte[] since = added;
         if (found != null && from != null) {
             add(from, since != null && Arrays.compareUnsigned(since, found) < 0 ? since : found);
         }
-        lookingFrom = null; // last: a writer that sees it without the lock sees the gap
-        wanted = !ends.isEmpty();
+        searchStart = null; // last, so that a writer that reads it without the lock sees the gap
+        isActive = !ends.isEmpty();
     }
 
-    /** Adds a gap as one with those that it touches. */
+    /** Adds a gap and merges it with adjacent or overlapping ones. */
     private void add(byte[] from, byte[] end) {
         if (Arrays.compareUnsigned(from, end) >= 0) {
             return;
@@ -91,7 +94,7 @@ public final class Gaps implements CommitListener, RowChanges.Visitor {
 
     @Override
     public void committed(BatchRows batch) {
-        if (wanted) {
+        if (isActive) {
             batch.of(family).visit(this);
         }
     }
@@ -101,9 +104,9 @@ public final class Gaps implements CommitListener, RowChanges.Visitor {
         put(family.fullKey(namespace, key));
     }
 
-    /** Rows have come all at once; one with a negative length is a deletion. */
+    /** Splits gaps for all rows of a flush. A row with a negative length is a deletion. */
     public void put(RowCursor rows) {
-        for (rows.seekToFirst(); wanted && rows.valid(); rows.next()) {
+        for (rows.seekToFirst(); isActive && rows.valid(); rows.next()) {
             if (rows.valueBytes() >= 0) {
                 put(rows.key());
             }
@@ -111,14 +114,14 @@ public final class Gaps implements CommitListener, RowChanges.Visitor {
     }
 
     private void put(byte[] full) {
-        // In this order: a look that ends after the first question has left its gap for the second.
-        if (lookingFrom != null || behind(full) != full) {
+        // The order matters: a search that ends after the first check has published its gap before the second.
+        if (searchStart != null || skipGap(full) != full) {
             split(full);
         }
     }
 
     private synchronized void split(byte[] key) {
-        byte[] from = lookingFrom;
+        byte[] from = searchStart;
         if (from != null
                 && Arrays.compareUnsigned(key, from) >= 0
                 && (added == null || Arrays.compareUnsigned(key, added) < 0)) {
@@ -135,6 +138,6 @@ public final class Gaps implements CommitListener, RowChanges.Visitor {
 
     @Override
     public void delete(int hash, int namespace, byte[] key) {
-        // A cursor that steps over many finds out.
+        // Deletions are ignored; a cursor records a gap when it skips many of them.
     }
 }

@@ -6,13 +6,15 @@ import io.cairn.engine.rows.RowChanges;
 import java.util.concurrent.atomic.AtomicLongArray;
 
 /**
- * A Bloom filter over the hashes of all keys that META has, so that most new keys are known to be new without a search through RocksDB. Of a store
- * that had keys when it was opened it proves nothing until it was {@linkplain #complete told} of all of them.
+ * A Bloom filter over the hashes of all keys in META, which proves most new keys to be new without a RocksDB lookup. If
+ * the store had keys when it was opened, the filter proves nothing until all of them were added and it is marked
+ * {@linkplain #complete complete}.
  *
- * <p>A key's bits stand in one word. When a layer has as many keys as it is made for, a larger one takes those that follow. A deleted key leaves
- * its bits behind: it costs a search if it comes again. When the memory is used up, the filter proves nothing any more.
+ * <p>All bits of a key are in one word. When a layer reaches its capacity, a larger layer takes further keys. A deleted
+ * key keeps its bits, which costs one lookup if it is created again. When the memory limit is reached, the filter is
+ * disabled.
  *
- * <p>One thread at a time adds; a key that was added before a reader began is known to it.
+ * <p>One thread adds keys at a time. A reader sees every key that was added before the read began.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -21,35 +23,35 @@ public final class KeyFilter implements CommitListener, RowChanges.Visitor {
     private static final int GROWTH = 4;
     private static final int KEYS_PER_WORD = 4;
     private static final long MULTIPLIER = 0x9E3779B97F4A7C15L;
-    private static final AtomicLongArray[] NOTHING_PROVED = {};
+    private static final AtomicLongArray[] DISABLED = {};
 
     private final long bytesMax;
-    private volatile AtomicLongArray[] layers; // the newest, which is the largest, first
+    private volatile AtomicLongArray[] layers; // newest and largest first
     private volatile boolean isComplete;
-    private long room; // keys that the newest layer still takes
+    private long remainingCapacity; // number of keys that the newest layer can still take
     private long bytes;
 
-    /** A filter that may take so many bytes; {@code isComplete}: the store has no keys yet. */
+    /** Creates a filter with a memory limit. {@code isComplete} means that the store has no keys yet. */
     public KeyFilter(long bytesMax, boolean isComplete) {
         this.bytesMax = bytesMax;
         this.isComplete = isComplete;
-        layers = NOTHING_PROVED;
+        layers = DISABLED;
         grow(FIRST_WORDS);
     }
 
-    /** All keys that the store had before were {@linkplain #add added}. */
+    /** Signals that all of the store's existing keys were {@linkplain #add added}. */
     public void complete() {
         isComplete = true;
     }
 
-    /** No more of them will be added: unless that were all, it is of no use. */
+    /** Signals that no more existing keys will be added. Disables the filter unless it is complete. */
     public void giveUp() {
         if (!isComplete) {
-            layers = NOTHING_PROVED;
+            layers = DISABLED;
         }
     }
 
-    /** Whether no key with this hash was ever put. */
+    /** Whether the filter proves that no key with this hash was ever written. */
     public boolean provesAbsent(int hash) {
         return isComplete && lacks(hash);
     }
@@ -82,13 +84,13 @@ public final class KeyFilter implements CommitListener, RowChanges.Visitor {
         if (layers.length == 0 || !lacks(hash)) {
             return;
         }
-        if (room == 0) {
+        if (remainingCapacity == 0) {
             grow(layers[0].length() * (long) GROWTH);
             if (layers.length == 0) {
                 return;
             }
         }
-        room--;
+        remainingCapacity--;
         AtomicLongArray newest = layers[0];
         int word = word(newest, hash);
         newest.setRelease(word, newest.getPlain(word) | bits(hash));
@@ -96,24 +98,24 @@ public final class KeyFilter implements CommitListener, RowChanges.Visitor {
 
     @Override
     public void replace(int hash, int namespace, byte[] key, byte[] row) {
-        assert !provesAbsent(hash) : "a key is replaced that was never put";
+        assert !provesAbsent(hash) : "replaced a key that was never written";
     }
 
     @Override
     public void delete(int hash, int namespace, byte[] key) {
-        // the bits may be other keys', too
+        // The bits stay set, because other keys may share them.
     }
 
     private void grow(long words) {
         if (bytes + words * Long.BYTES > bytesMax || words > Integer.MAX_VALUE / 2) {
-            layers = NOTHING_PROVED;
+            layers = DISABLED;
             bytes = 0;
             return;
         }
         AtomicLongArray[] more = new AtomicLongArray[layers.length + 1];
         System.arraycopy(layers, 0, more, 1, layers.length);
         more[0] = new AtomicLongArray((int) words);
-        room = words * KEYS_PER_WORD;
+        remainingCapacity = words * KEYS_PER_WORD;
         bytes += words * Long.BYTES;
         layers = more;
     }
@@ -122,7 +124,7 @@ public final class KeyFilter implements CommitListener, RowChanges.Visitor {
         return (int) ((hash & 0xFFFFFFFFL) * layer.length() >>> 32);
     }
 
-    /** Four bits, drawn from other bits of the hash than decide on the word. */
+    /** Four bits, chosen from other parts of the hash than those that select the word. */
     private static long bits(int hash) {
         long mixed = hash * MULTIPLIER;
         return 1L << (mixed >>> 58) | 1L << (mixed >>> 52) | 1L << (mixed >>> 46) | 1L << (mixed >>> 40);

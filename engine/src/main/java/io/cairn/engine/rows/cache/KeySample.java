@@ -16,136 +16,139 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Draws keys of one namespace at random, each with the same probability, though RocksDB only has them in order.
+ * Samples keys of one namespace uniformly at random, although RocksDB offers only ordered access.
  *
- * <p>Every key whose hash ends in {@link #bits} zero bits is a <b>landmark</b>, and landmarks are kept in memory. Each begins a
- * stretch of 2^bits keys on average, up to the next one; the start of the namespace begins one, too. A draw takes one of the
- * landmarks and a number below {@link #LONGEST} times that average, and the key that has so many before it in the stretch; if the
- * stretch is shorter, it draws again. So each key is as likely as any other, wherever it stands. (But for stretches that are
- * longer than that: one in ten million.) How long stretches were when they were last walked is remembered, so most numbers
- * that are too high cost nothing.
+ * <p>Every key whose hash ends in {@link #bits} zero bits is a <b>landmark</b>, and landmarks are kept in memory. Each
+ * landmark, and the start of the namespace, begins an <b>interval</b> that extends to the next landmark and holds
+ * 2^bits keys on average. A draw picks a landmark and an index below {@link #LONGEST} times that average, and returns
+ * the key at that index in the interval; if the interval is too short, it draws again. Every key is thus equally
+ * likely, except in longer intervals, which occur once in ten million. The last measured length of each interval is
+ * remembered, so most indexes that are too high are rejected without a read.
  *
- * <p>Keys that were there before the first draw are learned by walking over all keys once, a piece with each
- * draw ({@link #learn}).
+ * <p>Keys that existed before the first draw are found by one full scan, of which each draw does a part
+ * ({@link #learn}).
  *
- * <p>(Rejected: keys in rows by their hash, which each new key would pay for.)
+ * <p>An index of keys by hash would be simpler, but every new key would pay for it.
  *
  * <p><i>Thread-safe.</i>
  */
 public final class KeySample implements RowChanges.Visitor {
-    /** Keys of a stretch that are drawn from, in average stretches. */
+    /** The number of keys of an interval that can be drawn, as a multiple of the average interval length. */
     private static final int LONGEST = 16;
 
-    private static final int BITS_LEAST = 3;
+    private static final int MIN_BITS = 3;
     private static final int LANDMARKS_MAX = 1 << 16;
     private static final int UNKNOWN = -1;
 
-    /** Draws in a row that find nothing, after which nearly all keys must be gone. */
+    /** The number of consecutive failed draws after which nearly all keys must have been deleted. */
     private static final int DRAWS_MAX = 1000;
 
-    /** Keys that are walked over with one draw: some hundredths of a second. */
-    private static final int LEARNED_AT_ONCE = 50_000;
+    /** The number of keys scanned per draw, which takes some tens of milliseconds. */
+    private static final int SCAN_BATCH_KEYS = 50_000;
 
     private final int namespace;
     private final byte[] start;
-    private final List<byte[]> keys = new ArrayList<>(); // 0 is the start of the namespace
-    private int[] lengths = new int[64]; // of their stretches, or UNKNOWN
-    private final Map<ByteBuffer, Integer> places = new HashMap<>();
-    private volatile int bits = BITS_LEAST;
+    private final List<byte[]> keys = new ArrayList<>(); // index 0 is the start of the namespace
+    private int[] lengths = new int[64]; // interval length per landmark, or UNKNOWN
+    private final Map<ByteBuffer, Integer> indexes = new HashMap<>();
+    private volatile int bits = MIN_BITS;
 
-    private final ReentrantLock learning = new ReentrantLock();
-    private volatile byte @Nullable [] learnedTo; // null when all is
+    private final ReentrantLock scanning = new ReentrantLock();
+    private volatile byte @Nullable [] scannedTo; // null once the scan is complete
 
-    /** A sample of a namespace that has about so many keys. */
+    /** Creates a sample for a namespace with about {@code count} keys. */
     public KeySample(int namespace, long count) {
         this.namespace = namespace;
         this.start = MetaKey.of(namespace, new byte[0]);
-        this.learnedTo = start;
+        this.scannedTo = start;
         this.bits = bitsFor(count);
         keys.add(start);
         lengths[0] = UNKNOWN;
     }
 
     private static int bitsFor(long count) {
-        int bits = BITS_LEAST;
+        int bits = MIN_BITS;
         while (count >> bits > LANDMARKS_MAX / 2) {
             bits++;
         }
         return bits;
     }
 
-    /** Whether these are the landmarks of a namespace that has about so many keys; after many are gone others are needed. */
-    public boolean areOf(int space, long count) {
-        return namespace == space && bits < bitsFor(count) + BITS_LEAST;
+    /**
+     * Whether this sample suits a namespace with about {@code count} keys. After many deletions, denser landmarks are
+     * needed.
+     */
+    public boolean isFor(int space, long count) {
+        return namespace == space && bits < bitsFor(count) + MIN_BITS;
     }
 
-    /** Whether these are landmarks of the namespace. */
-    public boolean areOf(int space) {
+    /** Whether this sample belongs to the namespace. */
+    public boolean isFor(int space) {
         return namespace == space;
     }
 
-    // ---- what was there before
+    // ---- initial scan
 
     /**
-     * Goes on over keys that were there before, if no other thread does; returns whether all are known by now.
+     * Continues the initial scan, unless another thread is doing so. Returns whether the scan is complete.
      *
-     * @param opener opens a cursor from a key to the end of the namespace that sees what was written before the call
+     * @param opener opens a cursor from a key to the end of the namespace that sees everything written before the call
      */
     public boolean learn(Function<byte[], RowCursor> opener) {
-        if (learnedTo == null || !learning.tryLock()) {
-            return learnedTo == null;
+        if (scannedTo == null || !scanning.tryLock()) {
+            return scannedTo == null;
         }
         try {
-            byte[] from = learnedTo;
+            byte[] from = scannedTo;
             if (from != null) {
-                learnedTo = walk(from, opener);
+                scannedTo = scan(from, opener);
             }
-            return learnedTo == null;
+            return scannedTo == null;
         } finally {
-            learning.unlock();
+            scanning.unlock();
         }
     }
 
-    /** Returns where to go on, null if there is nothing left. */
-    private byte @Nullable [] walk(byte[] from, Function<byte[], RowCursor> opener) {
+    /** Scans the next part and returns the key at which to continue, or null at the end. */
+    private byte @Nullable [] scan(byte[] from, Function<byte[], RowCursor> opener) {
         try (RowCursor cursor = opener.apply(from)) {
-            Draw stretch = null;
+            Draw interval = null;
             int length = 0;
-            int walked = 0;
+            int scanned = 0;
             for (cursor.seekToFirst(); cursor.valid(); cursor.next()) {
                 byte[] key = cursor.key();
                 int hash = hash(key);
-                if (concerns(hash)) {
-                    if (stretch != null) {
-                        measured(stretch, length, true);
+                if (mayBeLandmark(hash)) {
+                    if (interval != null) {
+                        measured(interval, length, true);
                     }
-                    if (walked >= LEARNED_AT_ONCE) {
+                    if (scanned >= SCAN_BATCH_KEYS) {
                         return key;
                     }
                     put(hash, key);
-                    stretch = new Draw(key, 0, bits);
+                    interval = new Draw(key, 0, bits);
                     length = 0;
                 }
                 length++;
-                walked++;
+                scanned++;
             }
             return null;
         }
     }
 
-    /** Whether all keys are known that were there before. */
-    public boolean areAll() {
-        return learnedTo == null;
+    /** Whether the initial scan is complete. */
+    public boolean isScanComplete() {
+        return scannedTo == null;
     }
 
-    // ---- what is written
+    // ---- writes
 
     private static boolean isLandmark(int hash, int bits) {
         return Integer.numberOfTrailingZeros(hash) >= bits;
     }
 
-    /** Whether the key may be a landmark; most are not. */
-    private boolean concerns(int hash) {
+    /** Whether a key with this hash may be a landmark; most are not. */
+    private boolean mayBeLandmark(int hash) {
         return isLandmark(hash, bits);
     }
 
@@ -153,7 +156,7 @@ public final class KeySample implements RowChanges.Visitor {
     public void put(int metaHash, int space, byte[] key, byte[] row) {
         if (space == namespace) {
             int hash = RowHash.of(key);
-            if (concerns(hash)) {
+            if (mayBeLandmark(hash)) {
                 put(hash, MetaKey.of(space, key));
             }
         }
@@ -161,13 +164,13 @@ public final class KeySample implements RowChanges.Visitor {
 
     @Override
     public void delete(int metaHash, int space, byte[] key) {
-        if (space == namespace && concerns(RowHash.of(key))) {
+        if (space == namespace && mayBeLandmark(RowHash.of(key))) {
             delete(MetaKey.of(space, key));
         }
     }
 
     private synchronized void put(int hash, byte[] fullKey) {
-        if (!isLandmark(hash, bits) || places.containsKey(ByteBuffer.wrap(fullKey))) {
+        if (!isLandmark(hash, bits) || indexes.containsKey(ByteBuffer.wrap(fullKey))) {
             return;
         }
         add(fullKey, UNKNOWN);
@@ -177,22 +180,22 @@ public final class KeySample implements RowChanges.Visitor {
     }
 
     private void add(byte[] fullKey, int length) {
-        int place = keys.size();
-        if (place == lengths.length) {
-            lengths = Arrays.copyOf(lengths, 2 * place);
+        int position = keys.size();
+        if (position == lengths.length) {
+            lengths = Arrays.copyOf(lengths, 2 * position);
         }
         keys.add(fullKey);
-        lengths[place] = length;
-        places.put(ByteBuffer.wrap(fullKey), place);
+        lengths[position] = length;
+        indexes.put(ByteBuffer.wrap(fullKey), position);
     }
 
-    /** Half of the landmarks are enough. */
+    /** Discards about half of the landmarks. */
     private void thinOut() {
         int more = bits + 1;
         bits = more;
         List<byte[]> all = new ArrayList<>(keys.subList(1, keys.size()));
         keys.subList(1, keys.size()).clear();
-        places.clear();
+        indexes.clear();
         lengths[0] = UNKNOWN;
         for (byte[] key : all) {
             if (isLandmark(hash(key), more)) {
@@ -202,14 +205,14 @@ public final class KeySample implements RowChanges.Visitor {
     }
 
     private synchronized void delete(byte[] fullKey) {
-        Integer place = places.remove(ByteBuffer.wrap(fullKey));
-        if (place != null) {
+        Integer position = indexes.remove(ByteBuffer.wrap(fullKey));
+        if (position != null) {
             int last = keys.size() - 1;
             byte[] moved = keys.remove(last);
-            if (place != last) {
-                keys.set(place, moved);
-                lengths[place] = lengths[last];
-                places.put(ByteBuffer.wrap(moved), place);
+            if (position != last) {
+                keys.set(position, moved);
+                lengths[position] = lengths[last];
+                indexes.put(ByteBuffer.wrap(moved), position);
             }
         }
     }
@@ -220,22 +223,22 @@ public final class KeySample implements RowChanges.Visitor {
 
     // ---- draws
 
-    /** A stretch in which to look for the key that has so many before it. */
+    /** An interval and the index of the wanted key in it. */
     private record Draw(byte[] landmark, int index, int bits) {}
 
     private synchronized Draw next(RandomGenerator random) {
         while (true) {
-            int place = random.nextInt(keys.size());
+            int position = random.nextInt(keys.size());
             int index = random.nextInt(LONGEST << bits);
-            int length = lengths[place];
-            // It may have grown since.
+            int length = lengths[position];
+            // The margin allows for growth since the interval was measured.
             if (length == UNKNOWN || index < length + length / 2 + (1 << bits) / 2) {
-                return new Draw(keys.get(place), index, bits);
+                return new Draw(keys.get(position), index, bits);
             }
         }
     }
 
-    /** Draws a key, with a cursor over the namespace; null if there is none, or hardly any. */
+    /** Draws a key, using a cursor over the namespace. Returns null if the namespace is empty or nearly so. */
     public RowCursor.@Nullable Pick draw(RowCursor cursor, RandomGenerator random) {
         for (int draws = 0; draws < DRAWS_MAX; draws++) {
             Draw draw = next(random);
@@ -252,7 +255,7 @@ public final class KeySample implements RowChanges.Visitor {
         boolean isStart = landmark == start;
         cursor.seek(landmark);
         if (!isStart && !(cursor.valid() && Arrays.equals(cursor.key(), landmark))) {
-            delete(landmark); // it was learned while it was deleted
+            delete(landmark); // it was deleted while the scan added it
             return null;
         }
         int length = 0;
@@ -271,11 +274,14 @@ public final class KeySample implements RowChanges.Visitor {
         return null;
     }
 
-    /** Notes how long a stretch is, or at least is. */
-    private synchronized void measured(Draw draw, int length, boolean whole) {
-        Integer place = draw.landmark() == start ? Integer.valueOf(0) : places.get(ByteBuffer.wrap(draw.landmark()));
-        if (place != null && bits == draw.bits() && (whole || lengths[place] != UNKNOWN && lengths[place] < length)) {
-            lengths[place] = length;
+    /** Records the length of an interval, which is a lower bound unless {@code isExact} is true. */
+    private synchronized void measured(Draw draw, int length, boolean isExact) {
+        Integer position =
+                draw.landmark() == start ? Integer.valueOf(0) : indexes.get(ByteBuffer.wrap(draw.landmark()));
+        if (position != null
+                && bits == draw.bits()
+                && (isExact || lengths[position] != UNKNOWN && lengths[position] < length)) {
+            lengths[position] = length;
         }
     }
 }

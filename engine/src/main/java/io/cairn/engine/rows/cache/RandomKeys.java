@@ -13,25 +13,25 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Draws keys at random, with a {@link KeySample} of each namespace that was drawn from last.
+ * Implements random key selection, with a {@link KeySample} for each recently sampled namespace.
  *
  * <p><i>Thread-safe.</i>
  */
 public final class RandomKeys implements CommitListener {
-    /** Few clients draw keys at random, and from few databases. */
+    /** Few clients sample keys, and only from a few databases. */
     private static final int NAMESPACES_MAX = 8;
 
     private volatile List<KeySample> samples = List.of();
 
     /**
-     * A row of META drawn from a namespace that has about {@code count}; null if there is none.
+     * Samples a META row from a namespace with about {@code count} keys; returns null if it is empty.
      *
-     * @param opener opens a cursor from a key to the end of the namespace that sees what was written before the call
+     * @param opener opens a cursor from a key to the end of the namespace that sees everything written before the call
      */
     public RowCursor.@Nullable Pick draw(
             int namespace, long count, ReadOptions mode, RandomGenerator random, Function<byte[], RowCursor> opener) {
         KeySample known = samples(namespace, count);
-        if (!known.areAll() && !mode.mayWait()) {
+        if (!known.isScanComplete() && !mode.mayWait()) {
             throw WouldBlockException.INSTANCE;
         }
         boolean all = known.learn(opener);
@@ -44,7 +44,7 @@ public final class RandomKeys implements CommitListener {
 
     private KeySample samples(int namespace, long count) {
         for (KeySample each : samples) {
-            if (each.areOf(namespace, count)) {
+            if (each.isFor(namespace, count)) {
                 return each;
             }
         }
@@ -52,7 +52,7 @@ public final class RandomKeys implements CommitListener {
         synchronized (this) {
             List<KeySample> next = new ArrayList<>(List.of(fresh));
             samples.stream()
-                    .filter(each -> !each.areOf(namespace))
+                    .filter(each -> !each.isFor(namespace))
                     .limit(NAMESPACES_MAX - 1)
                     .forEach(next::add);
             samples = List.copyOf(next);

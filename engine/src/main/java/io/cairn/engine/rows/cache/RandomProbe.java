@@ -6,12 +6,12 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Picks a key at random from ordered rows without counting them, while the {@link KeySample} is not whole.
+ * Picks a random key from ordered rows without counting them. Used while the {@link KeySample} is incomplete.
  *
- * <p>Descends from byte to byte: of the keys that begin as chosen so far, the first and the last are looked up; bytes they
- * share are taken over, and the first in which they differ is drawn between the two. So where keys differ in digits each
- * digit is drawn evenly. A byte that begins no key is drawn again a few times, then the next that does is taken. Fair
- * where names are regular; where they are not, still no key is out of reach.
+ * <p>It descends byte by byte, as in a trie: it looks up the first and last key with the current prefix, extends the
+ * prefix by the bytes that they share, and draws the next byte at random between theirs. Where keys differ in digits,
+ * each digit is therefore equally likely. A byte that matches no key is redrawn a few times, and then the next matching
+ * byte is used. The result is uniform for regular key names; for others, every key can still be picked.
  *
  * <p><i>Confined to the calling thread.</i>
  */
@@ -22,19 +22,19 @@ public final class RandomProbe {
     private final byte[] root;
     private final RandomGenerator random;
 
-    /** A probe of the rows under a cursor, all of which begin with {@code root}. */
+    /** Creates a probe over a cursor whose keys all start with {@code root}. */
     public RandomProbe(RowCursor cursor, byte[] root, RandomGenerator random) {
         this.cursor = cursor;
         this.root = root;
         this.random = random;
     }
 
-    /** Picks a key; null if there is none. */
+    /** Picks a key, or returns null if there is none. */
     public RowCursor.@Nullable Pick pick() {
         return descend() ? new RowCursor.Pick(1, cursor.key(), cursor.value()) : null;
     }
 
-    /** Moves the cursor to a key; false if there is none. */
+    /** Moves the cursor to a random key; returns false if there is none. */
     private boolean descend() {
         byte[] prefix = root;
         while (true) {
@@ -49,7 +49,7 @@ public final class RandomProbe {
             }
             int shared = Arrays.mismatch(first, last);
             if (first.length == shared) {
-                // The first key is the beginning of all others: one branch of its own.
+                // The first key is a prefix of all the others, so it counts as a branch of its own.
                 if (random.nextInt(1 + (last[shared] & 0xFF)) == 0) {
                     cursor.seek(first);
                     return cursor.valid();
@@ -66,7 +66,7 @@ public final class RandomProbe {
         return cursor.valid() ? cursor.key() : null;
     }
 
-    /** The last key that begins with the prefix: the one before whatever comes behind them all. */
+    /** The last key with the prefix, found by seeking to just before the prefix's upper bound. */
     private byte @Nullable [] last(byte[] prefix) {
         byte[] end = prefix.clone();
         int at = end.length - 1;
@@ -86,7 +86,9 @@ public final class RandomProbe {
         return cursor.valid() ? cursor.key() : null;
     }
 
-    /** The shared bytes and one more, drawn from {@code low} to {@code high}, with which at least one key begins. */
+    /**
+     * Extends the shared bytes by one random byte from {@code low} to {@code high} with which at least one key starts.
+     */
     private byte[] branch(byte[] key, int shared, int low, int high) {
         byte[] prefix = Arrays.copyOf(key, shared + 1);
         for (int draw = 0; draw < DRAWS; draw++) {

@@ -21,18 +21,19 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What cursors have read of ROWS and SCORES, as ranges of which every row is known: bounded in bytes, in the heap.
+ * A size-bounded heap cache of the ranges that cursors have read from ROWS and SCORES. Every row of a cached range is
+ * known.
  *
- * <p>A cursor that finds a range here does not go to RocksDB, whose cursors are dear to open and step over all rows that were
- * deleted; nor does it ask what waits to be applied. What is not here it reads from there, some rows further than it was asked,
- * and adds it. A {@link CachedRange} says of its range what rows there are and that there are no others. Its collection has a stamp, as
- * {@link CommitListener} explains.
+ * <p>A cursor that finds its range here avoids the write buffer and RocksDB, whose iterators are expensive to open and
+ * must skip all tombstones. On a miss it reads from them, somewhat further than requested, and caches the result. A
+ * {@link CachedRange} holds the rows in its range and proves that there are no others. Each collection has a stamp, as
+ * explained in {@link CommitListener}.
  *
- * <p>Not kept are rows longer than {@link #ROW_MAX}, and what a long walk reads. Eviction is a clock: a range that was used
- * since its last turn gets another one.
+ * <p>Rows longer than {@link #ROW_MAX} and the later parts of long scans are not cached. Eviction uses the CLOCK
+ * algorithm: a range that was used since the last sweep gets a second chance.
  *
- * <p>(Rejected: a cursor for all commands of a batch; the lowest members in one row, which serves one command; small collections decoded as
- * a whole.)
+ * <p>Rejected alternatives: sharing one cursor among the commands of a batch; storing the lowest members in one row,
+ * which helps only one command; decoding small collections as a whole.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -40,20 +41,20 @@ public final class RangeCache implements CommitListener {
     private static final int ROW_MAX = 2 << 10;
     private static final int SHARDS = 1 << 6;
     private static final int VERSION_BYTES = 8;
-    private static final int DELETED_TOGETHER = 1 << 9;
-    private static final List<Family> OF_COLLECTIONS = List.of(Family.ROWS, Family.SCORES);
+    private static final int DELETE_BATCH_KEYS = 1 << 9;
+    private static final List<Family> COLLECTION_FAMILIES = List.of(Family.ROWS, Family.SCORES);
     private static final VarHandle LONG = MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.BIG_ENDIAN);
 
     private final long bytesMax;
     private final RangeShard[] shards = new RangeShard[SHARDS];
-    private final Set<CachedRange> turns = new LinkedHashSet<>();
+    private final Set<CachedRange> clock = new LinkedHashSet<>();
     private final AtomicLong bytes = new AtomicLong();
     private final AtomicLong count = new AtomicLong();
     private final LongAdder hits = new LongAdder();
     private final LongAdder misses = new LongAdder();
-    private final Following ofRows = new Following(Family.ROWS);
+    private final ChangeApplier ofRows = new ChangeApplier(Family.ROWS);
     private long commits;
-    private final Following ofScores = new Following(Family.SCORES);
+    private final ChangeApplier ofScores = new ChangeApplier(Family.SCORES);
 
     public RangeCache(long bytesMax) {
         this.bytesMax = bytesMax;
@@ -63,21 +64,21 @@ public final class RangeCache implements CommitListener {
     // ---- reads
 
     /**
-     * A cursor over a range of rows of one collection.
+     * Opens a cursor over a range of one collection.
      *
-     * @param keeps whether rows that it reads behind the cache are added
-     * @param behind opens a cursor over the same range behind the cache
-     * @return null if the range is not of one collection
+     * @param fillsCache whether rows read from the underlying store are cached
+     * @param source opens a cursor over the same range in the underlying store
+     * @return null if the range does not lie within one collection
      */
     @Nullable
     public RangeCursor cursor(
-            Family family, byte[] from, byte @Nullable [] to, boolean keeps, RangeCursor.Behind behind) {
+            Family family, byte[] from, byte @Nullable [] to, boolean fillsCache, RangeCursor.Source source) {
         long version = version(from, to);
         if (version < 0 || to == null) {
             return null;
         }
         long id = id(family, version);
-        return new RangeCursor(this, shard(id), id, from, to, keeps, behind);
+        return new RangeCursor(this, shard(id), id, from, to, fillsCache, source);
     }
 
     /** See {@link RowStore#random}. */
@@ -88,7 +89,7 @@ public final class RangeCache implements CommitListener {
             long count,
             int wanted,
             RandomGenerator random,
-            RangeCursor.Behind behind) {
+            RangeCursor.Source source) {
         long version = version(from, to);
         if (version < 0) {
             return List.of();
@@ -99,7 +100,7 @@ public final class RangeCache implements CommitListener {
         if (drawn.isEmpty()) {
             byte[] gap = shard.gap(id, from, to, bytesMax / 2 / Math.max(1, count));
             if (gap != null) {
-                try (RangeCursor cursor = new RangeCursor(this, shard, id, from, to, true, behind)) {
+                try (RangeCursor cursor = new RangeCursor(this, shard, id, from, to, true, source)) {
                     cursor.seek(gap);
                 }
             }
@@ -107,7 +108,7 @@ public final class RangeCache implements CommitListener {
         return drawn;
     }
 
-    /** The version of all rows of a range, -1 if there are others. */
+    /** The version that all rows of a range share, or -1 if the range spans several. */
     private static long version(byte[] from, byte @Nullable [] to) {
         if (to == null || from.length < VERSION_BYTES || to.length < VERSION_BYTES) {
             return -1;
@@ -133,7 +134,7 @@ public final class RangeCache implements CommitListener {
         return (long) LONG.get(key, 0);
     }
 
-    /** Two collections of rows may have the same version: members and scores of a sorted set. */
+    /** Combines version and column family, because the members and scores of a sorted set share a version. */
     private static long id(Family family, long version) {
         return version << 1 | (family == Family.SCORES ? 1 : 0);
     }
@@ -150,36 +151,36 @@ public final class RangeCache implements CommitListener {
         RowChanges scores = batch.of(Family.SCORES);
         if (!rows.isEmpty() || !scores.isEmpty()) {
             commits++;
-            ofRows.follow(rows);
-            ofScores.follow(scores);
+            ofRows.apply(rows);
+            ofScores.apply(scores);
             evict();
         }
         batch.ended().forEach(this::drop);
     }
 
-    /** A version's rows are of no interest any more: they were read to be deleted, which is no reason to keep anything. */
+    /** Evicts a dropped version. Its rows were read only to be deleted, which is no reason to keep them. */
     private void drop(long version) {
         if (version >= 0) {
-            for (Family family : OF_COLLECTIONS) {
+            for (Family family : COLLECTION_FAMILIES) {
                 long id = id(family, version);
                 shard(id).drop(id);
             }
         }
     }
 
-    private final class Following implements RowChanges.Visitor {
+    private final class ChangeApplier implements RowChanges.Visitor {
         private final Family family;
 
-        /** Keys of one collection that were deleted one after the other. */
+        /** Consecutive deletions from one collection, which are applied together. */
         private final List<byte[]> deleted = new ArrayList<>();
 
         private long deletedOf;
 
-        Following(Family family) {
+        ChangeApplier(Family family) {
             this.family = family;
         }
 
-        void follow(RowChanges changes) {
+        void apply(RowChanges changes) {
             changes.visit(this);
             deleteAll();
         }
@@ -199,7 +200,7 @@ public final class RangeCache implements CommitListener {
                 return;
             }
             long id = id(family, version(key));
-            if (id != deletedOf || deleted.size() == DELETED_TOGETHER) {
+            if (id != deletedOf || deleted.size() == DELETE_BATCH_KEYS) {
                 deleteAll();
                 deletedOf = id;
             }
@@ -216,21 +217,21 @@ public final class RangeCache implements CommitListener {
 
     // ---- memory
 
-    /** A range is there from now on; its shard is locked. */
-    void came(CachedRange range) {
+    /** Accounts for a new range. The caller holds its shard's lock. */
+    void rangeAdded(CachedRange range) {
         bytes.addAndGet(range.heapBytes());
         count.incrementAndGet();
-        synchronized (turns) {
-            turns.add(range);
+        synchronized (clock) {
+            clock.add(range);
         }
     }
 
-    /** A range is there no longer; its shard is locked. */
-    void went(CachedRange range) {
+    /** Accounts for a removed range. The caller holds its shard's lock. */
+    void rangeRemoved(CachedRange range) {
         bytes.addAndGet(-range.heapBytes());
         count.decrementAndGet();
-        synchronized (turns) {
-            turns.remove(range);
+        synchronized (clock) {
+            clock.remove(range);
         }
     }
 
@@ -238,18 +239,18 @@ public final class RangeCache implements CommitListener {
         bytes.addAndGet(by);
     }
 
-    /** Lets go of what is used least until the rest is small enough; no lock is held. */
+    /** Evicts the least recently used ranges until the cache fits its limit. The caller must hold no shard lock. */
     void evict() {
         for (long left = 2 * count.get(); left > 0 && bytes.get() > bytesMax; left--) {
             CachedRange next;
-            synchronized (turns) {
-                Iterator<CachedRange> first = turns.iterator();
+            synchronized (clock) {
+                Iterator<CachedRange> first = clock.iterator();
                 if (!first.hasNext()) {
                     return;
                 }
                 next = first.next();
                 first.remove();
-                turns.add(next);
+                clock.add(next);
             }
             next.shard.evict(next);
         }

@@ -7,23 +7,24 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A cursor over rows of one collection that reads what a {@link RangeCache} knows from there, and has it learn the rest.
+ * A cursor over the rows of one collection that reads through a {@link RangeCache}, and fills it on a miss.
  *
- * <p>Behind the cache a cursor is opened when it is needed first, and used from then on. Of a walk only the beginning is
- * added; behind that, and at a row that is too large to be kept, the cursor goes on behind the cache until it is moved elsewhere.
+ * <p>A cursor over the underlying store is opened on the first miss and then reused. Only the beginning of a scan is
+ * cached. After that, or at a row that is too large to cache, this cursor reads directly from the store until the next
+ * seek.
  *
  * <p><i>Confined to the calling thread.</i>
  */
 public final class RangeCursor implements RowCursor {
-    private static final int WALK_MAX = 2 << 10;
+    private static final int MAX_CACHED_SCAN_ROWS = 2 << 10;
     private static final int ROW_BYTES = 40;
 
-    /** The same range behind the cache. */
-    public interface Behind {
-        /** Opens a cursor over it. */
+    /** The same range in the underlying store. */
+    public interface Source {
+        /** Opens a cursor over the range. */
         RowCursor open();
 
-        /** A hint, see {@link RowView#reading}. */
+        /** A read-ahead hint; see {@link RowView#reading}. */
         void reading(byte[] key, byte[] last, boolean missed);
     }
 
@@ -32,15 +33,15 @@ public final class RangeCursor implements RowCursor {
     private final long id;
     private final byte[] from;
     private final byte[] to;
-    private final boolean keeps;
-    private final Behind behind;
+    private final boolean fillsCache;
+    private final Source source;
     private @Nullable RowCursor stored;
     private int stamp;
     private boolean direct;
     private boolean valid;
     private int added;
 
-    // Rows of a range, which may reach beyond the bounds; those from first to end lie within.
+    // The rows of the current range, which may exceed the bounds. Those from first to end are within them.
     private RowBlock rows = RowBlock.NONE;
     private byte[] rangeFrom = RowBlock.NO_KEY;
     private byte[] rangeTo = RowBlock.NO_KEY;
@@ -48,14 +49,15 @@ public final class RangeCursor implements RowCursor {
     private int end;
     private int at;
 
-    RangeCursor(RangeCache cache, RangeShard shard, long id, byte[] from, byte[] to, boolean keeps, Behind behind) {
+    RangeCursor(
+            RangeCache cache, RangeShard shard, long id, byte[] from, byte[] to, boolean fillsCache, Source source) {
         this.cache = cache;
         this.shard = shard;
         this.id = id;
         this.from = from;
         this.to = to;
-        this.keeps = keeps;
-        this.behind = behind;
+        this.fillsCache = fillsCache;
+        this.source = source;
     }
 
     // ---- movement
@@ -116,14 +118,14 @@ public final class RangeCursor implements RowCursor {
     }
 
     @Override
-    public Pick pick(byte[] low, byte[] high, int index, int most) {
+    public Pick pick(byte[] low, byte[] high, int index, int maxRows) {
         seek(low);
         byte[] key = RowBlock.NO_KEY;
         byte[] value = RowBlock.NO_KEY;
         int count = 0;
-        while (valid && count < most) {
+        while (valid && count < maxRows) {
             if (direct) {
-                return RowCursor.super.pick(low, high, index, most);
+                return RowCursor.super.pick(low, high, index, maxRows);
             }
             int beyond = Arrays.compareUnsigned(rangeTo, high);
             int stop = beyond > 0 ? rows.ceiling(high) : end;
@@ -138,7 +140,7 @@ public final class RangeCursor implements RowCursor {
             }
             forward(rangeTo);
         }
-        return new Pick(Math.min(count, most), key, value);
+        return new Pick(Math.min(count, maxRows), key, value);
     }
 
     /** Moves to the first row at or after a key. */
@@ -147,7 +149,7 @@ public final class RangeCursor implements RowCursor {
         direct = false;
         byte[] next = key;
         while (Arrays.compareUnsigned(next, to) < 0) {
-            if (!isKnown(shard.at(id, next)) && !readUp(next)) {
+            if (!enterIfCached(shard.at(id, next)) && !readUp(next)) {
                 direct = true;
                 RowCursor cursor = stored();
                 cursor.seek(next);
@@ -169,7 +171,7 @@ public final class RangeCursor implements RowCursor {
         direct = false;
         byte[] before = key;
         while (Arrays.compareUnsigned(before, from) > 0) {
-            if (!isKnown(shard.before(id, before)) && !readDown(before)) {
+            if (!enterIfCached(shard.before(id, before)) && !readDown(before)) {
                 direct = true;
                 RowCursor cursor = stored();
                 seekBefore(cursor, before);
@@ -185,17 +187,17 @@ public final class RangeCursor implements RowCursor {
         }
     }
 
-    private boolean isKnown(@Nullable CachedRange range) {
+    private boolean enterIfCached(@Nullable CachedRange range) {
         if (range == null) {
             cache.missed();
             return false;
         }
         cache.hit();
-        know(range.rows, range.from, range.to);
+        enterRange(range.rows, range.from, range.to);
         return true;
     }
 
-    private void know(RowBlock block, byte[] start, byte[] stop) {
+    private void enterRange(RowBlock block, byte[] start, byte[] stop) {
         rows = block;
         rangeFrom = start;
         rangeTo = stop;
@@ -203,18 +205,18 @@ public final class RangeCursor implements RowCursor {
         end = Arrays.compareUnsigned(stop, to) > 0 ? block.ceiling(to) : block.size();
     }
 
-    // ---- what is not known
+    // ---- cache misses
 
-    /** Reads from a key up, and adds it; false if the row there is not to be kept. */
+    /** Reads forward from a key and caches the result. Returns false if the first row should not be cached. */
     private boolean readUp(byte[] key) {
-        if (!keeps || added >= WALK_MAX) {
+        if (!fillsCache || added >= MAX_CACHED_SCAN_ROWS) {
             return false;
         }
         int ahead = shard.rowsToRead(id, key);
-        int most = Math.min(ahead, WALK_MAX - added);
+        int maxRows = Math.min(ahead, MAX_CACHED_SCAN_ROWS - added);
         byte[] limit = shard.startAbove(id, key, to);
         byte[] stop = limit;
-        RowBlock.Builder read = new RowBlock.Builder(most, ROW_BYTES * most);
+        RowBlock.Builder read = new RowBlock.Builder(maxRows, ROW_BYTES * maxRows);
         RowCursor cursor = stored();
         moveTo(key, to, ahead, () -> cursor.seek(key));
         while (cursor.valid()) {
@@ -222,31 +224,33 @@ public final class RangeCursor implements RowCursor {
             if (Arrays.compareUnsigned(next, limit) >= 0) {
                 break;
             }
-            if (read.size() == most || !isTaken(cursor, next, read)) {
+            if (read.size() == maxRows || !addIfSmall(cursor, next, read)) {
                 stop = next;
                 break;
             }
             try {
                 cursor.next();
             } catch (WouldBlockException e) {
-                goesOn(next, to, ahead, true);
+                hintReadAhead(next, to, ahead, true);
                 stop = successor(next);
                 break;
             }
         }
-        return learn(read.block(), key, stop);
+        return addToCache(read.block(), key, stop);
     }
 
-    /** Reads from right before a key down, and adds it; false if the row there is not to be kept. */
+    /**
+     * Reads backward from just before a key and caches the result. Returns false if the first row should not be cached.
+     */
     private boolean readDown(byte[] key) {
-        if (!keeps || added >= WALK_MAX) {
+        if (!fillsCache || added >= MAX_CACHED_SCAN_ROWS) {
             return false;
         }
         int ahead = shard.rowsToRead(id, key);
-        int most = Math.min(ahead, WALK_MAX - added);
+        int maxRows = Math.min(ahead, MAX_CACHED_SCAN_ROWS - added);
         byte[] limit = shard.endBelow(id, key, from);
         byte[] start = limit;
-        RowBlock.Builder read = new RowBlock.Builder(most, ROW_BYTES * most);
+        RowBlock.Builder read = new RowBlock.Builder(maxRows, ROW_BYTES * maxRows);
         RowCursor cursor = stored();
         moveTo(key, from, ahead, () -> seekBefore(cursor, key));
         while (cursor.valid()) {
@@ -254,40 +258,40 @@ public final class RangeCursor implements RowCursor {
             if (Arrays.compareUnsigned(next, limit) < 0) {
                 break;
             }
-            if (read.size() == most || !isTaken(cursor, next, read)) {
+            if (read.size() == maxRows || !addIfSmall(cursor, next, read)) {
                 start = successor(next);
                 break;
             }
             try {
                 cursor.prev();
             } catch (WouldBlockException e) {
-                goesOn(next, from, ahead, true);
+                hintReadAhead(next, from, ahead, true);
                 start = next;
                 break;
             }
         }
         read.reverse();
-        return learn(read.block(), start, key);
+        return addToCache(read.block(), start, key);
     }
 
     private void moveTo(byte[] key, byte[] last, int ahead, Runnable movement) {
         try {
             movement.run();
         } catch (WouldBlockException e) {
-            goesOn(key, last, ahead, true);
+            hintReadAhead(key, last, ahead, true);
             throw e;
         }
-        goesOn(key, last, ahead, false);
+        hintReadAhead(key, last, ahead, false);
     }
 
-    /** Says where this is, if one range is read after the other. */
-    private void goesOn(byte[] key, byte[] last, int ahead, boolean missed) {
-        if (ahead > RangeShard.ROWS_MADE) {
-            behind.reading(key, last, missed);
+    /** Gives a read-ahead hint if ranges are being read sequentially. */
+    private void hintReadAhead(byte[] key, byte[] last, int ahead, boolean missed) {
+        if (ahead > RangeShard.INITIAL_ROWS) {
+            source.reading(key, last, missed);
         }
     }
 
-    private static boolean isTaken(RowCursor cursor, byte[] key, RowBlock.Builder into) {
+    private static boolean addIfSmall(RowCursor cursor, byte[] key, RowBlock.Builder into) {
         if (RangeCache.isLarge(key, cursor.valueBytes())) {
             return false;
         }
@@ -295,14 +299,14 @@ public final class RangeCursor implements RowCursor {
         return true;
     }
 
-    private boolean learn(RowBlock read, byte[] start, byte[] stop) {
+    private boolean addToCache(RowBlock read, byte[] start, byte[] stop) {
         if (Arrays.equals(start, stop)) {
             return false;
         }
         added += read.size();
         shard.add(id, stamp, start, stop, read);
         cache.evict();
-        know(read, start, stop);
+        enterRange(read, start, stop);
         return true;
     }
 
@@ -310,7 +314,7 @@ public final class RangeCursor implements RowCursor {
         RowCursor cursor = stored;
         if (cursor == null) {
             stamp = shard.stamp(id);
-            cursor = behind.open();
+            cursor = source.open();
             stored = cursor;
         }
         return cursor;
@@ -323,12 +327,12 @@ public final class RangeCursor implements RowCursor {
         }
     }
 
-    /** The next key that can be. */
+    /** The smallest key that is greater than {@code key}. */
     private static byte[] successor(byte[] key) {
         return Arrays.copyOf(key, key.length + 1);
     }
 
-    // ---- what it is on
+    // ---- current row
 
     @Override
     public byte[] key() {
@@ -350,7 +354,7 @@ public final class RangeCursor implements RowCursor {
 
     private void requireValid() {
         if (!valid) {
-            throw new IllegalStateException("cursor is on no row");
+            throw new IllegalStateException("cursor is not positioned on a row");
         }
     }
 

@@ -9,22 +9,22 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a {@link RangeCache} knows of some collections, and the lock that guards it.
+ * One shard of a {@link RangeCache}: the cached ranges of some collections, and the lock that guards them.
  *
- * <p>Each change of a collection advances its stamp: rows that were read before are not added behind it.
+ * <p>Every change to a collection advances its stamp, so rows that were read before the change are not cached after it.
  *
  * <p><i>Thread-safe.</i>
  */
 final class RangeShard {
-    /** Rows of a range when it is made. */
-    static final int ROWS_MADE = 64;
+    /** The number of rows in a new range. */
+    static final int INITIAL_ROWS = 64;
 
-    /** Rows of a range at most. */
-    static final int ROWS_MOST = 2 * ROWS_MADE;
+    /** The maximum number of rows in a range. */
+    static final int MAX_ROWS = 2 * INITIAL_ROWS;
 
-    private static final int BYTES_MADE = 8 << 10;
-    private static final int ROWS_FEW = 24;
-    private static final int READ_MOST = 1 << 11;
+    private static final int INITIAL_BYTES = 8 << 10;
+    private static final int MERGE_BELOW_ROWS = 24;
+    private static final int MAX_READ_ROWS = 1 << 11;
     private static final int STAMPS = 1 << 8;
     private static final int COLLECTION_BYTES = 256;
     private static final int ROW_BYTES = 40;
@@ -40,13 +40,13 @@ final class RangeShard {
 
     // ---- reads
 
-    /** The range in which a key lies, or null. */
+    /** The range that contains a key, or null. */
     synchronized @Nullable CachedRange at(long id, byte[] key) {
         CollectionRanges ranges = collections.get(id);
         return ranges == null ? null : used(ranges.at(key));
     }
 
-    /** The range in which what is right before a key lies, or null. */
+    /** The range that contains the position just before a key, or null. */
     synchronized @Nullable CachedRange before(long id, byte[] key) {
         CollectionRanges ranges = collections.get(id);
         CachedRange below = ranges == null ? null : ranges.below(key);
@@ -61,13 +61,16 @@ final class RangeShard {
         return range;
     }
 
-    /** Rows drawn from all of a range, each with the same probability; none if they are not all known. */
+    /** Samples rows uniformly from the given range; returns none unless all of it is cached. */
     synchronized List<RowCursor.Pick> random(long id, byte[] from, byte[] to, int wanted, RandomGenerator random) {
         CollectionRanges ranges = collections.get(id);
         return ranges == null || !ranges.isAll(from, to) ? List.of() : ranges.random(wanted, random);
     }
 
-    /** A key of a range that lies in no cached one; null if rows take more memory than so much each, or no such key was found. */
+    /**
+     * Returns a key in the given range that is not cached. Returns null if there is none, or if the average row takes
+     * more than {@code rowBytesMax}.
+     */
     synchronized byte @Nullable [] gap(long id, byte[] from, byte[] to, long rowBytesMax) {
         CollectionRanges ranges = collections.get(id);
         if (ranges == null || ranges.isEmpty()) {
@@ -76,49 +79,55 @@ final class RangeShard {
         return ranges.rowBytes() > rowBytesMax ? null : ranges.gap(from, to);
     }
 
-    /** Where the next range above a key starts, or {@code most} if that is lower. */
-    synchronized byte[] startAbove(long id, byte[] key, byte[] most) {
+    /** The start of the next range above a key, or {@code upperBound} if that is lower. */
+    synchronized byte[] startAbove(long id, byte[] key, byte[] upperBound) {
         CollectionRanges ranges = collections.get(id);
         CachedRange above = ranges == null ? null : ranges.above(key);
-        return above == null || Arrays.compareUnsigned(above.from, most) > 0 ? most : above.from;
+        return above == null || Arrays.compareUnsigned(above.from, upperBound) > 0 ? upperBound : above.from;
     }
 
-    /** Where the next range below a key ends, or {@code least} if that is higher; the key itself if it lies within by now. */
-    synchronized byte[] endBelow(long id, byte[] key, byte[] least) {
+    /**
+     * The end of the next range below a key, or {@code lowerBound} if that is higher. Returns the key itself if it has been
+     * cached in the meantime.
+     */
+    synchronized byte[] endBelow(long id, byte[] key, byte[] lowerBound) {
         CollectionRanges ranges = collections.get(id);
         CachedRange below = ranges == null ? null : ranges.below(key);
-        if (below == null || Arrays.compareUnsigned(below.to, least) < 0) {
-            return least;
+        if (below == null || Arrays.compareUnsigned(below.to, lowerBound) < 0) {
+            return lowerBound;
         }
         return Arrays.compareUnsigned(below.to, key) > 0 ? key : below.to;
     }
 
-    /** How many rows to read from a key on, up or down: twice as many as before where that reading goes on. */
+    /** The number of rows to read from a key in either direction. It doubles with each sequential read. */
     synchronized int rowsToRead(long id, byte[] key) {
         CollectionRanges ranges = collections.get(id);
-        return ranges == null ? ROWS_MADE : rowsToRead(ranges, key, key);
+        return ranges == null ? INITIAL_ROWS : rowsToRead(ranges, key, key);
     }
 
     private static int rowsToRead(CollectionRanges ranges, byte[] from, byte[] to) {
         return Arrays.equals(ranges.readTo, from) || Arrays.equals(ranges.readFrom, to)
-                ? Math.min(2 * ranges.readRows, READ_MOST)
-                : ROWS_MADE;
+                ? Math.min(2 * ranges.readRows, MAX_READ_ROWS)
+                : INITIAL_ROWS;
     }
 
-    // ---- what was read is added
+    // ---- filling the cache
 
-    /** To be asked before rows are read that are to be added. */
+    /** The collection's stamp, which must be read before the rows that are to be cached. */
     synchronized int stamp(long id) {
-        return stamps[place(id)];
+        return stamps[stampIndex(id)];
     }
 
-    private static int place(long id) {
+    private static int stampIndex(long id) {
         return (int) (id >>> 6) & STAMPS - 1;
     }
 
-    /** Adds all rows of a range, unless the collection may have changed since they were read, or others were added. */
+    /**
+     * Caches all rows of a range, unless the collection may have changed since they were read or the range overlaps a
+     * cached one.
+     */
     synchronized void add(long id, int stamp, byte[] from, byte[] to, RowBlock rows) {
-        if (stamp != stamps[place(id)]) {
+        if (stamp != stamps[stampIndex(id)]) {
             return;
         }
         CollectionRanges ranges = collections.get(id);
@@ -151,7 +160,7 @@ final class RangeShard {
 
     private static int pieceEnd(RowBlock rows, int from) {
         int end = from;
-        for (int bytes = 0; end < rows.size() && end - from < ROWS_MADE && bytes < BYTES_MADE; end++) {
+        for (int bytes = 0; end < rows.size() && end - from < INITIAL_ROWS && bytes < INITIAL_BYTES; end++) {
             bytes += rows.bytes(end);
         }
         return end;
@@ -160,17 +169,17 @@ final class RangeShard {
     private CachedRange put(CollectionRanges ranges, long id, byte[] from, byte[] to, RowBlock rows) {
         CachedRange range = new CachedRange(this, id, from, to, rows);
         ranges.add(range);
-        cache.came(range);
+        cache.rangeAdded(range);
         return range;
     }
 
-    /** Joins a range with the one right before it if that makes none too large. */
+    /** Merges a range with its adjacent predecessor if the result is not too large. */
     private void join(CollectionRanges ranges, CachedRange range) {
         CachedRange before = ranges.below(range.from);
         if (before != null
                 && Arrays.equals(before.to, range.from)
-                && before.rows.size() + range.rows.size() <= ROWS_MADE
-                && before.rows.bytes() + range.rows.bytes() <= BYTES_MADE) {
+                && before.rows.size() + range.rows.size() <= INITIAL_ROWS
+                && before.rows.bytes() + range.rows.bytes() <= INITIAL_BYTES) {
             remove(ranges, before);
             remove(ranges, range);
             put(ranges, range.id, before.from, range.to, before.rows.and(range.rows))
@@ -181,33 +190,33 @@ final class RangeShard {
     private void remove(CollectionRanges ranges, CachedRange range) {
         ranges.remove(range);
         range.gone = true;
-        cache.went(range);
+        cache.rangeRemoved(range);
     }
 
     // ---- changes
 
-    /** A row was written by a commit. */
+    /** Applies a committed put. */
     synchronized void put(long id, long commit, byte[] key, byte[] value) {
-        stamps[place(id)]++;
+        stamps[stampIndex(id)]++;
         CollectionRanges ranges = collections.get(id);
         CachedRange range = ranges == null ? null : ranges.at(key);
         if (ranges == null || range == null) {
             return;
         }
         if (RangeCache.isLarge(key, value.length)) {
-            letGo(ranges, range);
+            discard(ranges, range);
         } else if (isWorthKeeping(ranges, range, commit)) {
             change(ranges, range, range.rows.with(key, value));
             int size = range.rows.size();
-            if (size == ROWS_MOST || size > 1 && range.rows.bytes() > 2 * BYTES_MADE) {
+            if (size == MAX_ROWS || size > 1 && range.rows.bytes() > 2 * INITIAL_BYTES) {
                 split(ranges, range);
             }
         }
     }
 
-    /** Rows were deleted by a commit: those that follow each other in one range leave it together. */
+    /** Applies committed deletions. Consecutive keys in one range are removed together. */
     synchronized void delete(long id, long commit, List<byte[]> keys) {
-        stamps[place(id)]++;
+        stamps[stampIndex(id)]++;
         CollectionRanges ranges = collections.get(id);
         for (int from = 0, to; ranges != null && from < keys.size(); from = to) {
             CachedRange range = ranges.at(keys.get(from));
@@ -220,14 +229,17 @@ final class RangeShard {
             }
             if (isWorthKeeping(ranges, range, commit)) {
                 change(ranges, range, range.rows.without(keys.subList(from, to)));
-                if (range.rows.size() < ROWS_FEW) {
+                if (range.rows.size() < MERGE_BELOW_ROWS) {
                     join(ranges, range);
                 }
             }
         }
     }
 
-    /** A range that many commits in a row have changed, and no cursor has read, costs more than reading it again. */
+    /**
+     * Evicts a range that several commits changed without a read in between, because updating it costs more than
+     * rereading it. Returns whether the range is kept.
+     */
     private boolean isWorthKeeping(CollectionRanges ranges, CachedRange range, long commit) {
         if (range.commit != commit) {
             range.commit = commit;
@@ -236,7 +248,7 @@ final class RangeShard {
         if (range.changes <= UNREAD_CHANGES_MAX) {
             return true;
         }
-        letGo(ranges, range);
+        discard(ranges, range);
         return false;
     }
 
@@ -255,20 +267,20 @@ final class RangeShard {
         put(ranges, range.id, start, range.to, rows.part(middle, rows.size())).inherit(range);
     }
 
-    /** Rows of a collection were deleted as a range. */
+    /** Removes all ranges of a dropped collection. */
     synchronized void drop(long id) {
-        stamps[place(id)]++;
+        stamps[stampIndex(id)]++;
         CollectionRanges ranges = collections.remove(id);
         if (ranges != null) {
             cache.grew(-COLLECTION_BYTES);
             for (CachedRange range : ranges.all()) {
                 range.gone = true;
-                cache.went(range);
+                cache.rangeRemoved(range);
             }
         }
     }
 
-    /** Lets go of a range that was not used since it was asked for last. */
+    /** Evicts a range unless it was used since the last sweep. */
     synchronized void evict(CachedRange range) {
         CollectionRanges ranges = collections.get(range.id);
         if (range.gone || ranges == null) {
@@ -278,11 +290,11 @@ final class RangeShard {
             range.used = false;
             return;
         }
-        letGo(ranges, range);
+        discard(ranges, range);
     }
 
-    /** Removes a range, and with its last one a collection: nothing else would. */
-    private void letGo(CollectionRanges ranges, CachedRange range) {
+    /** Removes a range, and the collection's entry along with its last range, since nothing else would remove it. */
+    private void discard(CollectionRanges ranges, CachedRange range) {
         remove(ranges, range);
         if (ranges.isEmpty()) {
             collections.remove(range.id);

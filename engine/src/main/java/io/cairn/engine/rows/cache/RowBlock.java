@@ -8,23 +8,23 @@ import java.util.BitSet;
 import java.util.List;
 
 /**
- * Some rows in the order of their keys, packed into one array.
+ * Sorted rows packed into one byte array.
  *
  * <pre>
- *   bytes  := (key value)*            in any order, with gaps and some room behind
- *   places := (start lengths head)*   in the order of keys; lengths: 16 bits of the key's, 16 of the value's
+ *   bytes := (key value)*            in any order, with gaps and spare capacity at the end
+ *   slots := (start lengths head)*   in key order; lengths: 16 bits for the key, 16 for the value
  * </pre>
  *
- * All keys begin with the same version; {@code head} has the next four bytes, which mostly decide where a key belongs: a search then reads
- * one row, and not half a dozen that lie far apart.
+ * <p>All keys start with the same version, and {@code head} holds the next four bytes. These usually decide a
+ * comparison, so a binary search reads one row instead of half a dozen scattered ones.
  *
- * <p>A block with a row more or less has places of its own and, mostly, the same bytes: one more is put into the room behind. So
- * only the newest of blocks that come from one another may be changed further.
+ * <p>Adding or removing a row creates a block with its own slots that usually shares the byte array, appending to its
+ * spare capacity. Therefore only the newest block of such a chain may be modified further.
  *
  * <p><i>Immutable.</i>
  */
 final class RowBlock {
-    /** In place of a key that is not there. */
+    /** The placeholder for a missing key. */
     static final byte[] NO_KEY = new byte[0];
 
     static final RowBlock NONE = new RowBlock(0, NO_KEY, 0, 0, new int[0]);
@@ -35,8 +35,8 @@ final class RowBlock {
     private static final int LENGTH_MASK = (1 << LENGTH_BITS) - 1;
     private static final int VERSION_BYTES = 8;
 
-    /** Numbers that stand for a place. */
-    private static final int PLACE = 3;
+    /** The number of ints per slot. */
+    private static final int SLOT_INTS = 3;
 
     private static final VarHandle LONG = MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.BIG_ENDIAN);
     private static final VarHandle INT = MethodHandles.byteArrayViewVarHandle(int[].class, ByteOrder.BIG_ENDIAN);
@@ -45,27 +45,27 @@ final class RowBlock {
     private final byte[] bytes;
     private final int used;
     private final int live;
-    private final int[] places;
+    private final int[] slots;
 
-    private RowBlock(long version, byte[] bytes, int used, int live, int[] places) {
+    private RowBlock(long version, byte[] bytes, int used, int live, int[] slots) {
         this.version = version;
         this.bytes = bytes;
         this.used = used;
         this.live = live;
-        this.places = places;
+        this.slots = slots;
     }
 
-    /** Rows as they come, in the order of their keys or against it. */
+    /** Builds a block from rows that are added in ascending or descending key order. */
     static final class Builder {
         private byte[] bytes;
-        private int[] places;
+        private int[] slots;
         private long version;
         private int used;
         private int size;
 
         Builder(int rows, int bytes) {
             this.bytes = new byte[bytes];
-            this.places = new int[PLACE * rows];
+            this.slots = new int[SLOT_INTS * rows];
         }
 
         int size() {
@@ -77,38 +77,38 @@ final class RowBlock {
             if (end > bytes.length) {
                 bytes = Arrays.copyOf(bytes, Math.max(end, 2 * bytes.length));
             }
-            if (PLACE * size == places.length) {
-                places = Arrays.copyOf(places, PLACE * (2 * size + 1));
+            if (SLOT_INTS * size == slots.length) {
+                slots = Arrays.copyOf(slots, SLOT_INTS * (2 * size + 1));
             }
             version = (long) LONG.get(key, 0);
             System.arraycopy(key, 0, bytes, used, key.length);
             System.arraycopy(value, 0, bytes, used + key.length, value.length);
-            put(places, size, used, key, value);
+            put(slots, size, used, key, value);
             used = end;
             size++;
         }
 
-        /** Takes the rows' order for the one against which they came. */
+        /** Reverses the order of the rows that were added. */
         void reverse() {
-            for (int low = 0, high = PLACE * (size - 1); low < high; low += PLACE, high -= PLACE) {
-                for (int i = 0; i < PLACE; i++) {
-                    int number = places[low + i];
-                    places[low + i] = places[high + i];
-                    places[high + i] = number;
+            for (int low = 0, high = SLOT_INTS * (size - 1); low < high; low += SLOT_INTS, high -= SLOT_INTS) {
+                for (int i = 0; i < SLOT_INTS; i++) {
+                    int number = slots[low + i];
+                    slots[low + i] = slots[high + i];
+                    slots[high + i] = number;
                 }
             }
         }
 
-        /** The rows; nothing is added any more. */
+        /** Returns the block. No rows may be added afterwards. */
         RowBlock block() {
-            return new RowBlock(version, bytes, used, used, Arrays.copyOf(places, PLACE * size));
+            return new RowBlock(version, bytes, used, used, Arrays.copyOf(slots, SLOT_INTS * size));
         }
     }
 
-    private static void put(int[] places, int row, int start, byte[] key, byte[] value) {
-        places[PLACE * row] = start;
-        places[PLACE * row + 1] = key.length << LENGTH_BITS | value.length;
-        places[PLACE * row + 2] = head(key);
+    private static void put(int[] slots, int row, int start, byte[] key, byte[] value) {
+        slots[SLOT_INTS * row] = start;
+        slots[SLOT_INTS * row + 1] = key.length << LENGTH_BITS | value.length;
+        slots[SLOT_INTS * row + 2] = head(key);
     }
 
     private static int head(byte[] key) {
@@ -118,31 +118,31 @@ final class RowBlock {
     }
 
     int size() {
-        return places.length / PLACE;
+        return slots.length / SLOT_INTS;
     }
 
-    /** Bytes of keys and values. */
+    /** The total length of all keys and values. */
     int bytes() {
         return live;
     }
 
-    /** Bytes of key and value of a row. */
+    /** The combined length of a row's key and value. */
     int bytes(int row) {
-        int lengths = places[PLACE * row + 1];
+        int lengths = slots[SLOT_INTS * row + 1];
         return (lengths >>> LENGTH_BITS) + (lengths & LENGTH_MASK);
     }
 
-    /** About the memory that it takes. */
+    /** The approximate heap size. */
     long heapBytes() {
-        return OVERHEAD_BYTES + bytes.length + (long) Integer.BYTES * places.length;
+        return OVERHEAD_BYTES + bytes.length + (long) Integer.BYTES * slots.length;
     }
 
     private int start(int row) {
-        return places[PLACE * row];
+        return slots[SLOT_INTS * row];
     }
 
     private int keyEnd(int row) {
-        return places[PLACE * row] + (places[PLACE * row + 1] >>> LENGTH_BITS);
+        return slots[SLOT_INTS * row] + (slots[SLOT_INTS * row + 1] >>> LENGTH_BITS);
     }
 
     /** A copy of a row's key. */
@@ -152,20 +152,20 @@ final class RowBlock {
 
     /** A copy of a row's value. */
     byte[] value(int row) {
-        int length = places[PLACE * row + 1] & LENGTH_MASK;
+        int length = slots[SLOT_INTS * row + 1] & LENGTH_MASK;
         int from = keyEnd(row);
         return length == 0 ? NO_VALUE : Arrays.copyOfRange(bytes, from, from + length);
     }
 
-    /** Looks at a row, whatever it is. */
+    /** Prefetches a row. The result is meaningless. */
     int touch(int row) {
         return bytes[start(row)];
     }
 
-    /** The first row whose key is not below {@code key}; the size if there is none. */
+    /** The index of the first row whose key is at least {@code key}, or the size if there is none. */
     int ceiling(byte[] key) {
         long of = (long) LONG.get(key, 0);
-        if (of != version) { // as the end of all rows is
+        if (of != version) { // for example the collection's end key
             return Long.compareUnsigned(of, version) < 0 ? 0 : size();
         }
         int head = head(key);
@@ -173,7 +173,7 @@ final class RowBlock {
         int high = size();
         while (low < high) {
             int middle = (low + high) >>> 1;
-            int order = Integer.compareUnsigned(places[PLACE * middle + 2], head);
+            int order = Integer.compareUnsigned(slots[SLOT_INTS * middle + 2], head);
             if (order == 0) {
                 order = Arrays.compareUnsigned(bytes, start(middle), keyEnd(middle), key, 0, key.length);
             }
@@ -190,26 +190,26 @@ final class RowBlock {
         return row < size() && Arrays.equals(bytes, start(row), keyEnd(row), key, 0, key.length);
     }
 
-    /** The rows with one more, or with another value for its key. */
+    /** Returns a block in which the row is added or replaced. */
     RowBlock with(byte[] key, byte[] value) {
         int length = key.length + value.length;
         if (used + length > bytes.length) {
             return packed(0, size(), length + live / 4).with(key, value);
         }
         int row = ceiling(key);
-        boolean isThere = is(row, key);
-        int[] changed = new int[isThere ? places.length : places.length + PLACE];
-        System.arraycopy(places, 0, changed, 0, PLACE * row);
+        boolean exists = is(row, key);
+        int[] changed = new int[exists ? slots.length : slots.length + SLOT_INTS];
+        System.arraycopy(slots, 0, changed, 0, SLOT_INTS * row);
         put(changed, row, used, key, value);
-        int behind = isThere ? PLACE * (row + 1) : PLACE * row;
-        System.arraycopy(places, behind, changed, PLACE * (row + 1), places.length - behind);
+        int after = exists ? SLOT_INTS * (row + 1) : SLOT_INTS * row;
+        System.arraycopy(slots, after, changed, SLOT_INTS * (row + 1), slots.length - after);
         System.arraycopy(key, 0, bytes, used, key.length);
         System.arraycopy(value, 0, bytes, used + key.length, value.length);
         return new RowBlock(
-                (long) LONG.get(key, 0), bytes, used + length, live + length - (isThere ? bytes(row) : 0), changed);
+                (long) LONG.get(key, 0), bytes, used + length, live + length - (exists ? bytes(row) : 0), changed);
     }
 
-    /** The rows without some keys; the same block if it has none of them. */
+    /** Returns a block without the given keys, or this block if it contains none of them. */
     RowBlock without(List<byte[]> keys) {
         BitSet gone = new BitSet(size());
         int left = live;
@@ -223,34 +223,34 @@ final class RowBlock {
         if (gone.isEmpty()) {
             return this;
         }
-        int[] changed = new int[places.length - PLACE * gone.cardinality()];
+        int[] changed = new int[slots.length - SLOT_INTS * gone.cardinality()];
         int at = 0;
         for (int from = gone.nextClearBit(0); from < size(); ) {
             int end = gone.nextSetBit(from);
             int to = end < 0 ? size() : end;
-            System.arraycopy(places, PLACE * from, changed, at, PLACE * (to - from));
-            at += PLACE * (to - from);
+            System.arraycopy(slots, SLOT_INTS * from, changed, at, SLOT_INTS * (to - from));
+            at += SLOT_INTS * (to - from);
             from = gone.nextClearBit(to);
         }
         RowBlock less = new RowBlock(version, bytes, used, left, changed);
         return left < bytes.length / 2 ? less.packed(0, less.size(), 0) : less;
     }
 
-    /** The rows from one (inclusive) to another (exclusive), in bytes of their own. */
+    /** Copies the rows from index {@code from} (inclusive) to {@code to} (exclusive) into a new array. */
     RowBlock part(int from, int to) {
         return packed(from, to, 0);
     }
 
-    private RowBlock packed(int from, int to, int room) {
+    private RowBlock packed(int from, int to, int spare) {
         int length = 0;
         for (int row = from; row < to; row++) {
             length += bytes(row);
         }
-        byte[] together = new byte[length + room];
-        int[] moved = Arrays.copyOfRange(places, PLACE * from, PLACE * to);
+        byte[] together = new byte[length + spare];
+        int[] moved = Arrays.copyOfRange(slots, SLOT_INTS * from, SLOT_INTS * to);
         int at = 0;
-        for (int i = 0; i < moved.length; i += PLACE) {
-            int size = bytes(from + i / PLACE);
+        for (int i = 0; i < moved.length; i += SLOT_INTS) {
+            int size = bytes(from + i / SLOT_INTS);
             System.arraycopy(bytes, moved[i], together, at, size);
             moved[i] = at;
             at += size;
@@ -258,17 +258,17 @@ final class RowBlock {
         return new RowBlock(version, together, length, length, moved);
     }
 
-    /** These rows and those of another block that stand behind them, in bytes of their own. */
+    /** Copies these rows, followed by those of a block with higher keys, into a new array. */
     RowBlock and(RowBlock other) {
         RowBlock all = packed(0, size(), other.live);
-        RowBlock behind = other.packed(0, other.size(), 0);
-        System.arraycopy(behind.bytes, 0, all.bytes, all.live, behind.live);
-        int[] both = Arrays.copyOf(all.places, places.length + behind.places.length);
-        System.arraycopy(behind.places, 0, both, places.length, behind.places.length);
-        for (int i = places.length; i < both.length; i += PLACE) {
+        RowBlock after = other.packed(0, other.size(), 0);
+        System.arraycopy(after.bytes, 0, all.bytes, all.live, after.live);
+        int[] both = Arrays.copyOf(all.slots, slots.length + after.slots.length);
+        System.arraycopy(after.slots, 0, both, slots.length, after.slots.length);
+        for (int i = slots.length; i < both.length; i += SLOT_INTS) {
             both[i] += all.live;
         }
         return new RowBlock(
-                Math.max(version, other.version), all.bytes, all.live + behind.live, all.live + behind.live, both);
+                Math.max(version, other.version), all.bytes, all.live + after.live, all.live + after.live, both);
     }
 }

@@ -22,54 +22,58 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Hot rows of a family, and keys known to be absent, in front of RocksDB: bounded in bytes, outside the heap.
+ * A size-bounded off-heap cache in front of RocksDB, for the hot rows of one column family and for keys that are known
+ * to be absent.
  *
- * <p>Reads take no lock; commits, and readers that add what they found, do. Each key has a stamp, as {@link CommitListener} explains.
+ * <p>Lookups take no lock; commits and readers that fill the cache do. Each key has a stamp, as explained in
+ * {@link CommitListener}.
  *
- * <p>Of a version that began while the cache was there, or was read as a whole, it may have every row, but for a few that it knows of ({@link
- * CompleteCollections}). What else it lacks of such a version is not there: RocksDB need not be asked, which takes longest to find out
- * what it does not have.
+ * <p>For a version that was created while the cache existed, or was loaded completely, the cache may hold every row
+ * apart from a few known exceptions ({@link CompleteCollections}). A miss then proves that the row does not exist,
+ * which avoids RocksDB's slowest kind of lookup.
  *
- * <p>Rows of a namespace or a version that has ended are not searched for: they are never read again, no other gets its number, and
- * they make way first.
+ * <p>The rows of a dropped namespace or version are not actively removed. They are never read again, their id is never
+ * reused, and they are evicted first.
  *
- * <p>A full cache whose rows are asked for admits what was read only if it is asked for again ({@link Doorkeeper}). That does not hold for what
- * is written.
+ * <p>A full cache whose rows are being reused admits a read row only on its second request ({@link Doorkeeper}).
+ * Written rows bypass that filter.
  *
- * <p>Eviction is a clock over the log: when its oldest segment must make room, rows read since the last round move to the
- * front, and so do others while there is more waste than data; the rest goes. A bucket that is full lets go of one row in
- * the same way.
+ * <p>Eviction is a CLOCK sweep over the {@link RowLog}. When the oldest segment is recycled, rows that were read since
+ * the last sweep are copied to the head, as are the other rows while much of the log is garbage; the rest are evicted.
+ * A full index bucket evicts one row in the same way.
  *
  * <p><i>Thread-safe.</i>
  */
 public final class RowCache implements CommitListener {
-    /** Found instead of a row: nothing is known. By identity. */
+    /** The result of a lookup that found no information about the key. Compared by identity. */
     public static final byte[] MISS = new byte[0];
 
-    /** More would let readers add more of what they found while others wrote; fewer take less time from processor to processor. */
+    /** More stamps would reject fewer fills during concurrent writes; fewer cause less cache coherence traffic. */
     private static final int STAMPS = 1 << 12;
 
-    /** Where fewer than one row in so many was read again, the cache does not hold what is asked for, and takes what it gets. */
-    private static final int WANTED_SHARE = 5;
+    /**
+     * If fewer than one row in this many was read again, the cache does not hold the working set and admits every row.
+     */
+    private static final int REUSED_SHARE = 5;
 
     private static final int ENDED_MAX = 10_000;
 
-    /** Rows are drawn at random where one in so many places has one of them. */
-    private static final int PLACES_PER_ROW_MAX = 256;
+    /** Random sampling requires that at least one in this many index slots holds a row of the version. */
+    private static final int SLOTS_PER_ROW_MAX = 256;
 
-    /** So often are places drawn where none of them has a row of the version. */
+    /** The maximum number of sampling rounds that find no row of the version. */
     private static final int ROUNDS_MAX = 16;
 
-    /** What rows a cache is for. */
+    /** The kind of rows that a cache holds. */
     public enum Kind {
-        /** META: every row that is written is kept, since the next write to its key needs it. */
+        /** META rows. Every written row is cached, because the next write to its key needs it. */
         METAS(Family.META, MetaKey.NAMESPACE_BYTES, true, RowLog.RECORD_MAX, RowIndex.WAYS, 60),
         /**
-         * ROWS: what was read is kept, and what is written under a version of which all rows are here; many other rows are
-         * written once and read in long walks, if at all.
+         * ROWS rows. Reads are cached, and writes only for completely cached versions, because many other rows are
+         * written once and read in long scans, if at all.
          */
         ELEMENTS(Family.ROWS, 8, false, 9 << 10, RowIndex.WAYS_TO_KEEP_ALL, 44),
-        /** SCORES, but only rows that are read by their keys, nodes of indexes, which have FF bytes for a score. */
+        /** Index nodes, which are the only SCORES rows that are read by key. They have FF bytes in place of a score. */
         NODES(Family.SCORES, 8, true, RowLog.RECORD_MAX, RowIndex.WAYS, 96) {
             @Override
             boolean holds(byte[] key) {
@@ -87,14 +91,14 @@ public final class RowCache implements CommitListener {
 
         private final Family family;
 
-        /** Bytes at the front of full keys that rows of one namespace or version have in common. */
+        /** The length of the key prefix that all rows of one namespace or version share. */
         private final int prefixBytes;
 
         private final boolean keepsWritten;
         private final int recordMax;
         private final int ways;
 
-        /** Of the cache's share, for each slot of the index at its largest. */
+        /** The bytes of the cache's share per index slot, when the index is at its largest. */
         private final int bytesPerSlot;
 
         Kind(Family family, int prefixBytes, boolean keepsWritten, int recordMax, int ways, int bytesPerSlot) {
@@ -106,16 +110,16 @@ public final class RowCache implements CommitListener {
             this.bytesPerSlot = bytesPerSlot;
         }
 
-        /** Whether rows of a key are kept at all. */
+        /** Whether rows with this key are cacheable. */
         boolean holds(byte[] key) {
             return true;
         }
     }
 
-    /** No cache takes rows of so many bytes. */
+    /** A row length that no cache accepts. */
     public static final int TOO_LONG = RowLog.RECORD_MAX + 1;
 
-    /** A row that was read behind the cache, as {@link #fill} takes it. */
+    /** A row that was read from the underlying store, with the fields that {@link #fill} takes. */
     public record Row(int hash, int namespace, byte[] key, byte @Nullable [] row) {}
 
     private record Contents(RowLog log, RowIndex index) {}
@@ -123,36 +127,39 @@ public final class RowCache implements CommitListener {
     private final Kind kind;
     private final long bytes;
     private final CacheMemory memory;
-    private final ReentrantLock changing = new ReentrantLock();
+    private final ReentrantLock writeLock = new ReentrantLock();
     private final AtomicIntegerArray stamps = new AtomicIntegerArray(STAMPS);
     private final Applier applier = new Applier();
     private final LongAdder hits = new LongAdder();
     private final LongAdder misses = new LongAdder();
-    /** Namespaces or versions that have ended, and where the log was then: hints, under the lock. */
+    /** Dropped namespaces or versions, and the log's head position at that time. Only a hint; guarded by the lock. */
     private final Map<Long, Long> ended = new HashMap<>();
 
-    /** Behind all rows of those. */
+    /** The log position before which all rows of dropped namespaces or versions lie. */
     private long endedTo;
 
-    private final CompleteCollections whole = new CompleteCollections();
+    private final CompleteCollections completeVersions = new CompleteCollections();
     private volatile Contents contents;
 
-    /** Whether many of the rows that were the oldest last had been read since they came. */
-    private boolean isWanted;
+    /** Whether many rows in the last recycled segment had been read since their insertion. */
+    private boolean isReused;
 
-    /** From when that is so. */
+    /** Created when admission filtering is first needed. */
     private @Nullable Doorkeeper doorkeeper;
 
-    private int unused; // kept, so that looking is not optimised away
+    private int unused; // keeps the prefetching from being optimized away
     private long live;
     private long evicted;
 
-    /** A cache of about so many bytes. */
+    /** Creates a cache of about the given size with its own memory. */
     RowCache(Kind kind, long bytes) {
         this(kind, bytes, new CacheMemory(bytes));
     }
 
-    /** A cache that may always have about so many bytes of some memory, and more while others do not need it. */
+    /**
+     * Creates a cache that is guaranteed about {@code bytes} of shared memory, and may use more while other caches do
+     * not need it.
+     */
     public RowCache(Kind kind, long bytes, CacheMemory memory) {
         this.kind = kind;
         this.bytes = bytes;
@@ -162,31 +169,31 @@ public final class RowCache implements CommitListener {
     }
 
     private RowLog newLog() {
-        return new RowLog(memory.segmentsMost(), firstSegment(0), firstSegment(1));
+        return new RowLog(memory.maxSegments(), firstSegment(0), firstSegment(1));
     }
 
     private ByteBuffer firstSegment(int before) {
         return Objects.requireNonNull(memory.segment(this, before), "a cache always gets its first segments");
     }
 
-    /** What it may take. */
+    /** The configured size. */
     public long capacityBytes() {
         return bytes;
     }
 
-    /** Segments that it may have whatever others need. */
+    /** The number of segments that this cache is guaranteed. */
     int share() {
         return CacheMemory.segments(bytes);
     }
 
     // ---- readers
 
-    /** The key's row, {@link RowChanges#DELETED} if it is known to have none, or {@link #MISS}. */
+    /** Returns the key's row, {@link RowChanges#DELETED} if it is known to be absent, or {@link #MISS}. */
     public byte[] find(int hash, int namespace, byte[] key) {
         Contents now = contents;
         RowIndex.Table table = now.index.table(hash);
         boolean seenAll = true;
-        int learned = whole.learnedCount();
+        int learned = completeVersions.learnedCount();
         for (int slot = table.bucket(hash), end = table.bucketEnd(hash); slot < end; slot++) {
             long position = table.position(slot, hash);
             if (position == 0) {
@@ -204,11 +211,11 @@ public final class RowCache implements CommitListener {
             hits.increment();
             return row;
         }
-        // Asked last: a row that was there when this began is found.
+        // Checked last, so that a row that existed when the lookup began is never reported absent.
         if (seenAll
                 && now.index.isStillIn(table, hash)
-                && whole.provesAbsent(hash, key)
-                && whole.learnedCount() == learned) {
+                && completeVersions.provesAbsent(hash, key)
+                && completeVersions.learnedCount() == learned) {
             hits.increment();
             return RowChanges.DELETED;
         }
@@ -217,20 +224,20 @@ public final class RowCache implements CommitListener {
     }
 
     /**
-     * About so many rows of a version, each drawn from all with the same probability. None if not all are known to be here, or if they
-     * are so few among others that it would take long.
+     * Samples about {@code wanted} rows of a version uniformly. Returns none unless all its rows are known to be cached
+     * and are a large enough fraction of the cache for sampling to be fast.
      *
-     * <p>Places of the index are drawn, and what is found there is taken if it is of the version: all are looked at together, so that
-     * they come from main memory side by side.
+     * <p>It draws random index slots and keeps the rows that belong to the version. The rows are prefetched together,
+     * so that their cache misses overlap.
      *
-     * @param from begins with the version
-     * @param count about how many rows the version has
+     * @param from a key that starts with the version
+     * @param count approximate number of rows in the version
      */
     public List<RowCursor.Pick> random(byte[] from, long count, int wanted, RandomGenerator random) {
         Contents now = contents;
         long version = prefix(from);
         long places = now.index.places();
-        if (count < places / PLACES_PER_ROW_MAX || !whole.lacksNone(version)) {
+        if (count < places / SLOTS_PER_ROW_MAX || !completeVersions.lacksNone(version)) {
             return List.of();
         }
         List<RowCursor.Pick> drawn = new ArrayList<>(wanted);
@@ -244,7 +251,7 @@ public final class RowCache implements CommitListener {
             }
             int found = 0;
             for (long position : positions) {
-                positions[found] = position; // mostly 0: a branch would be guessed wrong
+                positions[found] = position; // branch-free, because a branch here would often be mispredicted
                 found += position == 0 ? 0 : 1;
             }
             unused = now.log.touch(positions, found);
@@ -258,13 +265,13 @@ public final class RowCache implements CommitListener {
         return drawn;
     }
 
-    /** The first bytes of the key's row, if that is here; no use of it that counts. */
-    public byte @Nullable [] peekPrefix(int hash, int namespace, byte[] key, int most) {
+    /** The first bytes of the key's row if it is cached, or null. Does not count as an access. */
+    public byte @Nullable [] peekPrefix(int hash, int namespace, byte[] key, int maxBytes) {
         Contents now = contents;
         RowIndex.Table table = now.index.table(hash);
         for (int slot = table.bucket(hash), end = table.bucketEnd(hash); slot < end; slot++) {
             long position = table.position(slot, hash);
-            byte[] row = position == 0 ? RowLog.OTHER : now.log.read(position, hash, namespace, key, most);
+            byte[] row = position == 0 ? RowLog.OTHER : now.log.read(position, hash, namespace, key, maxBytes);
             if (row != RowLog.OTHER) {
                 return row == RowLog.TORN || row == RowChanges.DELETED ? null : row;
             }
@@ -273,8 +280,8 @@ public final class RowCache implements CommitListener {
     }
 
     /**
-     * Looks at the records of these hashes: at all places in the index, then at all records. Each loop is short, so that the processor
-     * is far ahead of what it waits for.
+     * Prefetches the records of these hashes: first all index slots, then all records. Each loop is short, so that the
+     * CPU can overlap many cache misses.
      */
     public int touch(int[] hashes, int count) {
         Contents now = contents;
@@ -293,7 +300,7 @@ public final class RowCache implements CommitListener {
             RowIndex.Table table = now.index.table(hashes[i]);
             for (int slot = table.bucket(hashes[i]), end = table.bucketEnd(hashes[i]); slot < end; slot++) {
                 long position = table.position(slot, hashes[i]);
-                if (position != 0 && found < count) { // two of a hash are rare
+                if (position != 0 && found < count) { // two records with one hash are rare
                     positions[found++] = position;
                 }
             }
@@ -301,14 +308,17 @@ public final class RowCache implements CommitListener {
         return seen + now.log.touch(positions, found);
     }
 
-    /** To be noted before what is behind the cache is read for {@link #fill}. */
+    /** The key's stamp, which must be read before the underlying store is read for {@link #fill}. */
     public int stamp(int hash) {
         return stamps.get(hash & (STAMPS - 1));
     }
 
-    /** Adds what was read behind the cache, unless the key may have been written since the stamp, or another thread is at work here. */
+    /**
+     * Caches a row that was read from the underlying store, unless the key may have been written since the stamp was
+     * read or another thread holds the lock.
+     */
     public void fill(int hash, int namespace, byte[] key, byte @Nullable [] row, int stamp) {
-        if (!kind.holds(key) || RowLog.recordBytes(key, row) > kind.recordMax || !changing.tryLock()) {
+        if (!kind.holds(key) || RowLog.recordBytes(key, row) > kind.recordMax || !writeLock.tryLock()) {
             return;
         }
         try {
@@ -316,25 +326,25 @@ public final class RowCache implements CommitListener {
                 insert(hash, namespace, key, row, false);
             }
         } finally {
-            changing.unlock();
+            writeLock.unlock();
         }
     }
 
     /**
-     * Adds rows for which nobody has asked yet. They are the newest, and no commit is under way.
+     * Adds rows during cache warm-up. They must be current, and no commit may be in progress.
      *
      * @return false if the cache is full
      */
     public boolean refill(List<Row> rows) {
         int[] hashes = new int[rows.size()];
         Arrays.setAll(hashes, i -> rows.get(i).hash);
-        changing.lock();
+        writeLock.lock();
         try {
             unused += touch(hashes, hashes.length);
             for (Row row : rows) {
                 int size = RowLog.recordBytes(row.key, row.row);
                 if (size > kind.recordMax) {
-                    whole.lacks(row.hash, row.key);
+                    completeVersions.lacks(row.hash, row.key);
                 } else if (!contents.log.hasRoom(size) && contents.log.segments() >= share()) {
                     return false;
                 } else if (row.row != null && locate(row.hash, row.namespace, row.key) < 0) {
@@ -343,38 +353,38 @@ public final class RowCache implements CommitListener {
             }
             return true;
         } finally {
-            changing.unlock();
+            writeLock.unlock();
         }
     }
 
     /**
-     * Makes a version that is older than the cache one of which it has every row.
+     * Loads a version that is older than the cache, and marks it as completely cached if that succeeds.
      *
-     * @param refill {@linkplain #refill adds} all rows that the version has when it is called, and says whether it could
+     * @param refill {@linkplain #refill adds} all current rows of the version, and returns whether it could
      */
     public boolean complete(long version, BooleanSupplier refill) {
         boolean isComplete = false;
-        change(() -> whole.learns(version));
+        change(() -> completeVersions.learns(version));
         try {
             isComplete = refill.getAsBoolean();
         } finally {
-            change(isComplete ? whole::learned : () -> whole.ends(version));
+            change(isComplete ? completeVersions::learned : () -> completeVersions.ends(version));
         }
         return isComplete;
     }
 
     private void change(Runnable change) {
-        changing.lock();
+        writeLock.lock();
         try {
             change.run();
         } finally {
-            changing.unlock();
+            writeLock.unlock();
         }
     }
 
-    /** Whether a row that was only read may take another's place, if that is likely to be asked for again. */
+    /** Whether a row that was only read may evict another row that is likely to be requested again. */
     private boolean admits(int hash) {
-        if (!isWanted) {
+        if (!isReused) {
             return true;
         }
         Doorkeeper keeper = doorkeeper;
@@ -394,22 +404,22 @@ public final class RowCache implements CommitListener {
         if (changes.isEmpty() && !ofVersions) {
             return;
         }
-        changing.lock();
+        writeLock.lock();
         try {
             if (ofVersions) {
-                batch.begun().forEach(whole::begins);
-                batch.ended().forEach(whole::ends);
+                batch.begun().forEach(completeVersions::begins);
+                batch.ended().forEach(completeVersions::ends);
             }
-            if (kind == Kind.ELEMENTS) { // what is popped was not looked for before
+            if (kind == Kind.ELEMENTS) { // popped elements were not looked up before, so prefetch them
                 int[] deleted = changes.hashesOfDeleted();
                 unused += touch(deleted, deleted.length);
             }
             changes.visit(applier);
         } catch (RuntimeException | Error e) {
-            whole.giveUp(); // it is not known what is missing now
+            completeVersions.giveUp(); // it is now unknown which rows are missing
             throw e;
         } finally {
-            changing.unlock();
+            writeLock.unlock();
         }
     }
 
@@ -424,11 +434,12 @@ public final class RowCache implements CommitListener {
                 return;
             }
             advance(hash);
-            if ((slot >= 0 || kind.keepsWritten || whole.has(key)) && RowLog.recordBytes(key, row) <= kind.recordMax) {
+            if ((slot >= 0 || kind.keepsWritten || completeVersions.has(key))
+                    && RowLog.recordBytes(key, row) <= kind.recordMax) {
                 insert(hash, namespace, key, row, slot >= 0);
                 return;
             }
-            whole.lacks(hash, key);
+            completeVersions.lacks(hash, key);
             if (slot >= 0) {
                 drop(contents.index.table(hash), slot);
             }
@@ -442,16 +453,17 @@ public final class RowCache implements CommitListener {
             int slot = locate(hash, namespace, key);
             if (slot < 0) {
                 advance(hash);
-            } else if (replaced(hash, slot, key, null) && whole.provesAbsent(hash, key)) {
-                advance(hash); // the version says that there is no such row; a record would be in the way of random()
+            } else if (replaced(hash, slot, key, null) && completeVersions.provesAbsent(hash, key)) {
+                // The complete version already proves the absence, and a tombstone record would hinder random().
+                advance(hash);
                 drop(contents.index.table(hash), slot);
             }
         }
     }
 
     /**
-     * A key was written that the cache has no record of, or it lets go of a record. While it has one, no reader adds another: then the
-     * stamp, which processors would have to fetch from each other, stays as it is.
+     * Advances the stamp when an uncached key is written or a record is evicted. While a key is cached, no reader adds
+     * a record for it, so writes leave the stamp alone and avoid cache coherence traffic.
      */
     private void advance(int hash) {
         int at = hash & (STAMPS - 1);
@@ -463,7 +475,7 @@ public final class RowCache implements CommitListener {
         return now.log.replace(now.index.table(hash).position(slot), key, row);
     }
 
-    /** The key's slot in its table, or -1. Under the lock. */
+    /** The key's slot in its index table, or -1. The caller holds the lock. */
     private int locate(int hash, int namespace, byte[] key) {
         Contents now = contents;
         RowIndex.Table table = now.index.table(hash);
@@ -476,12 +488,14 @@ public final class RowCache implements CommitListener {
         return -1;
     }
 
-    /** @param replaces whether the key has a record, whose place in the index is taken at once: no reader must miss both */
+    /**
+     * @param replaces whether the key has a record; its slot is then replaced atomically, so that no reader misses both
+     */
     private void insert(int hash, int namespace, byte[] key, byte @Nullable [] row, boolean replaces) {
         int size = RowLog.recordBytes(key, row);
         reserve(size);
         Contents now = contents;
-        int slot = replaces ? locate(hash, namespace, key) : -1; // making room may have let go of it
+        int slot = replaces ? locate(hash, namespace, key) : -1; // reserve() may have evicted it
         RowIndex.Table table = now.index.table(hash);
         if (slot < 0) {
             table = now.index.tableForInsert(hash);
@@ -496,7 +510,7 @@ public final class RowCache implements CommitListener {
         live += size;
     }
 
-    /** The slot for a new row; in a full bucket, if it can be, that of a row that is never read again. */
+    /** Chooses the slot for a new row. In a full bucket it prefers a row of a dropped namespace or version. */
     private int victim(RowIndex.Table table, int hash) {
         int victim = table.victim(hash);
         if (!ended.isEmpty() && table.position(victim) != 0) {
@@ -509,12 +523,12 @@ public final class RowCache implements CommitListener {
         return victim;
     }
 
-    /** Lets go of a row that may still be read. */
+    /** Evicts a row that may be read again. */
     private void evict(RowIndex.Table table, int slot) {
         long position = table.position(slot);
         int hash = contents.log.hash(position);
-        if (whole.any() && !contents.log.isAbsent(position) && !hasEnded(position)) {
-            whole.lacks(hash, contents.log.key(position));
+        if (completeVersions.any() && !contents.log.isAbsent(position) && !hasEnded(position)) {
+            completeVersions.lacks(hash, contents.log.key(position));
         }
         advance(hash);
         drop(table, slot);
@@ -526,7 +540,7 @@ public final class RowCache implements CommitListener {
         table.free(slot);
     }
 
-    // ---- room
+    // ---- eviction
 
     private void reserve(int size) {
         RowLog log = contents.log;
@@ -534,7 +548,7 @@ public final class RowCache implements CommitListener {
             return;
         }
         if (log.isExhausted()) {
-            whole.giveUp();
+            completeVersions.giveUp();
             for (int stamp = 0; stamp < STAMPS; stamp++) {
                 advance(stamp);
             }
@@ -550,24 +564,27 @@ public final class RowCache implements CommitListener {
         ByteBuffer next = memory.segment(this, log.segments());
         log.add(next == null ? emptyOldest(true) : next);
         if (!log.hasRoom(size)) {
-            throw new IllegalStateException("no room after cleaning");
+            throw new IllegalStateException("no space after recycling a segment");
         }
     }
 
-    /** Makes room for another cache, if this one has more than its share and no thread is at work here. */
+    /** Releases a segment to another cache, if this one has more than its share and its lock is free. */
     @Nullable
-    ByteBuffer giveUpOldest() {
-        if (!changing.tryLock()) {
+    ByteBuffer releaseSpareSegment() {
+        if (!writeLock.tryLock()) {
             return null;
         }
         try {
             return contents.log.segments() > share() ? emptyOldest(false) : null;
         } finally {
-            changing.unlock();
+            writeLock.unlock();
         }
     }
 
-    /** Takes the oldest segment; what is to be kept goes into the newest, which is empty then, and has room for the largest record after it. */
+    /**
+     * Empties and returns the oldest segment. Surviving rows are copied to the newest segment, which starts empty and
+     * is left with space for the largest record.
+     */
     private ByteBuffer emptyOldest(boolean keeps) {
         RowLog log = contents.log;
         boolean wasteful = live < (long) log.segments() * RowLog.SEGMENT_BYTES * 7 / 10;
@@ -600,7 +617,7 @@ public final class RowCache implements CommitListener {
                 evict(table, slot);
             }
         }
-        isWanted = read > rows / WANTED_SHARE;
+        isReused = read > rows / REUSED_SHARE;
         ByteBuffer segment = log.releaseOldest();
         if (!ended.isEmpty()) {
             long oldest = log.oldest();
@@ -618,22 +635,22 @@ public final class RowCache implements CommitListener {
         return -1;
     }
 
-    // ---- what has ended
+    // ---- dropped ranges
 
-    /** Rows of a range are never read again: they make way first, if it is a whole namespace or version. */
+    /** Marks a range that is never read again. If it is an entire namespace or version, its rows are evicted first. */
     public void ended(RowRange range) {
         if (range.from().length != kind.prefixBytes) {
             return;
         }
-        changing.lock();
+        writeLock.lock();
         try {
             if (ended.size() == ENDED_MAX) {
-                ended.clear(); // then some stay a little longer
+                ended.clear(); // some dropped rows then stay cached a little longer
             }
             endedTo = contents.log.headPosition();
             ended.put(prefix(range.from()), endedTo);
         } finally {
-            changing.unlock();
+            writeLock.unlock();
         }
     }
 
@@ -648,7 +665,7 @@ public final class RowCache implements CommitListener {
         return head != null && position < head;
     }
 
-    /** The first bytes of a key as a number; a key too short for a prefix is in no range that has one. */
+    /** The key's prefix as a number. A key that is shorter than the prefix belongs to no range that has one. */
     private long prefix(byte[] key) {
         long prefix = 0;
         for (int i = 0; i < kind.prefixBytes; i++) {
@@ -657,21 +674,21 @@ public final class RowCache implements CommitListener {
         return prefix;
     }
 
-    // ---- figures
+    // ---- statistics
 
     public void stats(String name, Map<String, Long> stats) {
         stats.put(name + "_hits", hits.sum());
         stats.put(name + "_misses", misses.sum());
-        changing.lock();
+        writeLock.lock();
         try {
             stats.put(name + "_rows", contents.index.used());
             stats.put(name + "_live_bytes", live);
             stats.put(name + "_bytes", (long) contents.log.segments() * RowLog.SEGMENT_BYTES + contents.index.bytes());
             stats.put(name + "_evictions", evicted);
         } finally {
-            changing.unlock();
+            writeLock.unlock();
         }
         stats.put(name + "_capacity_bytes", bytes);
-        stats.put(name + "_whole_versions", whole.size());
+        stats.put(name + "_whole_versions", completeVersions.size());
     }
 }

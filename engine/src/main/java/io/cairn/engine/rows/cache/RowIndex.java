@@ -10,52 +10,57 @@ import java.util.Objects;
 import java.util.Set;
 
 /**
- * Finds the row cache's records: tables of one size outside the heap, where collections of garbage need not copy them. Each is for the hashes
- * that begin with the same bits. One that fills up gives half of them to a new table, so the index grows by little at a time.
+ * The hash index of the row cache, using extendible hashing. It consists of equally sized off-heap tables, which the
+ * garbage collector need not copy. Each table holds the hashes with a common bit prefix. A full table moves half of
+ * them to a new table, so the index grows in small steps.
  *
  * <pre>
  *   table  = buckets of eight or sixteen slots
- *   slot   = first bits of the hash(20), position / 8 (44); 0 = free
+ *   slot   = high bits of the hash(20), position / 8 (44); 0 = empty
  * </pre>
  *
- * <p>The last bits of a hash tell its bucket, so a slot and its place tell the whole hash.
+ * <p>The low bits of a hash select its bucket, so a slot's content and location together give the full hash.
  *
- * <p>One thread at a time writes, under the cache's lock. Readers take none: a slot that they read just before it changes
- * leads to a record that was right when they began. A reader that found nothing has to ask whether the hash {@link #isStillIn} that table.
+ * <p>One thread writes at a time, under the cache's lock. Readers take no lock: a slot that is read just before it
+ * changes leads to a record that was valid when the read began. After a miss, a reader must check that the hash
+ * {@link #isStillIn} the same table.
  *
  * <p><i>Thread-safe.</i>
  */
 final class RowIndex {
-    /** Slots of a bucket where rows come and go: what the processor fetches from main memory at once. */
+    /** The slots per bucket where eviction is normal: one CPU cache line. */
     static final int WAYS = 8;
 
-    /** Slots of a bucket where no row goes while there is room: with two rows on average, hardly one of a thousand million is full. */
+    /**
+     * The slots per bucket where no row should be evicted while memory is free. With two rows on average, about one
+     * bucket in a billion is full.
+     */
     static final int WAYS_TO_KEEP_ALL = 16;
 
-    /** Positions that a slot can tell apart. */
+    /** The number of positions that a slot can represent. */
     static final long POSITIONS = 1L << 47;
 
     private static final VarHandle SLOT = MethodHandles.byteBufferViewVarHandle(long[].class, ByteOrder.nativeOrder());
     private static final int SLOTS = CacheMemory.SEGMENT_BYTES / Long.BYTES;
 
-    /** Memory of a table; the ninth part is in the heap. */
+    /** The memory of one table, of which one ninth is on the heap. */
     static final int TABLE_BYTES = CacheMemory.SEGMENT_BYTES + SLOTS;
 
-    /** Of places that are drawn together; see {@link #positions}. */
+    /** The distance between slots that are sampled together; see {@link #positions}. */
     static final int STRIDE = 4;
 
     private static final int TAG_BITS = 20;
     private static final int TAG_SHIFT = Long.SIZE - TAG_BITS;
     private static final int SPLIT_EIGHTHS = 5;
 
-    /** Where buckets have more rows than that on average, a full one makes its table split: else it would have to let go of a row. */
+    /** Above this average number of rows per bucket, a full bucket splits its table instead of evicting a row. */
     private static final int ROWS_IF_BUCKET_IS_FULL = 2;
 
-    /** Slots of the hashes that begin with the same bits, and beside them whether their rows were read since the clock's hand last passed. */
+    /** The slots of the hashes with a common prefix, and the CLOCK reference bit of each slot. */
     final class Table {
         private final ByteBuffer slots;
         private final byte[] referenced = new byte[SLOTS];
-        private int bits; // that its hashes have in common; for the writer, as is the next
+        private int bits; // length of the common prefix; writer only, like usedHere
         private int usedHere;
 
         private Table(ByteBuffer slots, int bits) {
@@ -63,17 +68,17 @@ final class RowIndex {
             this.bits = bits;
         }
 
-        /** First slot of a hash's bucket. */
+        /** The first slot of a hash's bucket. */
         int bucket(int hash) {
             return hash * ways & (SLOTS - 1);
         }
 
-        /** The slot behind a hash's bucket. */
+        /** The slot after the last slot of a hash's bucket. */
         int bucketEnd(int hash) {
             return bucket(hash) + ways;
         }
 
-        /** Position in a slot, if the slot may be the hash's; else 0. */
+        /** The position in a slot if the slot may belong to the hash, otherwise 0. */
         long position(int slot, int hash) {
             long content = content(slot);
             if (content >>> TAG_SHIFT != hash >>> Integer.SIZE - TAG_BITS) {
@@ -83,12 +88,12 @@ final class RowIndex {
             return positionOf(content);
         }
 
-        /** Position in a slot, 0 if it is free. */
+        /** The position in a slot, or 0 if it is empty. */
         long position(int slot) {
             return positionOf(content(slot));
         }
 
-        /** What stands in a slot, as it was a moment ago. */
+        /** The raw content of a slot, which may be slightly stale. */
         long content(int slot) {
             return (long) SLOT.get(slots, slot * Long.BYTES);
         }
@@ -99,7 +104,7 @@ final class RowIndex {
 
         void setReferenced(int slot, boolean isReferenced) {
             byte value = (byte) (isReferenced ? 1 : 0);
-            if (referenced[slot] != value) { // written seldom, so that processors need not fetch it from each other
+            if (referenced[slot] != value) { // avoid redundant writes, which cause cache coherence traffic
                 referenced[slot] = value;
             }
         }
@@ -125,7 +130,10 @@ final class RowIndex {
             }
         }
 
-        /** The bucket's slot that is free, or whose row has not been read for longest, roughly; it may have to be freed. */
+        /**
+         * An empty slot of the bucket or, failing that, its approximately least recently read slot, which the caller
+         * must free.
+         */
         int victim(int hash) {
             int first = bucket(hash);
             for (int slot = first; slot < first + ways; slot++) {
@@ -159,7 +167,7 @@ final class RowIndex {
             return true;
         }
 
-        /** Whether the next bit, after those that this table's hashes have in common, is set in a slot's hash. */
+        /** Whether the first bit after this table's common prefix is set in a slot's hash. */
         private boolean isOfUpperHalf(long content) {
             return content << bits < 0;
         }
@@ -174,7 +182,7 @@ final class RowIndex {
             }
         }
 
-        private void letGoOfUpperHalf() {
+        private void removeUpperHalf() {
             for (int slot = 0; slot < SLOTS; slot++) {
                 if (isOfUpperHalf(content(slot))) {
                     free(slot);
@@ -194,12 +202,12 @@ final class RowIndex {
     private final int ways;
     private final int bitsMax;
 
-    /** The table of each value that the first bits of a hash may have; as many bits as any table's hashes have in common. */
+    /** The directory that maps hash prefixes to tables. It uses as many bits as the longest prefix of any table. */
     private volatile Table[] tables;
 
-    private long used; // for the writer
+    private long used; // writer only
 
-    /** An index with one table, which grows to so many slots at most. */
+    /** Creates an index with one table, which can grow to {@code slotsMax} slots. */
     RowIndex(CacheMemory memory, int ways, long slotsMax) {
         this.memory = memory;
         this.ways = ways;
@@ -225,13 +233,13 @@ final class RowIndex {
         return now[place(hash, now.length)];
     }
 
-    /** Whether a hash has not been given to another table since a reader was told this one. */
+    /** Whether the hash still maps to this table, that is, no split has moved it since the reader chose the table. */
     boolean isStillIn(Table table, int hash) {
-        VarHandle.acquireFence(); // its slots were read before
+        VarHandle.acquireFence(); // orders the earlier slot reads before this check
         return table(hash) == table;
     }
 
-    /** The hash's table, split before if it may be and has filled up, or only the hash's bucket has. Writer only. */
+    /** The hash's table, after splitting it if it or the hash's bucket is full and it may still grow. Writer only. */
     Table tableForInsert(int hash) {
         Table table = table(hash);
         if (table.bits < bitsMax && table.isFull(hash)) {
@@ -244,7 +252,10 @@ final class RowIndex {
         return table;
     }
 
-    /** Readers find a row in the old table until they are told the new one, and in that from then on. */
+    /**
+     * Splits a table. Readers find a row in the old table until the new directory is published, and in the new one
+     * afterwards.
+     */
     private void split(Table table, int hash, ByteBuffer more) {
         Table upper = new Table(more, table.bits + 1);
         table.copyUpperHalf(upper);
@@ -257,10 +268,10 @@ final class RowIndex {
         int from = (place(hash, 1 << table.bits) * 2 + 1) * each;
         Arrays.fill(next, from, from + each, upper);
         tables = next;
-        table.letGoOfUpperHalf();
+        table.removeUpperHalf();
     }
 
-    /** Forgets all records. Writer only. */
+    /** Removes all entries. Writer only. */
     void clear() {
         distinct().forEach(Table::clear);
     }
@@ -269,28 +280,29 @@ final class RowIndex {
         return new HashSet<>(Arrays.asList(tables));
     }
 
-    /** Number of places that records can have, a power of two: as if all tables had split as often as any. */
+    /** The number of virtual slots, a power of two: the slot count if every table had the longest prefix. */
     long places() {
         return (long) tables.length * SLOTS;
     }
 
     /**
-     * Positions of the records at every fourth place of a bucket, among them one of all {@link #places}: together they come from main memory as
-     * fast as one. Rows stand in the first places of a bucket as a rule, so there is seldom more than one.
+     * Reads the positions in every fourth slot of the bucket that contains one of the {@link #places}. They load as
+     * fast as a single slot. Rows normally occupy the first slots of a bucket, so there is rarely more than one.
      *
-     * <p>Each goes to a place of its own in the list, 0 if there is none: the processor must not have to wait for one to know where the next belongs.
+     * <p>Each result has a fixed index in the output, with 0 for an empty slot, so that the CPU need not wait for one
+     * load to know where the next result goes.
      */
     void positions(long place, long[] into, int from) {
         Table[] now = tables;
         int at = (int) (place / SLOTS);
-        boolean isRepeated = at > 0 && now[at - 1] == now[at]; // and must not count as often
+        boolean isRepeated = at > 0 && now[at - 1] == now[at]; // a table must be sampled only once
         int first = ((int) (place % SLOTS) & -ways) + ((int) place & STRIDE - 1);
         for (int i = 0; i < ways / STRIDE; i++) {
             into[from + i] = isRepeated ? 0 : now[at].position(first + i * STRIDE);
         }
     }
 
-    /** Slots that lead to records. */
+    /** The number of occupied slots. */
     long used() {
         return used;
     }

@@ -11,19 +11,20 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The memory of the row cache: records appended to a ring of segments outside the heap, where they cost the garbage
- * collector nothing.
+ * The storage of the row cache: records appended to a ring of off-heap segments, where they cost the garbage collector
+ * nothing.
  *
  * <pre>
- *   record, at a multiple of 8:  version(4) hash(4) namespace(4) key length(4) row length(4), -1 = known to be absent
- *                                size of the record(4) key row
+ *   record (8-byte aligned)  version(4) hash(4) namespace(4) key length(4) row length(4, -1 = known to be absent)
+ *                            record size(4) key row
  * </pre>
  *
- * <p>Positions only grow; a record is found in segment {@code position / SEGMENT} modulo their number. One thread at a
- * time writes, under the cache's lock; readers take none: a record's version is odd while it is changed in place, and what
- * lies before {@link #tail} may be overwritten, so a reader that sees either, before or after it copied, has read nothing.
+ * <p>Positions only increase, and a record is in segment {@code position / SEGMENT_BYTES} modulo the ring size. One
+ * thread writes at a time, under the cache's lock. Readers take no lock. A record's version works as a seqlock and is
+ * odd during an in-place update, and records before {@link #tail} may be overwritten. A reader that sees either
+ * condition, before or after copying, discards what it read.
  *
- * <p>Segments come from {@link CacheMemory}, one ahead, and may go back to it.
+ * <p>Segments come from {@link CacheMemory}, one in advance, and may be returned to it.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -31,10 +32,10 @@ final class RowLog {
     static final int SEGMENT_BYTES = CacheMemory.SEGMENT_BYTES;
     static final int RECORD_MAX = SEGMENT_BYTES / 8;
 
-    /** Read instead of a row: another key's record. */
+    /** The result of a read that found another key's record. */
     static final byte[] OTHER = new byte[0];
 
-    /** Read instead of a row: the record changed meanwhile. */
+    /** The result of a read during which the record changed. */
     static final byte[] TORN = new byte[0];
 
     private static final VarHandle INT = MethodHandles.byteBufferViewVarHandle(int[].class, ByteOrder.nativeOrder());
@@ -50,18 +51,18 @@ final class RowLog {
     private static final int HEADER_BYTES = 24;
     private static final int NO_ROW = -1;
 
-    /** What the processor fetches from main memory at once. */
+    /** The size of a CPU cache line. */
     private static final int LINE_BYTES = 64;
 
-    /** Position 0 stands for no record. */
+    /** Position 0 is reserved to mean "no record". */
     private static final int FIRST_POSITION = 8;
 
     private static final VarHandle SEGMENTS = MethodHandles.arrayElementVarHandle(ByteBuffer[].class);
 
-    /** A ring, in which the segment behind the newest one is always there, and no other without records; a power of two long. */
+    /** The ring, whose length is a power of two. It holds exactly one empty segment, which follows the newest. */
     private final @Nullable ByteBuffer[] segments;
 
-    /** Where the records of a segment end; for the writer, as are the next four. */
+    /** The end offset of each segment's records. Writer only, like the next four fields. */
     private final int[] filled;
 
     private int count;
@@ -71,9 +72,9 @@ final class RowLog {
 
     private volatile long tail;
 
-    /** A log that begins with two segments and may have so many. */
-    RowLog(int segmentsMost, ByteBuffer first, ByteBuffer second) {
-        segments = new ByteBuffer[2 * Integer.highestOneBit(segmentsMost)];
+    /** Creates a log that starts with two segments and can grow to {@code maxSegments}. */
+    RowLog(int maxSegments, ByteBuffer first, ByteBuffer second) {
+        segments = new ByteBuffer[2 * Integer.highestOneBit(maxSegments)];
         filled = new int[segments.length];
         segments[0] = first;
         segments[1] = second;
@@ -85,20 +86,23 @@ final class RowLog {
         return (HEADER_BYTES + key.length + (row == null ? 0 : row.length) + 7) & ~7;
     }
 
-    /** Segments that it has now. */
+    /** The current number of segments. */
     int segments() {
         return count;
     }
 
     // ---- readers
 
-    /** The row at a position ({@link RowChanges#DELETED} for none), if the record is the key's and did not change meanwhile. */
+    /**
+     * Returns the row at a position, or {@link RowChanges#DELETED} if it is known to be absent. Returns {@link #OTHER}
+     * or {@link #TORN} if the record belongs to another key or changed during the read.
+     */
     byte[] read(long position, int hash, int namespace, byte[] key) {
         return read(position, hash, namespace, key, Integer.MAX_VALUE);
     }
 
-    /** The same, but of the row no more than so many bytes. */
-    byte[] read(long position, int hash, int namespace, byte[] key, int most) {
+    /** Like the other overload, but returns at most {@code maxBytes} bytes of the row. */
+    byte[] read(long position, int hash, int namespace, byte[] key, int maxBytes) {
         ByteBuffer segment = segmentOrNull(position);
         if (segment == null) {
             return TORN;
@@ -118,13 +122,16 @@ final class RowLog {
         }
         byte[] row = RowChanges.DELETED;
         if (length != NO_ROW) {
-            row = new byte[Math.min(length, most)];
+            row = new byte[Math.min(length, maxBytes)];
             segment.get(rowAt, row);
         }
         return isTorn(segment, at, version, position) ? TORN : row;
     }
 
-    /** The row at a position if it is one of a version; null if it is none, or changed meanwhile. */
+    /**
+     * Returns the row at a position if it belongs to a collection version; null if it does not or changed during the
+     * read.
+     */
     RowCursor.@Nullable Pick pick(long position, long version) {
         ByteBuffer segment = segmentOrNull(position);
         if (segment == null) {
@@ -135,12 +142,12 @@ final class RowLog {
         int keyLength = (int) INT.get(segment, at + KEY_LENGTH_AT);
         int length = (int) INT.get(segment, at + ROW_LENGTH_AT);
         int keyAt = at + HEADER_BYTES;
-        int room = SEGMENT_BYTES - keyAt;
+        int remaining = SEGMENT_BYTES - keyAt;
         if ((change & 1) != 0
                 || keyLength < Long.BYTES
-                || keyLength > room
+                || keyLength > remaining
                 || length < 0
-                || length > room - keyLength
+                || length > remaining - keyLength
                 || Long.reverseBytes((long) LONG_OF_BUFFER.get(segment, keyAt)) != version) {
             return null;
         }
@@ -151,7 +158,7 @@ final class RowLog {
         return isTorn(segment, at, change, position) ? null : new RowCursor.Pick(1, key, row);
     }
 
-    /** Looks at the beginnings of records, which may be gone, and at what follows them. */
+    /** Prefetches the first two cache lines of each record. The records may already be evicted. */
     int touch(long[] positions, int count) {
         int seen = 0;
         for (int i = 0; i < count; i++) {
@@ -198,12 +205,12 @@ final class RowLog {
 
     // ---- the writer
 
-    /** Whether the record at a position is the key's. */
+    /** Whether the record at a position belongs to the key. */
     boolean holds(long position, int hash, int namespace, byte[] key) {
         return isFor(segment(position), offset(position), hash, namespace, key);
     }
 
-    /** Changes a row in place if it fits. */
+    /** Updates a row in place; returns false if it does not fit. */
     boolean replace(long position, byte[] key, byte @Nullable [] row) {
         ByteBuffer segment = segment(position);
         int at = offset(position);
@@ -225,30 +232,30 @@ final class RowLog {
         }
     }
 
-    /** Whether a record of this size still goes into the current segment. */
+    /** Whether a record of this size fits into the current segment. */
     boolean hasRoom(int recordBytes) {
         return SEGMENT_BYTES - headOffset >= recordBytes;
     }
 
-    /** Goes on to the next segment; {@link #add} has to follow. */
+    /** Advances to the next segment. The caller must then call {@link #add}. */
     void nextSegment() {
         filled[slot(headSegment)] = headOffset;
         headSegment++;
         headOffset = 0;
     }
 
-    /** Puts a segment behind the newest one. */
+    /** Adds the empty segment that follows the newest one. */
     void add(ByteBuffer segment) {
         SEGMENTS.setRelease(segments, slot(headSegment + 1), segment);
         count++;
     }
 
-    /** Whether positions have come to an end: the log must be replaced. */
+    /** Whether the position space is used up, so that the log must be replaced. */
     boolean isExhausted() {
         return headSegment >= RowIndex.POSITIONS / SEGMENT_BYTES - 2;
     }
 
-    /** Appends a record for which there is room; its position. */
+    /** Appends a record, which must fit, and returns its position. */
     long append(int hash, int namespace, byte[] key, byte @Nullable [] row) {
         long position = headPosition();
         ByteBuffer segment = segment(position);
@@ -265,7 +272,7 @@ final class RowLog {
         return position;
     }
 
-    /** Appends a copy of a record for which there is room; its position. */
+    /** Appends a copy of a record, which must fit, and returns its position. */
     long copy(long from) {
         long position = headPosition();
         int size = size(from);
@@ -274,34 +281,34 @@ final class RowLog {
         return position;
     }
 
-    /** Where the next record will stand. */
+    /** The position of the next record. */
     long headPosition() {
         return headSegment * SEGMENT_BYTES + headOffset;
     }
 
-    /** Position of the oldest record. */
+    /** The position of the oldest record. */
     long oldest() {
         return tailSegment * SEGMENT_BYTES + (tailSegment == 0 ? FIRST_POSITION : 0);
     }
 
-    /** End of the oldest segment's records. */
+    /** The end position of the oldest segment's records. */
     long oldestEnd() {
         return tailSegment * SEGMENT_BYTES + filled[slot(tailSegment)];
     }
 
-    /** Gives up the oldest segment, for this log or another. */
+    /** Releases the oldest segment for reuse by this or another log. */
     ByteBuffer releaseOldest() {
         ByteBuffer segment = segment(tailSegment * SEGMENT_BYTES);
         SEGMENTS.setRelease(segments, slot(tailSegment), null);
         count--;
         tailSegment++;
         tail = tailSegment * SEGMENT_BYTES;
-        // Readers must see the tail before they can see what overwrites the segment.
+        // Readers must see the new tail before they can see the segment being overwritten.
         VarHandle.fullFence();
         return segment;
     }
 
-    /** Gives up all segments; readers that are still here find nothing. */
+    /** Releases all segments. Concurrent readers then miss. */
     List<ByteBuffer> releaseAll() {
         List<ByteBuffer> all = new ArrayList<>();
         tail = Long.MAX_VALUE;
@@ -327,7 +334,7 @@ final class RowLog {
         return (int) INT.get(segment(position), offset(position) + NAMESPACE_AT);
     }
 
-    /** Whether the record says that there is no row. */
+    /** Whether the record marks its row as absent. */
     boolean isAbsent(long position) {
         return (int) INT.get(segment(position), offset(position) + ROW_LENGTH_AT) == NO_ROW;
     }
@@ -344,7 +351,7 @@ final class RowLog {
         return (int) segment & (segments.length - 1);
     }
 
-    /** Of a record that is there, as the writer knows. */
+    /** The segment of a position that the writer knows to be valid. */
     private ByteBuffer segment(long position) {
         ByteBuffer segment = segmentOrNull(position);
         if (segment == null) {
@@ -353,7 +360,7 @@ final class RowLog {
         return segment;
     }
 
-    /** Null if it has gone to another log meanwhile. */
+    /** The segment of a position, or null if it has been released. */
     private @Nullable ByteBuffer segmentOrNull(long position) {
         return (ByteBuffer) SEGMENTS.getAcquire(segments, slot(position / SEGMENT_BYTES));
     }

@@ -1,8 +1,8 @@
 /**
- * What is kept in memory of the rows on disk: rows found by their keys ({@link io.cairn.engine.rows.cache.RowCache}), ranges
- * of collections ({@link io.cairn.engine.rows.cache.RangeCache}), and where no rows are.
+ * The caches in front of the on-disk row store: single rows by key ({@link io.cairn.engine.rows.cache.RowCache}),
+ * ranges of collections ({@link io.cairn.engine.rows.cache.RangeCache}), and structures that prove rows to be absent.
  *
- * <p>Used by {@code disk} alone, which tells it of each commit.
+ * <p>Used only by {@code disk}, which notifies them of every commit.
  */
 @NullMarked
 package io.cairn.engine.rows.cache;

@@ -15,7 +15,7 @@ import io.cairn.engine.rows.RowRange;
 import io.cairn.engine.rows.RowStore;
 import io.cairn.engine.rows.RowView;
 import io.cairn.engine.rows.StorageException;
-import io.cairn.engine.rows.buffer.Window;
+import io.cairn.engine.rows.buffer.Memtable;
 import io.cairn.engine.rows.buffer.WriteBuffer;
 import io.cairn.engine.rows.bulk.BulkLoad;
 import io.cairn.engine.rows.bulk.NewFiles;
@@ -34,7 +34,7 @@ import io.cairn.engine.rows.rocks.RocksDatabase;
 import io.cairn.engine.rows.rocks.RocksDirectory;
 import io.cairn.engine.rows.rocks.RocksOptions;
 import io.cairn.engine.rows.rocks.RocksWriter;
-import io.cairn.engine.rows.rocks.SortedFiles;
+import io.cairn.engine.rows.rocks.SstIngester;
 import io.cairn.wal.BootId;
 import io.cairn.wal.ThreadEnd;
 import java.nio.file.Path;
@@ -54,48 +54,50 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The row store on disk: RocksDB behind a write buffer and caches. This class says which is asked when.
+ * The on-disk row store: RocksDB behind a write buffer and caches. This class routes reads and writes through these
+ * layers.
  *
  * <ul>
- *   <li>Every {@link Family} is a column family whose id is its ordinal; a directory where that is not so is refused.
- *   <li>Rows wait in the {@link WriteBuffer} and come to RocksDB many batches at a time ({@link SortedFiles}); readers do not notice.
- *   <li>A crash takes whole batches, never a part of one. A power cut takes what was not flushed (see {@link #persisted}), a kill only the last
- *       moments. Close is like a kill.
- *   <li>A directory with missing or damaged files is refused and left as it is.
+ *   <li>Every {@link Family} is a column family whose id is its ordinal. A directory with other ids is rejected.
+ *   <li>Rows stay in the {@link WriteBuffer} and reach RocksDB many batches at a time through {@link SstIngester}. This
+ *       is invisible to readers.
+ *   <li>A crash loses only complete batches. A power failure loses everything that was not flushed (see
+ *       {@link #persisted}); a process crash loses only the most recent writes. Closing behaves like a process crash.
+ *   <li>A directory with missing or corrupt files is rejected and left unchanged.
  * </ul>
  *
- * <p>Life cycle: {@link #open}, use, close; a {@link BulkLoad} makes the files of a whole one. Close waits for reads under way; what needs
- * RocksDB throws after it.
+ * <p>Life cycle: {@link #open}, use, close. A {@link BulkLoad} can build the files of a new store. Closing waits for
+ * reads in progress; after it, any operation that needs RocksDB throws.
  *
  * <p><i>Thread-safe.</i>
  */
 public final class RocksRowStore implements RowStore {
     private static final Logger LOG = LoggerFactory.getLogger(RocksRowStore.class);
 
-    /** Of the row cache's memory, one part in so many is for elements of large collections. */
+    /** The divisor of the row cache size that gives the share for elements of large collections. */
     private static final int ELEMENTS_SHARE = 2;
 
-    /** And one in so many for nodes of indexes. */
+    /** The divisor that gives the share for index nodes. */
     private static final int NODES_SHARE = 16;
 
-    /** One part in so many, as much again in the heap, is for ranges that cursors have read. */
+    /** The divisor that gives the size of the range cache, which is additional and on the heap. */
     private static final int RANGES_SHARE = 8;
 
-    /** And one part in so many, but no more of the heap either, in which it stands, for the filter of all keys. */
+    /** The divisor that gives the size of the key filter. It applies to the heap size if that is smaller. */
     private static final int KEYS_SHARE = 16;
 
-    /** Long rows come to RocksDB in one batch, with those of a full window. */
+    /** Long rows reach RocksDB in a single write batch together with those of a full memtable, and must fit into it. */
     private static final long BATCH_BYTES_MAX = Integer.MAX_VALUE - (64L << 20);
 
-    private static final long RECLAIMED_BYTES_LEAST = 8 << 20;
+    private static final long MIN_RECLAIM_BYTES = 8 << 20;
 
     private static final long AHEAD_BYTES_MAX = 4 << 20;
 
-    /** What is read ahead at a time takes at most one part in so many of the block cache. */
+    /** The divisor of the block cache size that limits one read-ahead. */
     private static final int AHEAD_SHARE = 16;
 
     private final RocksDatabase database;
-    private final SortedFiles files;
+    private final SstIngester files;
     private final RocksWriter writer;
     private final RocksOptions options;
     private final CacheMemory memory;
@@ -109,15 +111,20 @@ public final class RocksRowStore implements RowStore {
     private final WriteBuffer buffer;
     private volatile Runnable beforeFlush = () -> {};
 
-    /** Of the families of which no ranges are cached: where readers find no rows. */
+    /**
+     * Key ranges that are known to be empty for readers, for the column families that the range cache does not cover.
+     */
     private final Map<Family, Gaps> gaps = newGaps();
 
-    /** And where RocksDB has none: its cursor has to find its next row, though the write buffer has one before that. */
+    /**
+     * Key ranges that are known to be empty in RocksDB. Its cursor must find its next row even if the write buffer has
+     * an earlier one.
+     */
     private final Map<Family, Gaps> flushedGaps = newGaps();
 
     private final RandomKeys randomKeys = new RandomKeys();
 
-    /** All of the above that follow commits, in the order in which they have to hear of one. */
+    /** The caches above that track commits, in the order in which they must be notified. */
     private final CommitListener[] listeners;
 
     private final ReadAhead ahead;
@@ -126,7 +133,7 @@ public final class RocksRowStore implements RowStore {
     private RocksRowStore(RocksDatabase database, RocksWriter writer, Path directory, RocksOptions options) {
         this.database = database;
         this.writer = writer;
-        this.files = new SortedFiles(database, writer, directory);
+        this.files = new SstIngester(database, writer, directory);
         this.buffer = new WriteBuffer(new Flush(), options.writeBufferBytes(), directory, files.flushedFrame());
         this.options = options;
         long cacheBytes = options.rowCacheBytes();
@@ -157,11 +164,11 @@ public final class RocksRowStore implements RowStore {
 
     private final class Flush implements WriteBuffer.Target {
         @Override
-        public void flush(Window window, DoubleConsumer progress) {
+        public void flush(Memtable memtable, DoubleConsumer progress) {
             beforeFlush.run();
-            files.flush(window, progress);
+            files.flush(memtable, progress);
             flushedGaps.forEach(
-                    (family, known) -> known.put(window.table(family).sorted(List.of())));
+                    (family, known) -> known.put(memtable.table(family).sorted(List.of())));
         }
 
         @Override
@@ -177,16 +184,16 @@ public final class RocksRowStore implements RowStore {
     /**
      * Opens the store in a directory, which is created if it does not exist.
      *
-     * @throws CorruptStoreException if files are missing or damaged
+     * @throws CorruptStoreException if files are missing or corrupt
      */
     public static RocksRowStore open(Path directory, RocksOptions options) {
         return open(directory, options, BootId.current());
     }
 
     /**
-     * The same.
+     * Opens the store with a given boot id.
      *
-     * @param bootId names the time for which the page cache lives
+     * @param bootId identifies the lifetime of the page cache
      */
     public static RocksRowStore open(Path directory, RocksOptions options, String bootId) {
         RocksDatabase database = RocksDirectory.open(directory, options, bootId);
@@ -200,16 +207,16 @@ public final class RocksRowStore implements RowStore {
     }
 
     /**
-     * Opens the store in a directory for looking at what is flushed of it; nothing is changed. After a crash only SYSTEM is sure to be whole.
+     * Opens the flushed data of a store read-only. After a crash, only SYSTEM is guaranteed to be complete.
      *
-     * @throws CorruptStoreException if files are missing or damaged
+     * @throws CorruptStoreException if files are missing or corrupt
      */
     public static RowView look(Path directory, RocksOptions options) {
-        RocksDirectory.requireWhole(directory);
+        RocksDirectory.validate(directory);
         return RocksCheckpoint.open(directory, options, false);
     }
 
-    /** For tests. */
+    /** The underlying database, for tests. */
     public RocksDB db() {
         return database.db();
     }
@@ -241,37 +248,37 @@ public final class RocksRowStore implements RowStore {
     }
 
     @Override
-    public byte @Nullable [] peekPrefix(int hash, int namespace, byte[] key, int most) {
-        return metas == null ? null : metas.peekPrefix(hash, namespace, key, most);
+    public byte @Nullable [] peekPrefix(int hash, int namespace, byte[] key, int limit) {
+        return metas == null ? null : metas.peekPrefix(hash, namespace, key, limit);
     }
 
-    /** Looks where the newest rows are first: cache, write buffer, RocksDB. */
+    /** Looks up a row in the cache, then in the write buffer, then in RocksDB. */
     private byte @Nullable [] find(
             @Nullable RowCache cache, Family family, int hash, int namespace, byte[] key, ReadOptions mode) {
         if (cache == null) {
-            return behindCache(family, hash, namespace, key, mode);
+            return readUncached(family, hash, namespace, key, mode);
         }
         byte[] cached = cache.find(hash, namespace, key);
         if (cached != RowCache.MISS) {
-            return ofCache(cached);
+            return fromCache(cached);
         }
         if (family == Family.META && keys.provesAbsent(hash)) {
             return null;
         }
         int stamp = cache.stamp(hash);
-        byte[] row = behindCache(family, hash, namespace, key, mode);
+        byte[] row = readUncached(family, hash, namespace, key, mode);
         if (family == Family.META || mode.fillsCaches()) {
             cache.fill(hash, namespace, key, row, stamp);
         }
         return row;
     }
 
-    private byte @Nullable [] behindCache(Family family, int hash, int namespace, byte[] key, ReadOptions mode) {
+    private byte @Nullable [] readUncached(Family family, int hash, int namespace, byte[] key, ReadOptions mode) {
         byte[] row = buffer.find(family, hash, namespace, key);
         return row == null ? database.get(family, family.fullKey(namespace, key), mode) : orNull(row);
     }
 
-    private byte @Nullable [] ofCache(byte[] row) {
+    private byte @Nullable [] fromCache(byte[] row) {
         requireOpen();
         return orNull(row);
     }
@@ -290,7 +297,7 @@ public final class RocksRowStore implements RowStore {
         if (known != null && to != null) {
             requireOpen();
             RowCursor cursor =
-                    known.cursor(family, from, to, mode.fillsCaches(), new BehindRanges(family, from, to, mode));
+                    known.cursor(family, from, to, mode.fillsCaches(), new UncachedRange(family, from, to, mode));
             if (cursor != null) {
                 return cursor;
             }
@@ -313,17 +320,17 @@ public final class RocksRowStore implements RowStore {
         }
         List<RowCursor.Pick> drawn = family == Family.ROWS ? elements.random(from, count, wanted, random) : List.of();
         return drawn.isEmpty()
-                ? ranges.random(family, from, to, count, wanted, random, new BehindRanges(family, from, to, mode))
+                ? ranges.random(family, from, to, count, wanted, random, new UncachedRange(family, from, to, mode))
                 : drawn;
     }
 
-    private final class BehindRanges implements RangeCursor.Behind {
+    private final class UncachedRange implements RangeCursor.Source {
         private final Family family;
         private final byte[] from;
         private final byte[] to;
         private final ReadOptions mode;
 
-        BehindRanges(Family family, byte[] from, byte[] to, ReadOptions mode) {
+        UncachedRange(Family family, byte[] from, byte[] to, ReadOptions mode) {
             this.family = family;
             this.from = from;
             this.to = to;
@@ -341,9 +348,12 @@ public final class RocksRowStore implements RowStore {
         }
     }
 
-    /** Over write buffer and RocksDB; unless it is patient it gives up where it would step over many deleted rows. */
+    /**
+     * Opens a cursor over the write buffer and RocksDB. Unless {@code patient}, it throws rather than skip many
+     * tombstones.
+     */
     private RowCursor stored(Family family, byte[] from, byte @Nullable [] to, ReadOptions mode, boolean patient) {
-        List<RowCursor> waiting = buffer.cursors(family, from, to, mode.mayWait());
+        List<RowCursor> buffered = buffer.cursors(family, from, to, mode.mayWait());
         Gaps empty = flushedGaps.get(family);
         RowCursor flushed = empty == null
                 ? database.cursor(family, from, to, mode)
@@ -353,7 +363,7 @@ public final class RocksRowStore implements RowStore {
                         to,
                         mode,
                         (first, slow) -> database.cursor(family, first, to, mode, skippedMax(slow)));
-        return waiting.isEmpty() ? flushed : new MergedCursor(waiting, flushed, skippedMax(patient));
+        return buffered.isEmpty() ? flushed : new MergedCursor(buffered, flushed, skippedMax(patient));
     }
 
     private static long skippedMax(boolean patient) {
@@ -382,10 +392,10 @@ public final class RocksRowStore implements RowStore {
         }
     }
 
-    /** Of each family, if all of its rows are likely to fit. */
+    /** Warms the cache of each column family whose rows are all likely to fit. */
     private void refill(RowCache ofKeys, RowCache ofElements, ToLongFunction<byte[]> versionOfElements) {
         try {
-            Refill rows = new Refill(
+            CacheWarmer rows = new CacheWarmer(
                     (family, from, to) -> stored(family, from, to, ReadOptions.DISK_ONCE, true), buffer, writing);
             if (database.bytes(Family.META) <= ofKeys.capacityBytes() && rows.keys(ofKeys, keys, versionOfElements)) {
                 keys.complete();
@@ -393,8 +403,9 @@ public final class RocksRowStore implements RowStore {
             if (database.bytes(Family.ROWS) <= ofElements.capacityBytes()) {
                 rows.elements(ofElements);
             }
-        } catch (RuntimeException | Error e) { // closed; or whoever reads the rows meets the error, too, and says so
-            LOG.debug("caches are filled by what is asked for alone", e);
+            // Either the store was closed, or a later read of these rows will hit the same error and report it.
+        } catch (RuntimeException | Error e) {
+            LOG.debug("cache warm-up stopped; caches are filled on demand", e);
         }
         writing.lock();
         try {
@@ -419,7 +430,7 @@ public final class RocksRowStore implements RowStore {
     @Override
     public void write(RowBatch batch) {
         if (!(batch instanceof BatchRows changes)) {
-            throw new IllegalArgumentException("batch of another store");
+            throw new IllegalArgumentException("batch belongs to another store");
         }
         writing.lock();
         try {
@@ -500,12 +511,13 @@ public final class RocksRowStore implements RowStore {
     }
 
     /**
-     * Deletes whole files of the range. They are gone at once, whatever is flushed, so the deletion is made durable first: else
-     * a crash would bring back a collection that lacks rows, and the log would be replayed on it.
+     * Deletes the SST files within the range. File deletion takes effect immediately, so the logical deletion is
+     * flushed first. Otherwise a crash could bring back a collection with missing rows, and the WAL would be replayed
+     * on top of it.
      */
     @Override
     public void reclaim(Family family, byte[] from, byte[] to, long bytesAtLeast) {
-        if (bytesAtLeast >= RECLAIMED_BYTES_LEAST || writer.bytes(family, from, to) >= RECLAIMED_BYTES_LEAST) {
+        if (bytesAtLeast >= MIN_RECLAIM_BYTES || writer.bytes(family, from, to) >= MIN_RECLAIM_BYTES) {
             flush();
             writer.deleteFiles(new RowRange(family, from, to));
         }
@@ -513,7 +525,7 @@ public final class RocksRowStore implements RowStore {
 
     @Override
     public void usableBytes(long bytes) {
-        writer.fitMerges(bytes);
+        writer.limitCompactionSize(bytes);
     }
 
     @Override
@@ -524,7 +536,7 @@ public final class RocksRowStore implements RowStore {
                 writer.compact(family);
             }
         } catch (StorageException e) {
-            if (!database.isClosed()) { // a close does not wait for this
+            if (!database.isClosed()) { // closing cancels the compaction
                 throw e;
             }
         }
@@ -567,7 +579,7 @@ public final class RocksRowStore implements RowStore {
         return true;
     }
 
-    // ---- figures
+    // ---- statistics
 
     @Override
     public Map<String, Long> stats() {

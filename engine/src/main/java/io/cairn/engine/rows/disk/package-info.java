@@ -1,7 +1,8 @@
 /**
- * The row store on disk: {@link io.cairn.engine.rows.disk.RocksRowStore} puts a write buffer and caches in front of RocksDB.
+ * The on-disk row store: {@link io.cairn.engine.rows.disk.RocksRowStore} puts a write buffer and caches in front of
+ * RocksDB.
  *
- * <p>Used by whatever opens a store; all else sees {@link io.cairn.engine.rows.RowStore}.
+ * <p>Only code that opens a store uses this package; everything else uses {@link io.cairn.engine.rows.RowStore}.
  */
 @NullMarked
 package io.cairn.engine.rows.disk;

@@ -6,12 +6,12 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds a partition's nodes by hash: open addressing with linear probing, for one writer and any number of readers that
- * never wait.
+ * The hash index of a partition: open addressing with linear probing, for one writer and any number of non-blocking
+ * readers.
  *
- * <p>A table is only ever added to (deleted nodes are replaced by a mark, which keeps probe chains whole) until the writer
- * publishes a larger or cleaner copy. A reader on an old copy misses only what was inserted after it began. Once there are
- * many nodes, the table is cut into segments so that no single copy holds up the writer for long.
+ * <p>Slots are never emptied: a deleted node is replaced by a tombstone, which keeps probe chains intact, until the
+ * writer publishes a resized or cleaned copy. A reader on an old copy misses only nodes that were inserted after it
+ * began. A large index is split into segments, so that no single rehash blocks the writer for long.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -20,10 +20,10 @@ final class HashIndex {
     private static final RowNode DELETED = new RowNode(0, new byte[0], null);
     private static final int SEGMENT_BITS = 6;
     private static final int FIRST_SLOTS = 8;
-    private static final int UNCUT_MAX = 2048;
+    private static final int SPLIT_THRESHOLD = 2048;
 
-    /** Of so many slots at least one has a node: else a random draw would seldom meet one. */
-    private static final int EMPTIEST = 10;
+    /** At least one in this many slots is occupied, so that random sampling finds a node quickly. */
+    private static final int MAX_SLOTS_PER_NODE = 10;
 
     private static final int DRAWS_MAX = 1000;
 
@@ -33,7 +33,7 @@ final class HashIndex {
         int used;
     }
 
-    /** Bytes of full keys that come before the part by which nodes are found. */
+    /** The length of the key prefix that lookups omit. */
     private final int skip;
 
     private volatile Segment[] segments = {new Segment()};
@@ -54,7 +54,7 @@ final class HashIndex {
         }
     }
 
-    /** Looks at the first place, the node there, its key and its row, each for all hashes before the next. */
+    /** Prefetches in stages, each for all hashes: the first slot, then its node, then the node's key and row. */
     int touch(int[] hashes, int count) {
         Segment[] parts = segments;
         int seen = 0;
@@ -75,30 +75,27 @@ final class HashIndex {
         return seen;
     }
 
-    /**
-     * A node drawn at random, each with the same probability: a place in any segment that has none is drawn again. Null if there is
-     * none.
-     */
+    /** Samples a node uniformly by drawing slots until one is occupied. Returns null if the index is empty. */
     @Nullable
     RowNode random(RandomGenerator random) {
         Segment[] parts = segments;
-        int places = 0;
+        int maxSlots = 0;
         for (Segment part : parts) {
-            places = Math.max(places, part.slots.length);
+            maxSlots = Math.max(maxSlots, part.slots.length);
         }
         for (int draw = 0; draw < DRAWS_MAX; draw++) {
             RowNode[] slots = parts[random.nextInt(parts.length)].slots;
-            int at = random.nextInt(places);
+            int at = random.nextInt(maxSlots);
             RowNode node = at < slots.length ? (RowNode) SLOT.getAcquire(slots, at) : null;
             if (node != null && node != DELETED && node.row != null) {
                 return node;
             }
         }
-        return some(parts, random);
+        return scanFromRandomSlot(parts, random);
     }
 
-    /** There are hardly any. */
-    private static @Nullable RowNode some(Segment[] parts, RandomGenerator random) {
+    /** The fallback for a nearly empty index: scans from a random slot. */
+    private static @Nullable RowNode scanFromRandomSlot(Segment[] parts, RandomGenerator random) {
         int part = random.nextInt(parts.length);
         for (int i = 0; i < parts.length; i++) {
             RowNode[] slots = parts[(part + i) % parts.length].slots;
@@ -122,15 +119,15 @@ final class HashIndex {
     /** Adds a node whose key is not in the index. Writer only. */
     void add(RowNode node) {
         Segment segment = segment(segments, node.hash);
-        if (segment.live >= UNCUT_MAX && segments.length == 1) {
-            segments = cut(segment);
+        if (segment.live >= SPLIT_THRESHOLD && segments.length == 1) {
+            segments = split(segment);
             segment = segment(segments, node.hash);
         }
-        makeRoom(segment);
-        place(segment, node);
+        ensureCapacity(segment);
+        insert(segment, node);
     }
 
-    private static void place(Segment segment, RowNode node) {
+    private static void insert(Segment segment, RowNode node) {
         RowNode[] slots = segment.slots;
         int mask = slots.length - 1;
         int at = node.hash & mask;
@@ -155,27 +152,27 @@ final class HashIndex {
         }
         segment.live--;
         SLOT.setRelease(slots, at, DELETED);
-        if (slots.length > FIRST_SLOTS && segment.live * EMPTIEST < slots.length) {
+        if (slots.length > FIRST_SLOTS && segment.live * MAX_SLOTS_PER_NODE < slots.length) {
             rebuild(segment);
         }
     }
 
-    private static Segment[] cut(Segment whole) {
+    private static Segment[] split(Segment source) {
         Segment[] parts = new Segment[1 << SEGMENT_BITS];
         for (int i = 0; i < parts.length; i++) {
             parts[i] = new Segment();
         }
-        for (RowNode node : whole.slots) {
+        for (RowNode node : source.slots) {
             if (node != null && node != DELETED) {
                 Segment part = segment(parts, node.hash);
-                makeRoom(part);
-                place(part, node);
+                ensureCapacity(part);
+                insert(part, node);
             }
         }
         return parts;
     }
 
-    private static void makeRoom(Segment segment) {
+    private static void ensureCapacity(Segment segment) {
         if ((segment.used + 1) * 5 > segment.slots.length * 3) {
             rebuild(segment);
         }

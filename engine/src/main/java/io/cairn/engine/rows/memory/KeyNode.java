@@ -3,9 +3,9 @@ package io.cairn.engine.rows.memory;
 import io.cairn.engine.rows.UsageClock;
 
 /**
- * A key's row, and how the key is used ({@link UsageClock}).
+ * A key's META row together with its usage value for eviction ({@link UsageClock}).
  *
- * <p>Usage is written by every reader, one over the other: it need not be exact.
+ * <p>Readers update the usage value without synchronization, because it need not be exact.
  *
  * <p><i>Thread-safe.</i>
  */

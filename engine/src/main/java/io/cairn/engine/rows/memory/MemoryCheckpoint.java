@@ -13,11 +13,12 @@ import java.util.concurrent.ConcurrentSkipListMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The memory store as it was at one moment: its live rows, overruled by what the writer saved before it changed them.
+ * A copy-on-write snapshot of the in-memory store: the live rows, overridden by the old rows that the writer saves
+ * before it changes them.
  *
- * <p>The writer saves first and changes then; readers look at the live row first and at the saved one then. So a reader
- * that saw a changed row finds what was there before. Partitions younger than the checkpoint are not seen; those that were
- * dropped since are kept whole.
+ * <p>The writer saves a row first and then changes it, while readers read the live row first and then the saved one. A
+ * reader that sees a changed row therefore always finds its old value. Partitions created after the checkpoint are
+ * invisible, and partitions dropped since then are retained in full.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -60,18 +61,21 @@ final class MemoryCheckpoint implements RowView {
     // ---- for readers
 
     boolean sees(Partition partition) {
-        return partition.birth <= epoch;
+        return partition.createdEpoch <= epoch;
     }
 
-    /** The saved row nearest to {@code edge} (null: to the partition's own edge), perhaps of another partition. */
+    /**
+     * The saved row nearest to {@code edge}, or to the partition's boundary if that is null. It may belong to another
+     * partition.
+     */
     Map.@Nullable Entry<byte[], byte[]> nearest(
             MemoryTable table, long prefix, byte @Nullable [] edge, boolean inclusive, boolean upwards) {
         ConcurrentSkipListMap<byte[], byte[]> rows = saved[table.family.ordinal()].rows;
         if (upwards) {
-            byte[] above = edge == null ? table.leastKey(prefix) : edge;
+            byte[] above = edge == null ? table.minKey(prefix) : edge;
             return inclusive || edge == null ? rows.ceilingEntry(above) : rows.higherEntry(above);
         }
-        byte[] below = edge == null ? table.leastKeyBeyond(prefix) : edge;
+        byte[] below = edge == null ? table.minKeyOfNext(prefix) : edge;
         if (below == null) {
             return rows.lastEntry();
         }
@@ -94,11 +98,11 @@ final class MemoryCheckpoint implements RowView {
         if (dropped != null) {
             row = dropped.find(key);
         }
-        byte[] overruling = before.rows.get(key);
-        if (overruling == null) {
+        byte[] savedRow = before.rows.get(key);
+        if (savedRow == null) {
             return row;
         }
-        return overruling == RowChanges.DELETED ? null : overruling;
+        return savedRow == RowChanges.DELETED ? null : savedRow;
     }
 
     @Override

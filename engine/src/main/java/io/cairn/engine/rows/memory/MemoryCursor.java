@@ -8,10 +8,10 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A cursor over the memory store, or over a checkpoint of it.
+ * A cursor over the in-memory store or one of its checkpoints.
  *
- * <p>Wherever live rows and a checkpoint's saved ones meet, the live one is read first; see {@link MemoryCheckpoint}. So saved rows
- * are looked up anew at each step, which {@link io.cairn.engine.rows.MergedCursor} does not do.
+ * <p>On a checkpoint, the live row must be read before the saved one; see {@link MemoryCheckpoint}. Saved rows are
+ * therefore looked up again at every step, which is why {@link io.cairn.engine.rows.MergedCursor} cannot be used.
  *
  * <p><i>Confined to the calling thread.</i>
  */
@@ -21,16 +21,19 @@ final class MemoryCursor implements RowCursor {
     private final byte[] from;
     private final byte @Nullable [] to;
 
-    /** The partition that the walk is in; null once it has left the last one. */
+    /** The current partition, or null after the last one. */
     private @Nullable Partition partition;
 
-    /** Where the walk has come to in the partition: the next row lies beyond, or at it if inclusive. Null: at its start. */
+    /**
+     * The position in the partition: the next row is beyond this key, or at it if inclusive. Null means the partition's
+     * start.
+     */
     private byte @Nullable [] edge;
 
     private boolean inclusive;
     private boolean upwards;
 
-    /** Live rows ahead and the nearest of them, while walking upwards. */
+    /** The remaining live rows and the first of them, while moving forward. */
     private @Nullable Iterator<Map.Entry<byte[], Object>> ahead;
 
     private Map.@Nullable Entry<byte[], Object> head;
@@ -105,7 +108,7 @@ final class MemoryCursor implements RowCursor {
     public byte[] key() {
         byte[] at = key;
         if (at == null) {
-            throw new IllegalStateException("cursor is on no row");
+            throw new IllegalStateException("cursor is not positioned on a row");
         }
         return at;
     }
@@ -114,7 +117,7 @@ final class MemoryCursor implements RowCursor {
     public byte[] value() {
         byte[] at = row;
         if (at == null) {
-            throw new IllegalStateException("cursor is on no row");
+            throw new IllegalStateException("cursor is not positioned on a row");
         }
         return at;
     }
@@ -132,7 +135,7 @@ final class MemoryCursor implements RowCursor {
         row = null;
     }
 
-    // ---- upwards
+    // ---- forward
 
     private void walkUp(byte[] at, boolean including) {
         long prefix = table.prefix(at);
@@ -189,7 +192,7 @@ final class MemoryCursor implements RowCursor {
         }
     }
 
-    // ---- downwards
+    // ---- backward
 
     private void walkDown(byte[] at, boolean including) {
         long prefix = table.prefix(at);
@@ -245,9 +248,9 @@ final class MemoryCursor implements RowCursor {
         return inclusive ? current.rows.floorEntry(at) : current.rows.lowerEntry(at);
     }
 
-    // ---- both ways
+    // ---- both directions
 
-    /** How the keys compare where there are two; else the one there is comes first, whichever way the walk goes. */
+    /** Compares the two keys. If only one entry exists, it comes first in the current direction. */
     private int order(Map.@Nullable Entry<byte[], Object> live, Map.@Nullable Entry<byte[], byte[]> saved) {
         if (live == null) {
             return upwards ? 1 : -1;
@@ -259,8 +262,8 @@ final class MemoryCursor implements RowCursor {
     }
 
     /**
-     * Takes the live row ({@code order < 0}) or the saved one, which on equal keys overrules the live one; false if that
-     * says that there was no row.
+     * Moves to the live row if {@code order < 0}, otherwise to the saved row, which wins on equal keys. Returns false
+     * if the chosen entry means that no row existed.
      */
     private boolean settle(
             int order,

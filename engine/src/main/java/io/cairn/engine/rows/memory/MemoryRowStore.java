@@ -24,19 +24,20 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A row store in memory: the same port as the store on disk, and nothing survives a restart.
+ * The in-memory implementation of {@link RowStore}. Nothing survives a restart.
  *
- * <p>Rows of META and ROWS are found by hash; keys are also in order, which only inserts and deletes touch, so that
- * overwriting a value costs one hash lookup. A whole namespace or version goes in constant time. Arrays are kept as they are handed in.
+ * <p>META and ROWS rows are indexed by hash. Keys are also kept in order, but only inserts and deletes touch that
+ * structure, so overwriting a value costs one hash lookup. An entire namespace or version is dropped in constant time.
+ * Arrays are stored without copying.
  *
- * <p>Single rows are atomic, a batch is not: a reader may see a part of one that is being written. Cursors are weakly
- * consistent (see {@link RowCursor}). A checkpoint is exact: while one is open, the writer saves a row as it was before it
- * first changes it.
+ * <p>Single rows are atomic but batches are not: a reader may see part of a batch that is being written. Cursors are
+ * weakly consistent (see {@link RowCursor}). A checkpoint is exact: while one is open, the writer saves each row before
+ * it first changes it.
  *
  * <p><i>Thread-safe.</i>
  */
 public final class MemoryRowStore implements RowStore {
-    /** What a row takes beside its bytes: node, two arrays, its places in order and index; where it has no index, less. */
+    /** The overhead per row: the node, two array headers, and its entries in the skip list and the hash index. */
     static final int INDEXED_ROW_BYTES = 112;
 
     private static final int ORDERED_ROW_BYTES = 72;
@@ -47,7 +48,7 @@ public final class MemoryRowStore implements RowStore {
     private final Writer[] writers = Arrays.stream(tables).map(Writer::new).toArray(Writer[]::new);
     private volatile MemoryCheckpoint[] checkpoints = {};
     private final Usage usage = new Usage();
-    private volatile long bytes; // as of the last write, while it is counted under the write lock
+    private volatile long bytes; // published after each write; counted is updated under the write lock
     private long counted;
     private volatile boolean closed;
     private int epoch;
@@ -112,7 +113,7 @@ public final class MemoryRowStore implements RowStore {
     }
 
     @Override
-    public byte @Nullable [] peekPrefix(int hash, int namespace, byte[] key, int most) {
+    public byte @Nullable [] peekPrefix(int hash, int namespace, byte[] key, int limit) {
         return meta(hash, namespace, key, ReadOptions.MEMORY_ONCE);
     }
 
@@ -138,7 +139,7 @@ public final class MemoryRowStore implements RowStore {
     @Override
     public void write(RowBatch batch) {
         if (!(batch instanceof BatchRows changes)) {
-            throw new IllegalArgumentException("batch of another store");
+            throw new IllegalArgumentException("batch belongs to another store");
         }
         writing.lock();
         try {
@@ -191,7 +192,7 @@ public final class MemoryRowStore implements RowStore {
         }
     }
 
-    /** Nothing: there is no disk that could know of it. */
+    /** Always null, because nothing is persisted. */
     @Override
     public byte @Nullable [] persisted(Family family, byte[] key) {
         return null;
@@ -213,7 +214,7 @@ public final class MemoryRowStore implements RowStore {
         for (MemoryTable table : tables) {
             stats.put(table.family.columnFamily() + "_rows", table.rows());
         }
-        stats.put("live_data_bytes", bytes); // with what it takes to keep them
+        stats.put("live_data_bytes", bytes); // includes overhead
         stats.put("checkpoints_open", (long) checkpoints.length);
         stats.put(
                 "checkpoint_rows_kept",
@@ -232,7 +233,7 @@ public final class MemoryRowStore implements RowStore {
         }
     }
 
-    /** How keys are used, and the memory of all rows. */
+    /** Provides key usage and memory statistics for eviction. */
     private final class Usage implements KeyUsage {
         private final UsageClock clock = new UsageClock(System.currentTimeMillis());
 
@@ -282,7 +283,7 @@ public final class MemoryRowStore implements RowStore {
         }
     }
 
-    /** Applies changes of one family; used under the write lock. */
+    /** Applies the changes of one column family. Used under the write lock. */
     private final class Writer implements RowChanges.Visitor {
         private final MemoryTable table;
 
@@ -367,7 +368,7 @@ public final class MemoryRowStore implements RowStore {
                 Partition partition = next.getValue();
                 prefix = partition.prefix;
                 inclusive = false;
-                if (prefix != end && Arrays.compareUnsigned(from, table.leastKey(prefix)) <= 0) {
+                if (prefix != end && Arrays.compareUnsigned(from, table.minKey(prefix)) <= 0) {
                     drop(partition);
                 } else {
                     partition.rows.subMap(from, true, to, false).keySet().forEach(key -> delete(partition, key));
@@ -375,7 +376,7 @@ public final class MemoryRowStore implements RowStore {
             }
         }
 
-        /** Takes a whole partition away. What it held is not touched again, so checkpoints may go on reading it. */
+        /** Removes an entire partition. Its content is never modified again, so checkpoints can continue to read it. */
         private void drop(Partition partition) {
             for (MemoryCheckpoint checkpoint : checkpoints) {
                 checkpoint.keep(table.family, partition);

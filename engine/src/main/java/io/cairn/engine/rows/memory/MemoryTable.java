@@ -6,10 +6,10 @@ import java.util.concurrent.ConcurrentSkipListMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One family of the memory store: partitions in the order of their keys.
+ * One column family of the in-memory store, as an ordered map of partitions.
  *
- * <p>A key belongs to the partition of its first bytes, padded with zeros to the family's prefix length. That keeps the
- * order: where one padded prefix is less than another, so is every key.
+ * <p>A key's partition is determined by its first bytes, padded with zeros to the family's prefix length. This
+ * preserves the key order: if one padded prefix is less than another, so are all of its keys.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -36,13 +36,13 @@ final class MemoryTable {
         return prefix;
     }
 
-    /** The prefix of a key as it stands in a list of changes: in META without its namespace. */
+    /** The prefix of a key as it appears in a list of changes, where META keys have a separate namespace. */
     long prefix(int namespace, byte[] key) {
         return family == Family.META ? namespace & 0xFFFFFFFFL : prefix(key);
     }
 
-    /** The least key that can belong to the partition. */
-    byte[] leastKey(long prefix) {
+    /** The smallest key that can belong to the partition. */
+    byte[] minKey(long prefix) {
         int length = prefixBytes;
         while (length > 0 && (byte) (prefix >>> ((prefixBytes - length) * 8)) == 0) {
             length--;
@@ -54,10 +54,10 @@ final class MemoryTable {
         return key;
     }
 
-    /** The least key of the next partition that there could be, or null after the last. */
-    byte @Nullable [] leastKeyBeyond(long prefix) {
+    /** The smallest key of the next possible partition, or null after the last one. */
+    byte @Nullable [] minKeyOfNext(long prefix) {
         boolean last = prefixBytes == 0 || prefix == -1L >>> (64 - 8 * prefixBytes);
-        return last ? null : leastKey(prefix + 1);
+        return last ? null : minKey(prefix + 1);
     }
 
     @Nullable
@@ -74,7 +74,7 @@ final class MemoryTable {
         return partition;
     }
 
-    /** Whether rows are found by hash as well as in order. */
+    /** Whether rows have a hash index in addition to the key order. */
     boolean isIndexed() {
         return family == Family.META || family == Family.ROWS;
     }
@@ -87,7 +87,7 @@ final class MemoryTable {
         partitions.remove(partition.prefix);
     }
 
-    /** Whether a partition that has become empty may go: not where there is only ever one. */
+    /** Whether empty partitions are removed; not in a column family that has only one. */
     boolean dropsEmpty() {
         return prefixBytes > 0;
     }

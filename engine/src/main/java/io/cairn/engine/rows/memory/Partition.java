@@ -5,28 +5,29 @@ import java.util.concurrent.ConcurrentSkipListMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Rows of the memory store whose keys begin alike: a namespace of META, a version of ROWS or SCORES, all of the other
- * families. Dropped as a whole in constant time, and frozen from then on.
+ * The rows of the in-memory store that share a key prefix: a namespace in META, a version in ROWS or SCORES, or all
+ * rows of any other column family. A partition is dropped in constant time and is immutable afterwards.
  *
- * <p>Values are {@link RowNode}s where rows are also found by hash, plain arrays elsewhere. Written under the store's write lock, read by anyone.
+ * <p>Values are {@link RowNode}s if there is a hash index, and plain arrays otherwise. It is written under the store's
+ * write lock and may be read by any thread.
  *
  * <p><i>Thread-safe.</i>
  */
 final class Partition {
     final long prefix;
 
-    /** Epoch in which it was made: a checkpoint of an earlier epoch does not see it. */
-    final int birth;
+    /** The epoch in which it was created. A checkpoint from an earlier epoch does not see it. */
+    final int createdEpoch;
 
     final ConcurrentSkipListMap<byte[], Object> rows = new ConcurrentSkipListMap<>(Arrays::compareUnsigned);
     private final @Nullable HashIndex index;
 
-    /** Bytes of keys and values; for the writer. */
+    /** The size of its keys and values. Writer only. */
     long bytes;
 
-    Partition(long prefix, int birth, @Nullable HashIndex index) {
+    Partition(long prefix, int createdEpoch, @Nullable HashIndex index) {
         this.prefix = prefix;
-        this.birth = birth;
+        this.createdEpoch = createdEpoch;
         this.index = index;
     }
 
@@ -37,12 +38,12 @@ final class Partition {
     HashIndex index() {
         HashIndex byHash = index;
         if (byHash == null) {
-            throw new IllegalStateException("rows without hashes");
+            throw new IllegalStateException("partition has no hash index");
         }
         return byHash;
     }
 
-    /** The row that a value of {@link #rows} stands for, null if it is deleted meanwhile. */
+    /** The row in a value of {@link #rows}, or null if it was deleted concurrently. */
     static byte @Nullable [] row(@Nullable Object value) {
         return value instanceof RowNode node ? node.row : (byte[]) value;
     }

@@ -4,8 +4,8 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One row of the memory store that is found through a hash index and through the order of keys; a deleted node keeps no
- * row and never comes back: the key's next row gets a node of its own.
+ * A row of the in-memory store that is reachable through both the hash index and the key order. A deleted node has no
+ * row and is never reused; the key's next row gets a new node.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -20,7 +20,7 @@ class RowNode {
         this.row = row;
     }
 
-    /** Whether this is the key's node; {@code skip} bytes of the full key come before the part that is asked for. */
+    /** Whether this node belongs to the key, ignoring the first {@code skip} bytes of its full key. */
     boolean isFor(int hash, byte[] key, int skip) {
         return this.hash == hash
                 && fullKey.length == skip + key.length

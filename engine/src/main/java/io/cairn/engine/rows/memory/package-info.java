@@ -1,7 +1,7 @@
 /**
- * The row store in memory, {@link io.cairn.engine.rows.memory.MemoryRowStore}, for a server that keeps nothing on disk.
+ * The in-memory row store, {@link io.cairn.engine.rows.memory.MemoryRowStore}, for a server that keeps no rows on disk.
  *
- * <p>Used by whatever opens a store; all else sees {@link io.cairn.engine.rows.RowStore}.
+ * <p>Only code that opens a store uses this package; everything else uses {@link io.cairn.engine.rows.RowStore}.
  */
 @NullMarked
 package io.cairn.engine.rows.memory;

@@ -7,27 +7,29 @@ import java.nio.file.Path;
 import java.util.Locale;
 
 /**
- * Whether reads bypass the page cache of the system.
+ * Whether reads use direct I/O, which bypasses the operating system's page cache.
  *
- * <p>Where the rows are many times what it can hold, nearly every read brings pages into it and has others thrown out, for nothing: a sixth
- * of the processor time of a row that is read from disk. Where they fit, it saves reads.
+ * <p>If the data is many times larger than the page cache, nearly every read loads pages and evicts others without
+ * benefit, which costs a sixth of the CPU time of a disk read. If the data fits, the page cache saves reads.
  *
  * <p><i>Immutable.</i>
  */
 public enum DirectReads {
-    /** If the rows take more than all memory when the store is opened, and the file system allows it. */
+    /**
+     * Uses direct I/O if the data is larger than all memory when the store is opened, and the file system supports it.
+     */
     AUTO,
-    /** Always. */
+    /** Always uses direct I/O. */
     YES,
-    /** Never. */
+    /** Never uses direct I/O. */
     NO;
 
-    /** By its name, in any case. */
+    /** Parses a name, ignoring case. */
     public static DirectReads named(String name) {
         return valueOf(name.toUpperCase(Locale.ROOT));
     }
 
-    /** Whether the files of rows in a directory take more than so much memory. */
+    /** Whether the SST and blob files in a directory are larger than {@code memoryBytes} in total. */
     static boolean isLarger(Path directory, long memoryBytes) {
         long bytes = 0;
         try (DirectoryStream<Path> files = Files.newDirectoryStream(directory, "*.{sst,blob}")) {
@@ -35,7 +37,7 @@ public enum DirectReads {
                 bytes += Files.size(file);
             }
         } catch (IOException e) {
-            return false; // opening the store says what is wrong there
+            return false; // opening the store reports the problem
         }
         return bytes > memoryBytes;
     }

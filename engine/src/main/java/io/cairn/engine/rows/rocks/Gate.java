@@ -5,32 +5,33 @@ import java.util.concurrent.atomic.AtomicIntegerArray;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Lets any number of threads into native code until it is closed, and lets the one that closes wait until the last is out.
+ * Guards native objects against use after close. Any number of threads may enter until the gate is closed, and closing
+ * waits until the last one has left.
  *
- * <p>Threads count themselves in stripes a cache line apart, so that they seldom meet.
+ * <p>The thread counts are striped over separate cache lines to reduce contention.
  *
  * <p><i>Thread-safe.</i>
  */
 public final class Gate {
     private static final int STRIPES = 16;
     private static final int LINE_SHIFT = 4;
-    private static final long LOOK_AGAIN_NANOS = 50_000;
+    private static final long POLL_NANOS = 50_000;
 
-    private final String what;
+    private final String name;
     private final AtomicIntegerArray inside = new AtomicIntegerArray(STRIPES + 1 << LINE_SHIFT);
     private volatile boolean closed;
 
-    Gate(String what) {
-        this.what = what;
+    Gate(String name) {
+        this.name = name;
     }
 
-    /** Goes in; the result is for {@link #leave}. */
+    /** Enters the gate and returns the value to pass to {@link #leave}. */
     public int enter() {
         int stripe = ((int) Thread.currentThread().getId() & (STRIPES - 1)) + 1 << LINE_SHIFT;
         inside.incrementAndGet(stripe);
         if (closed) {
             inside.decrementAndGet(stripe);
-            throw new StorageException(what + " is closed");
+            throw new StorageException(name + " is closed");
         }
         return stripe;
     }
@@ -43,7 +44,7 @@ public final class Gate {
         return closed;
     }
 
-    /** Lets no thread in any more and waits until none is inside; false if it was closed already. */
+    /** Rejects new threads and waits until none is inside. Returns false if the gate was already closed. */
     boolean close() {
         synchronized (this) {
             if (closed) {
@@ -53,7 +54,7 @@ public final class Gate {
         }
         for (int stripe = 1; stripe <= STRIPES; stripe++) {
             while (inside.get(stripe << LINE_SHIFT) != 0) {
-                LockSupport.parkNanos(LOOK_AGAIN_NANOS);
+                LockSupport.parkNanos(POLL_NANOS);
             }
         }
         return true;

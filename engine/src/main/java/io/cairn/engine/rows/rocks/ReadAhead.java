@@ -15,18 +15,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Brings rows into memory before they are asked for, where the rows of a collection are read one by one in the order of
- * their keys.
+ * Prefetches rows into the block cache when a collection is read by point lookups in key order.
  *
- * <p>Readers say where they are ({@link #reading}). A row that was not in memory begins a <b>stream</b>; when another one of
- * the same collection, further on, is not there either, the thread {@code rows-ahead} reads the rows that follow. From
- * then on it stays in front: a reader that passes the middle of what was read last has it read twice as much, up to a bound.
- * One miss alone reads nothing, so reads of single elements of many collections cost nothing more.
+ * <p>Readers report their position through {@link #reading}. A cache miss starts a <b>stream</b>. After a second miss
+ * further along the same collection, the {@code rows-ahead} thread reads the following rows. It then stays ahead: when
+ * the reader passes the middle of the last prefetched range, twice as much is prefetched, up to a limit. A single miss
+ * prefetches nothing, so reading single elements of many collections costs nothing extra.
  *
- * <p>Streams stand in a table that forgets: a collision costs misses, nothing else. Nothing depends on any of this.
+ * <p>Streams are kept in a lossy hash table, where a collision costs only cache misses. Correctness does not depend on
+ * this class.
  *
- * <p>(Rejected: filling the row cache, which would hold what is popped a moment later; keeping written blocks of lists there, which helps
- * only until the next start.)
+ * <p>The row cache is not filled, because it would hold elements that are about to be popped. Keeping newly written
+ * list blocks there instead would help only until the next restart.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -36,31 +36,32 @@ public final class ReadAhead {
     private static final int STREAMS = 256;
     private static final int QUEUED_MAX = 64;
 
-    /** Bytes of a stream's first walk. */
+    /** The size of a stream's first prefetch. */
     static final long FIRST_BYTES = 256 << 10;
 
-    /** Reads rows from one to another, either way; see {@link RocksDatabase#warm}. */
+    /** Reads the rows between two keys, in either direction; see {@link RocksDatabase#warm}. */
     @FunctionalInterface
     public interface Walk {
-        /** Where it got to. */
+        /** Reads about {@code bytes} bytes and returns how far it got. */
         Reach warm(Family family, byte[] from, byte[] last, long bytes);
     }
 
     /**
-     * How far a walk got.
+     * How far a prefetch got.
      *
-     * @param middle key of a row about halfway
-     * @param end key of the last row that was read, null if no more follow
+     * @param middle the key of a row about halfway
+     * @param end the key of the last row read, or null if no more rows follow
      */
     public record Reach(byte[] middle, byte @Nullable [] end) {}
 
     /**
-     * A reader.
+     * The state of one sequential reader.
      *
      * @param collection the first eight bytes of the keys
-     * @param next key whose passing has more read; null while a walk is under way
-     * @param end where the next walk begins; null before the first one, {@code next} is where the first miss was then
-     * @param bytes of the last walk
+     * @param next the key after which the next prefetch is triggered; null while one is in progress
+     * @param end where the next prefetch starts; null before the first one, when {@code next} is the key of the first
+     *     miss
+     * @param bytes the size of the last prefetch
      */
     private record Stream(
             Family family,
@@ -90,7 +91,7 @@ public final class ReadAhead {
     private final LongAdder bytesAsked = new LongAdder();
     private volatile boolean closed;
 
-    /** Begins to read ahead when asked to, at most so many bytes at a time. */
+    /** Starts the prefetch thread, which reads at most {@code bytesMax} bytes at a time. */
     public ReadAhead(Walk walk, long bytesMax) {
         this.walk = walk;
         this.bytesMax = bytesMax;
@@ -102,7 +103,7 @@ public final class ReadAhead {
     // ---- readers
 
     /**
-     * A thread reads the row of a key and will go on towards another.
+     * Reports that the caller is reading {@code key} and will continue towards {@code last}.
      *
      * @param missed whether the row was not in memory
      */
@@ -123,13 +124,13 @@ public final class ReadAhead {
             }
             return;
         }
-        goOn(slot, stream, key, last, missed);
+        advance(slot, stream, key, last, missed);
     }
 
-    private void goOn(int slot, Stream stream, byte[] key, byte[] last, boolean missed) {
+    private void advance(int slot, Stream stream, byte[] key, byte[] last, boolean missed) {
         byte[] next = stream.next();
         if (next == null) {
-            return; // under way
+            return; // a prefetch is in progress
         }
         byte[] end = stream.end();
         if (stream.isPassedBy(key, next) && (end != null || missed)) {
@@ -142,9 +143,9 @@ public final class ReadAhead {
     }
 
     private void begin(int slot, Stream stream, byte[] from, byte[] last, long bytes) {
-        Stream underWay = new Stream(stream.family(), stream.collection(), stream.backward(), null, null, bytes);
-        if (streams.compareAndSet(slot, stream, underWay) && !tasks.offer(new Task(slot, underWay, from, last))) {
-            streams.compareAndSet(slot, underWay, null);
+        Stream inProgress = new Stream(stream.family(), stream.collection(), stream.backward(), null, null, bytes);
+        if (streams.compareAndSet(slot, stream, inProgress) && !tasks.offer(new Task(slot, inProgress, from, last))) {
+            streams.compareAndSet(slot, inProgress, null);
         }
     }
 
@@ -158,17 +159,17 @@ public final class ReadAhead {
         try {
             while (!closed) {
                 Task task = tasks.take();
-                streams.compareAndSet(task.slot(), task.stream(), walked(task));
+                streams.compareAndSet(task.slot(), task.stream(), prefetch(task));
             }
         } catch (InterruptedException e) {
             if (!closed) {
-                LOG.warn("nothing is read ahead any more", e);
+                LOG.warn("read-ahead thread was interrupted; read-ahead is disabled", e);
             }
         }
     }
 
-    /** The stream as it stands after a walk, null if there is nothing more to do. */
-    private @Nullable Stream walked(Task task) {
+    /** Runs a prefetch and returns the stream's new state, or null if the stream has ended. */
+    private @Nullable Stream prefetch(Task task) {
         Stream stream = task.stream();
         walks.increment();
         bytesAsked.add(stream.bytes());
@@ -185,16 +186,16 @@ public final class ReadAhead {
                             end,
                             stream.bytes());
         } catch (RuntimeException | Error e) {
-            // The read of the row itself meets the error too, and says so.
-            LOG.debug("rows could not be read ahead family={}", stream.family(), e);
+            // The reader will hit the same error and report it.
+            LOG.debug("read-ahead failed family={}", stream.family(), e);
             return null;
         }
     }
 
-    /** Waits until nothing is under way. */
+    /** Stops the thread and waits for any prefetch in progress. */
     public void close() {
         closed = true;
-        thread.interrupt(); // it waits for tasks or is in native code, which does not notice
+        thread.interrupt(); // it is waiting for a task, or is in native code, which ignores interrupts
         try {
             thread.join();
         } catch (InterruptedException e) {
@@ -202,7 +203,7 @@ public final class ReadAhead {
         }
     }
 
-    // ---- figures
+    // ---- statistics
 
     public void stats(Map<String, Long> stats) {
         stats.put("ahead_walks", walks.sum());

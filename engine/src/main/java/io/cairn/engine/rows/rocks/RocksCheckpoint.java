@@ -12,8 +12,9 @@ import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Hard links to the files of a RocksDB, opened read-only with a small cache of its own, so that reading all of it leaves
- * the live store's cache alone. Closed, it removes its links. Or a store that is only looked at.
+ * A read-only RocksDB instance, opened on the hard links of a checkpoint or on a store that is only inspected. It has
+ * its own small block cache, so that a full scan does not evict the live store's blocks. Closing a checkpoint deletes
+ * its links.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -31,13 +32,13 @@ public final class RocksCheckpoint implements RowView {
     /**
      * Opens the files in a directory.
      *
-     * @param links whether these are links that were made for this, to be removed at the end
+     * @param links whether the files are hard links that were created for this view and are deleted when it is closed
      */
     public static RocksCheckpoint open(Path directory, RocksOptions options, boolean links) {
         RocksTuning tuning = new RocksTuning(options, RocksTuning.Purpose.CHECKPOINT);
         if (!links) {
-            // What is flushed: the log that an earlier version has left in a store is left alone, and not found
-            // elsewhere.
+            // Reads only flushed data: pointing RocksDB elsewhere hides any RocksDB WAL that an earlier release left in
+            // the store.
             tuning.databaseOptions().setWalDir(directory.resolve("..").toString());
         }
         try {
@@ -72,13 +73,13 @@ public final class RocksCheckpoint implements RowView {
         }
     }
 
-    /** Removes a flat directory of links. */
+    /** Deletes a flat directory of links. */
     static void remove(Path directory) {
         try {
             RocksDirectory.delete(directory, "*");
             Files.delete(directory);
         } catch (IOException e) {
-            throw new StorageException("checkpoint could not be removed, do it by hand: " + directory, e);
+            throw new StorageException("cannot delete the checkpoint, delete it manually: " + directory, e);
         }
     }
 }

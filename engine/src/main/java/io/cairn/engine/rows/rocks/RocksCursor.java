@@ -15,15 +15,16 @@ import org.rocksdb.RocksIterator;
 import org.rocksdb.Slice;
 
 /**
- * A cursor over RocksDB, whose bounds RocksDB knows: it reads no block beyond them.
+ * A cursor backed by a RocksDB iterator. The bounds are passed to RocksDB, so it reads no block beyond them.
  *
- * <p>A valid iterator has no error, so the status is asked only where the iterator has come to an end.
+ * <p>A valid iterator has no error, so the status is checked only when the iterator becomes invalid.
  *
- * <p><i>Confined to the calling thread.</i> Only {@link #free()} comes from another, when no call is under way.
+ * <p><i>Confined to the calling thread.</i> Only {@link #free()} may be called from another thread, while no other call
+ * is in progress.
  */
 final class RocksCursor implements RowCursor {
     private static final int BUFFER_BYTES = 512;
-    private static final byte[] NOTHING = new byte[0];
+    private static final byte[] EMPTY = new byte[0];
 
     private final RocksDatabase database;
     private final org.rocksdb.ReadOptions options;
@@ -32,13 +33,13 @@ final class RocksCursor implements RowCursor {
     private final RocksIterator iterator;
     private final AtomicBoolean freed = new AtomicBoolean();
     private final byte[] buffer = new byte[BUFFER_BYTES];
-    private byte @Nullable [] key; // of the row that it is on: each move looks at it, so it is read on the way
+    private byte @Nullable [] key; // the current key, read eagerly because it is needed after every move
 
     /**
-     * Opens it.
+     * Opens a cursor.
      *
-     * @param skippedMax a movement that has to step over more rows that were deleted throws {@link WouldBlockException}; 0 for
-     *     any number
+     * @param skippedMax number of deleted rows that one move may skip before it throws {@link WouldBlockException}; 0
+     *     means no limit
      */
     RocksCursor(
             RocksDatabase database,
@@ -147,13 +148,13 @@ final class RocksCursor implements RowCursor {
         }
     }
 
-    /** Bytes of the row's key and value, which are not copied. */
+    /** The combined length of the current key and value, without copying the value. */
     int rowBytes() {
         int keyBytes = requireValid().length;
         int stripe = database.gate.enter();
         try {
             requireOpen();
-            return keyBytes + iterator.value(NOTHING);
+            return keyBytes + iterator.value(EMPTY);
         } finally {
             database.gate.leave(stripe);
         }
@@ -165,7 +166,7 @@ final class RocksCursor implements RowCursor {
         int stripe = database.gate.enter();
         try {
             requireOpen();
-            return iterator.value(NOTHING);
+            return iterator.value(EMPTY);
         } finally {
             database.gate.leave(stripe);
         }
@@ -174,7 +175,7 @@ final class RocksCursor implements RowCursor {
     private byte[] requireValid() {
         byte[] known = key;
         if (known == null) {
-            throw new IllegalStateException("cursor is on no row");
+            throw new IllegalStateException("cursor is not positioned on a row");
         }
         return known;
     }
@@ -185,7 +186,7 @@ final class RocksCursor implements RowCursor {
         }
     }
 
-    /** Harmless after the database was closed, which closes its cursors itself. */
+    /** Safe to call after the database was closed, which frees its cursors itself. */
     @Override
     public void close() {
         if (database.gate.isClosed()) {

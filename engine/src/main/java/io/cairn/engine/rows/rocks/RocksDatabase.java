@@ -29,11 +29,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * An open RocksDB and its column families: reads, cursors, figures, and a close that no thread can be surprised by. What changes it
- * is {@link RocksWriter}'s.
+ * An open RocksDB instance with its column families. It provides reads, cursors and statistics, and can be closed
+ * safely while other threads use it. {@link RocksWriter} does the writing.
  *
- * <p>Threads enter native code through the gate, so nothing native is freed under a reader. Cursors register
- * themselves and are closed with the database.
+ * <p>Threads enter native code through a {@link Gate}, so no native object is freed while it is in use. Cursors are
+ * registered, and are closed with the database.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -42,13 +42,13 @@ public final class RocksDatabase {
     private static final int KEY_BUFFER_BYTES = 1 << 10;
     private static final int VALUE_BUFFER_BYTES = 16 << 10;
 
-    /** Rows of SYSTEM from this key on are the store's own: no cursor without an end comes to them. */
-    private static final byte[] OWN_ROWS = {-1};
+    /** SYSTEM rows from this key onwards are internal to the store. Cursors without an upper bound stop before them. */
+    private static final byte[] INTERNAL_ROWS = {-1};
 
-    /** Deleted rows that a movement steps over where it must not take long: they take a tenth of a millisecond or two. */
+    /** The number of deleted rows that a non-blocking cursor move may skip, which takes 0.1 to 0.2 milliseconds. */
     public static final long SKIPPED_MAX = 2048;
 
-    /** Buffers of one thread for crossing into native code and back. */
+    /** Per-thread buffers for passing data to and from native code. */
     static final class Buffers {
         final byte[] value = new byte[VALUE_BUFFER_BYTES];
         final ByteBuffer directKey = ByteBuffer.allocateDirect(KEY_BUFFER_BYTES);
@@ -67,8 +67,9 @@ public final class RocksDatabase {
     private final org.rocksdb.ReadOptions persistedReads =
             new org.rocksdb.ReadOptions().setReadTier(ReadTier.PERSISTED_TIER);
     private final Set<RocksCursor> cursors = ConcurrentHashMap.newKeySet();
-    private final MemoryOdds[] memoryOdds =
-            Stream.generate(MemoryOdds::new).limit(Family.values().length).toArray(MemoryOdds[]::new);
+    private final CacheHitEstimator[] hitEstimators = Stream.generate(CacheHitEstimator::new)
+            .limit(Family.values().length)
+            .toArray(CacheHitEstimator[]::new);
 
     private RocksDatabase(String what, RocksDB db, RocksTuning tuning, List<ColumnFamilyHandle> handles) {
         this.gate = new Gate(what);
@@ -77,19 +78,24 @@ public final class RocksDatabase {
         this.handles = handles.toArray(ColumnFamilyHandle[]::new);
     }
 
-    /** Opens the database in a directory for use. */
+    /** Opens the live database in a directory. */
     static RocksDatabase open(Path directory, RocksOptions options) {
         if (options.directReads() == DirectReads.AUTO && DirectReads.isLarger(directory, MemoryBudget.machineBytes())) {
             try {
                 return open(directory, options.withDirectReads(DirectReads.YES));
             } catch (StorageException e) {
-                LOG.info("opened with reads through the page cache, since without it: {}", e.getMessage());
+                LOG.info(
+                        "cannot open the row store with direct reads, using the page cache instead: {}",
+                        e.getMessage());
             }
         }
         return open(directory, new RocksTuning(options, RocksTuning.Purpose.LIVE), false);
     }
 
-    /** Opens (for a checkpoint: read-only) the database in a directory; the tuning is closed with it, or if it fails. */
+    /**
+     * Opens the database in a directory, read-only for a checkpoint. The tuning is closed with the database, or
+     * immediately if opening fails.
+     */
     public static RocksDatabase open(Path directory, RocksTuning tuning, boolean readOnly) {
         List<ColumnFamilyHandle> handles = new ArrayList<>();
         RocksDB db;
@@ -117,20 +123,20 @@ public final class RocksDatabase {
             int id = handles.get(family.ordinal()).getID();
             if (id != family.id()) {
                 throw new CorruptStoreException("column family " + family.columnFamily() + " of " + directory
-                        + " has id " + id + " where " + family.id()
-                        + " is expected: the directory was not made by this program, use another one");
+                        + " has id " + id + " but " + family.id()
+                        + " is expected: the directory was not created by Cairn, use another one");
             }
         }
     }
 
-    /** Of files of long values RocksDB only finds out when it reads them. */
+    /** Checks that all blob files exist. RocksDB itself notices a missing one only when it reads from it. */
     private static void requireBlobs(Path directory, RocksDB db) {
         try {
             for (String file : db.getLiveFiles(false).files) {
                 String name = file.substring(file.lastIndexOf('/') + 1);
                 if (name.endsWith(".blob") && !Files.exists(directory.resolve(name))) {
                     throw new CorruptStoreException(
-                            "row store " + directory + " has lost " + name + CorruptStoreException.ADVICE);
+                            "row store " + directory + " is missing the file " + name + CorruptStoreException.ADVICE);
                 }
             }
         } catch (RocksDBException e) {
@@ -158,13 +164,13 @@ public final class RocksDatabase {
         return gate.isClosed();
     }
 
-    /** Something that is done in native code. */
+    /** An operation that calls native code. */
     @FunctionalInterface
     interface Work {
         void on(RocksDB db) throws RocksDBException, IOException;
     }
 
-    /** Does some work, while which the database is not closed. */
+    /** Runs an operation and prevents the database from being closed meanwhile. {@code what} names it in errors. */
     void work(String what, Work work) {
         int stripe = gate.enter();
         try {
@@ -191,7 +197,7 @@ public final class RocksDatabase {
         }
     }
 
-    /** What would survive a power cut. */
+    /** Reads only data that would survive a power failure. */
     public byte @Nullable [] persisted(Family family, byte[] key) {
         int stripe = gate.enter();
         try {
@@ -218,25 +224,25 @@ public final class RocksDatabase {
     }
 
     private byte @Nullable [] readMemory(Family family, byte[] key) throws RocksDBException {
-        MemoryOdds odds = memoryOdds[family.ordinal()];
-        if (!odds.areGood()) {
+        CacheHitEstimator estimator = hitEstimators[family.ordinal()];
+        if (!estimator.shouldTry()) {
             throw WouldBlockException.INSTANCE;
         }
-        boolean knew = false;
+        boolean hit = false;
         try {
-            byte[] row = askMemory(family, key);
-            knew = true;
+            byte[] row = readIfCached(family, key);
+            hit = true;
             return row;
         } finally {
-            odds.learn(knew);
+            estimator.recordResult(hit);
         }
     }
 
     /**
-     * Asks {@code keyMayExist}, which says that memory cannot tell without making an exception. Where not even the index
-     * of a file is in memory it claims to have found an empty value, so those are looked at once more.
+     * Uses {@code keyMayExist}, which reports a cache miss without throwing an exception. If even a file's index is not
+     * cached, it wrongly reports an empty value, so empty results are read again.
      */
-    private byte @Nullable [] askMemory(Family family, byte[] key) throws RocksDBException {
+    private byte @Nullable [] readIfCached(Family family, byte[] key) throws RocksDBException {
         Buffers buffers = BUFFERS.get();
         ColumnFamilyHandle handle = handles[family.ordinal()];
         if (key.length == 0 || key.length > KEY_BUFFER_BYTES) {
@@ -252,7 +258,7 @@ public final class RocksDatabase {
             case kExistsWithValue -> {
                 int length = found.valueLength;
                 if (length == 0 && family == Family.META) {
-                    // No key's row is empty.
+                    // A META row is never empty, so this is a cache miss.
                     throw WouldBlockException.INSTANCE;
                 }
                 if (length == 0 || length > VALUE_BUFFER_BYTES) {
@@ -267,15 +273,15 @@ public final class RocksDatabase {
     }
 
     public RowCursor cursor(Family family, byte[] from, byte @Nullable [] to, ReadOptions mode) {
-        // A thread that may not wait for the disk may not step over any number of deleted rows either.
+        // A thread that must not block on disk I/O must not skip an unlimited number of tombstones either.
         return cursor(family, from, to, mode, mode.mayWait() ? 0 : SKIPPED_MAX);
     }
 
-    /** A cursor that gives up as {@link RocksCursor} says. */
+    /** Opens a cursor with a limit on skipped tombstones; see {@link RocksCursor}. */
     public RowCursor cursor(Family family, byte[] from, byte @Nullable [] to, ReadOptions mode, long skippedMax) {
         int stripe = gate.enter();
         try {
-            byte[] end = to == null && family == Family.SYSTEM ? OWN_ROWS : to;
+            byte[] end = to == null && family == Family.SYSTEM ? INTERNAL_ROWS : to;
             RocksCursor cursor = new RocksCursor(this, handles[family.ordinal()], from, end, mode, skippedMax);
             cursors.add(cursor);
             return cursor;
@@ -284,11 +290,11 @@ public final class RocksDatabase {
         }
     }
 
-    /** Reads rows from one to another, either way, into the cache of blocks, until they are so many bytes. */
+    /** Loads up to {@code bytes} bytes of the rows between two keys into the block cache, in either direction. */
     public ReadAhead.Reach warm(Family family, byte[] from, byte[] last, long bytes) {
         boolean backward = Arrays.compareUnsigned(from, last) > 0;
         byte[] low = backward ? last : from;
-        byte[] high = Arrays.copyOf(backward ? from : last, (backward ? from : last).length + 1); // the next key
+        byte[] high = Arrays.copyOf(backward ? from : last, (backward ? from : last).length + 1); // the successor key
         byte[] middle = from;
         boolean half = false;
         long seen = 0;
@@ -317,33 +323,33 @@ public final class RocksDatabase {
         return new ReadAhead.Reach(middle, null);
     }
 
-    // ---- figures
+    // ---- statistics
 
-    /** Whether there may be rows of a family. */
+    /** Whether a column family may have rows. */
     public boolean hasRows(Family family) {
-        return figure(family, "rocksdb.total-sst-files-size") > 0;
+        return property(family, "rocksdb.total-sst-files-size") > 0;
     }
 
-    /** Files of a family in level 0. */
-    public int unmergedFiles(Family family) {
-        return (int) figure(family, "rocksdb.num-files-at-level0");
+    /** The number of level 0 files in a column family. */
+    public int level0Files(Family family) {
+        return (int) property(family, "rocksdb.num-files-at-level0");
     }
 
-    /** One of RocksDB's properties. */
-    long figure(Family family, String name) {
-        long[] figure = new long[1];
-        work("read its figures", open -> figure[0] = Long.parseLong(open.getProperty(handle(family), name)));
-        return figure[0];
+    /** Reads a numeric RocksDB property. */
+    long property(Family family, String name) {
+        long[] property = new long[1];
+        work("read its statistics", open -> property[0] = Long.parseLong(open.getProperty(handle(family), name)));
+        return property[0];
     }
 
-    /** Bytes of a family's rows in files, as they are compressed there; about. */
+    /** The approximate size of a column family's live data on disk, after compression. */
     public long bytes(Family family) {
-        return figure(family, "rocksdb.estimate-live-data-size") + figure(family, "rocksdb.live-blob-file-size");
+        return property(family, "rocksdb.estimate-live-data-size") + property(family, "rocksdb.live-blob-file-size");
     }
 
-    /** Adds figures by their names in INFO. */
+    /** Adds statistics under their INFO names. */
     public void stats(Map<String, Long> stats) {
-        work("read its figures", open -> {
+        work("read its statistics", open -> {
             stats.put("memtable_bytes", open.getAggregatedLongProperty("rocksdb.cur-size-all-mem-tables"));
             stats.put("sst_bytes", open.getAggregatedLongProperty("rocksdb.total-sst-files-size"));
             stats.put("live_data_bytes", open.getAggregatedLongProperty("rocksdb.estimate-live-data-size"));
@@ -375,13 +381,16 @@ public final class RocksDatabase {
         stats.put(name, tuning.statistics().getTickerCount(ticker));
     }
 
-    // ---- the end
+    // ---- closing
 
     void forget(RocksCursor cursor) {
         cursors.remove(cursor);
     }
 
-    /** Waits until no thread is inside, then frees everything, open cursors too; false if another call did. */
+    /**
+     * Waits until no thread is in native code, then frees everything, including open cursors. Returns false if the
+     * database was already closed.
+     */
     public boolean close() {
         if (!gate.close()) {
             return false;

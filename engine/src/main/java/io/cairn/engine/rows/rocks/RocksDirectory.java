@@ -20,7 +20,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Looks at a store's directory before RocksDB opens it: a damaged one, or one whose column families are unknown, is left as it is.
+ * Validates a store's directory before RocksDB opens it. A corrupt directory, or one with unknown column families, is
+ * left unchanged.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -30,12 +31,12 @@ public final class RocksDirectory {
     private RocksDirectory() {}
 
     /**
-     * Makes the directory if there is none.
+     * Validates the directory, or creates it if it does not exist.
      *
-     * @throws CorruptStoreException if RocksDB would take a damaged store for a new one
-     * @throws StorageException if a newer version made it
+     * @throws CorruptStoreException if RocksDB would mistake a corrupt store for a new one
+     * @throws StorageException if a newer release created the store
      */
-    public static void requireWhole(Path directory) {
+    public static void validate(Path directory) {
         if (!Files.exists(directory)) {
             createDirectories(directory);
             return;
@@ -47,7 +48,7 @@ public final class RocksDirectory {
                             + " but no file CURRENT, which names the manifest" + CorruptStoreException.ADVICE);
                 }
             } catch (IOException e) {
-                throw new StorageException("row store directory could not be read: " + directory, e);
+                throw new StorageException("cannot read the row store directory: " + directory, e);
             }
             return;
         }
@@ -55,37 +56,46 @@ public final class RocksDirectory {
     }
 
     /**
-     * Opens a store, and keeps its {@link Journal} only if that is as this program left it. Nobody syncs the journal, so it is whole only as long as
-     * the kernel runs that took it. It may be ahead of the log in a copy of the directory, and behind the rows if a version without one has run there.
-     * So a file beside it names the kernel's boot, and the file CURRENT, which RocksDB replaces whenever it is opened.
+     * Opens a store, and deletes its {@link Journal} unless the directory is exactly as this program left it.
+     *
+     * <p>The journal is never synced, so it is intact only until the next reboot. It may also be ahead of the WAL in a
+     * copy of the directory, or behind the SST files if a release without a journal has used the store. The file BOOT
+     * therefore records the kernel's boot id and the identity of the file CURRENT, which RocksDB replaces on every
+     * open.
      */
     public static RocksDatabase open(Path directory, RocksOptions options, String bootId) {
-        requireWhole(directory);
+        validate(directory);
         Path boot = directory.resolve("BOOT");
         RocksDatabase database = null;
         try {
-            boolean isAsLeft = Files.exists(boot) && Arrays.equals(Files.readAllBytes(boot), life(directory, bootId));
-            deleteLog(directory);
+            boolean isUnchanged =
+                    Files.exists(boot) && Arrays.equals(Files.readAllBytes(boot), bootMarker(directory, bootId));
+            deleteRocksWal(directory);
             database = RocksDatabase.open(directory, options);
-            if (!isAsLeft) {
+            if (!isUnchanged) {
                 Journal.delete(directory);
             }
         } catch (IOException e) {
             if (database != null) {
                 database.close();
             }
-            throw RocksFailures.of("delete what another boot has left in " + directory, e);
+            throw RocksFailures.of("delete the stale journal in " + directory, e);
         }
         try {
-            Files.write(boot, life(directory, bootId));
+            Files.write(boot, bootMarker(directory, bootId));
         } catch (IOException e) {
-            LOG.warn("the next start will have more of the log to run reason=\"{}\"", e.toString());
+            LOG.warn(
+                    "cannot write the BOOT file; the next start will replay more of the WAL reason=\"{}\"",
+                    e.toString());
         }
         return database;
     }
 
-    /** RocksDB's own log has rows only if an earlier version has written it. The write-ahead log leads on from what that had flushed. */
-    private static void deleteLog(Path directory) throws IOException {
+    /**
+     * Deletes RocksDB's own WAL, which holds rows only if an earlier release wrote it. Cairn's WAL is replayed from the
+     * last flush instead.
+     */
+    private static void deleteRocksWal(Path directory) throws IOException {
         try (DirectoryStream<Path> files = Files.newDirectoryStream(directory, "[0-9]*.log")) {
             for (Path file : files) {
                 if (Files.size(file) > 0) {
@@ -95,15 +105,15 @@ public final class RocksDirectory {
         }
     }
 
-    private static byte[] life(Path directory, String bootId) throws IOException {
+    private static byte[] bootMarker(Path directory, String bootId) throws IOException {
         Path current = directory.resolve("CURRENT");
         if (!Files.exists(current)) {
             return new byte[] {0};
         }
-        // Another in each copy, however it is made, and the same when the directory is moved.
-        Map<String, Object> place = Files.readAttributes(current, "unix:ino,ctime");
+        // The inode and ctime differ in every copy, however it is made, and stay the same when the directory is moved.
+        Map<String, Object> attributes = Files.readAttributes(current, "unix:ino,ctime");
         String manifest = Files.readString(current, StandardCharsets.ISO_8859_1);
-        return (bootId + " " + place.get("ino") + " " + place.get("ctime") + " " + manifest)
+        return (bootId + " " + attributes.get("ino") + " " + attributes.get("ctime") + " " + manifest)
                 .getBytes(StandardCharsets.UTF_8);
     }
 
@@ -132,7 +142,7 @@ public final class RocksDirectory {
         if (!unknown.isEmpty()) {
             throw new StorageException(
                     "row store " + directory + " has column families that this version does not know: " + unknown
-                            + "; use the newer version that made them");
+                            + "; use the newer version that created them");
         }
     }
 
@@ -140,7 +150,7 @@ public final class RocksDirectory {
         try {
             Files.createDirectories(directory);
         } catch (IOException e) {
-            throw new StorageException("row store directory could not be made: " + directory, e);
+            throw new StorageException("cannot create the row store directory: " + directory, e);
         }
     }
 }

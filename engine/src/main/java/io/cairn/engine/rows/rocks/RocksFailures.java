@@ -10,19 +10,21 @@ import org.rocksdb.RocksDBException;
 import org.rocksdb.Status;
 
 /**
- * Says what RocksDB's errors mean and what to do about them.
+ * Translates RocksDB errors into exceptions whose messages tell the operator what to do.
  *
  * <p><i>Immutable.</i>
  */
 public final class RocksFailures {
     private RocksFailures() {}
 
-    /** The exception for a failed read: {@link WouldBlockException} where memory could not tell. */
+    /**
+     * The exception for a failed read: {@link WouldBlockException} if the read needed disk I/O that was not allowed.
+     */
     public static RuntimeException ofRead(RocksDBException e) {
         return code(e) == Status.Code.Incomplete ? WouldBlockException.INSTANCE : of("read", e);
     }
 
-    /** The exception for a failure while doing {@code what}. */
+    /** The exception for a RocksDB failure in the operation {@code what}. */
     public static StorageException of(String what, RocksDBException e) {
         String message = "row store could not " + what + ": " + e.getMessage();
         Status status = e.getStatus();
@@ -30,16 +32,16 @@ public final class RocksFailures {
             return new CorruptStoreException(message + CorruptStoreException.ADVICE, e);
         }
         if (status != null && status.getSubCode() == Status.SubCode.NoSpace) {
-            return new StoreFullException(message + ": make room on the disk", e);
+            return new StoreFullException(message + ": free some disk space", e);
         }
         return new StorageException(message, e);
     }
 
-    /** The exception for a failure of the file system while doing {@code what} to the database's files. */
+    /** The exception for a file system failure in the operation {@code what} on the database's files. */
     static StorageException of(String what, IOException e) {
         String message = "row store could not " + what + ": " + e;
         return message.endsWith("No space left on device")
-                ? new StoreFullException(message + ": make room on the disk", e)
+                ? new StoreFullException(message + ": free some disk space", e)
                 : new StorageException(message, e);
     }
 

@@ -5,21 +5,21 @@ import java.lang.management.ManagementFactory;
 import java.util.Locale;
 
 /**
- * How a {@link RocksRowStore} uses memory, disk and processors.
+ * The memory, disk and CPU settings of a {@link RocksRowStore}.
  *
  * <p><i>Immutable.</i>
  *
- * @param blockCacheBytes memory for blocks of rows, their indexes and filters
- * @param rowCacheBytes memory, outside the heap, for hot rows of META and ROWS; 0 for none
- * @param writeBufferBytes size at which a window of the write buffer is flushed, as far as this JVM has memory for that
- * @param backgroundJobs threads for flushes and compactions together
- * @param backgroundBytesPerSecond limit of what they write, 0 for none
- * @param blockBytes size of a block of rows before compression
- * @param compression of all levels but the youngest two
+ * @param blockCacheBytes size of the block cache, which also holds indexes and filters
+ * @param rowCacheBytes size of the off-heap cache for META and ROWS; 0 disables it
+ * @param writeBufferBytes size at which a memtable is flushed, capped by the memory of this JVM
+ * @param backgroundJobs total number of threads for flushes and compactions
+ * @param backgroundBytesPerSecond write rate limit for those threads, or 0 for none
+ * @param blockBytes uncompressed size of a data block
+ * @param compression compression of all levels except levels 0 and 1
  * @param directReads whether reads bypass the page cache
- * @param maxOpenFiles SST files kept open, -1 for all
- * @param familyOptions further options for every column family in RocksDB's own words ({@code name=value;name=value})
- * @param databaseOptions further options for the database in RocksDB's own words
+ * @param maxOpenFiles number of SST files kept open, or -1 for all
+ * @param familyOptions additional options for every column family, in RocksDB syntax ({@code name=value;name=value})
+ * @param databaseOptions additional database options, in RocksDB syntax
  */
 public record RocksOptions(
         long blockCacheBytes,
@@ -36,37 +36,37 @@ public record RocksOptions(
 
     private static final long MIB = 1 << 20;
     private static final int BLOCK_BYTES = 16 << 10;
-    private static final int LEAST_FILES = 64;
-    private static final int MOST_FILES = 1 << 20;
+    private static final int MIN_OPEN_FILES = 64;
+    private static final int MAX_OPEN_FILES = 1 << 20;
     private static final int FILES_PART = 16;
 
-    /** Compression of rows on disk. */
+    /** The compression algorithm for SST files. */
     public enum Compression {
-        /** None. */
+        /** No compression. */
         NONE,
-        /** LZ4: fast. */
+        /** LZ4, which is faster. */
         LZ4,
-        /** Zstandard: small. */
+        /** Zstandard, which compresses better. */
         ZSTD;
 
-        /** By its name, in any case. */
+        /** Parses a name, ignoring case. */
         public static Compression named(String name) {
             return valueOf(name.toUpperCase(Locale.ROOT));
         }
     }
 
-    /** Checks the ranges. */
+    /** Validates the ranges. */
     public RocksOptions {
-        require(blockCacheBytes >= MIB, "block cache must have 1 MiB at least");
+        require(blockCacheBytes >= MIB, "block cache size must be at least 1 MiB");
         require(rowCacheBytes >= 0, "row cache size must not be negative");
-        require(writeBufferBytes >= 64 << 10, "write buffer must have 64 KiB at least");
+        require(writeBufferBytes >= 64 << 10, "write buffer size must be at least 64 KiB");
         require(backgroundJobs >= 1, "at least one background job is needed");
         require(backgroundBytesPerSecond >= 0, "background rate must not be negative");
         require(blockBytes >= 1 << 10 && blockBytes <= 1 << 20, "block size must be between 1 KiB and 1 MiB");
         require(
-                maxOpenFiles == -1 || maxOpenFiles >= LEAST_FILES,
-                LEAST_FILES + " open files are the least, -1 means all");
-        writeBufferBytes = Math.min(writeBufferBytes, MemoryBudget.windowBytesMost());
+                maxOpenFiles == -1 || maxOpenFiles >= MIN_OPEN_FILES,
+                MIN_OPEN_FILES + " open files is the minimum; -1 means unlimited");
+        writeBufferBytes = Math.min(writeBufferBytes, MemoryBudget.maxMemtableBytes());
     }
 
     private static void require(boolean holds, String message) {
@@ -75,19 +75,19 @@ public record RocksOptions(
         }
     }
 
-    /** Defaults for this machine: its memory (or its container's), its processors, its limit of open files. */
+    /** The defaults for this machine or container, based on its memory, CPUs and open file limit. */
     public static RocksOptions defaults() {
         return defaults(MemoryBudget.of(0));
     }
 
-    /** The same with a budget of memory. */
+    /** The defaults for a given memory budget. */
     public static RocksOptions defaults(MemoryBudget budget) {
         long limit = descriptors();
         int files = limit >= 1 << 16 ? -1 : openFiles(limit);
         return defaults(budget, Runtime.getRuntime().availableProcessors(), files);
     }
 
-    /** Files and sockets that the system lets this process have open. */
+    /** The file descriptor limit of this process. */
     public static long descriptors() {
         return ManagementFactory.getOperatingSystemMXBean()
                         instanceof com.sun.management.UnixOperatingSystemMXBean system
@@ -95,21 +95,21 @@ public record RocksOptions(
                 : Integer.MAX_VALUE;
     }
 
-    /** How many of so many descriptors the files of one store take; what is not kept open is opened again when it is read. */
+    /** The number of files that one store may keep open, given the descriptor limit. Others are reopened on demand. */
     public static int openFiles(long descriptors) {
-        return (int) Math.max(LEAST_FILES, Math.min(MOST_FILES, descriptors / FILES_PART));
+        return (int) Math.max(MIN_OPEN_FILES, Math.min(MAX_OPEN_FILES, descriptors / FILES_PART));
     }
 
-    /** The largest row cache that leaves others enough of the memory that this JVM may take outside of the heap. */
+    /** The largest row cache that leaves enough direct memory for other uses. */
     public static long rowCacheBytesMost() {
-        return MemoryBudget.rowCacheShare(MemoryBudget.directBytesMost());
+        return MemoryBudget.rowCacheShare(MemoryBudget.maxDirectBytes());
     }
 
     static RocksOptions defaults(MemoryBudget budget, int processors, int maxOpenFiles) {
         return new RocksOptions(
                 budget.blockCacheBytes(),
                 budget.rowCacheBytes(),
-                budget.windowBytes(),
+                budget.memtableBytes(),
                 Math.max(2, processors),
                 0,
                 BLOCK_BYTES,
@@ -120,31 +120,31 @@ public record RocksOptions(
                 "");
     }
 
-    /** A store of a few megabytes of memory, for tests and tools. */
+    /** Options that use only a few megabytes of memory, for tests and tools. */
     public static RocksOptions small() {
         return new RocksOptions(8 * MIB, 2 * MIB, MIB, 2, 0, 16 << 10, Compression.LZ4, DirectReads.NO, 256, "", "");
     }
 
-    /** These options with another row cache. */
+    /** Returns a copy with the given row cache size. */
     public RocksOptions withRowCacheBytes(long bytes) {
         return with(bytes, writeBufferBytes, directReads);
     }
 
-    /** These options with windows of another size. */
+    /** Returns a copy with the given memtable size. */
     public RocksOptions withWriteBufferBytes(long bytes) {
         return with(rowCacheBytes, bytes, directReads);
     }
 
-    /** These options with direct reads or without. */
+    /** Returns a copy with the given direct I/O setting. */
     public RocksOptions withDirectReads(DirectReads use) {
         return with(rowCacheBytes, writeBufferBytes, use);
     }
 
-    private RocksOptions with(long cacheBytes, long windowBytes, DirectReads direct) {
+    private RocksOptions with(long cacheBytes, long memtableBytes, DirectReads direct) {
         return new RocksOptions(
                 blockCacheBytes,
                 cacheBytes,
-                windowBytes,
+                memtableBytes,
                 backgroundJobs,
                 backgroundBytesPerSecond,
                 blockBytes,

@@ -28,10 +28,10 @@ import org.rocksdb.StatsLevel;
 import org.rocksdb.WriteBufferManager;
 
 /**
- * RocksDB's options for one open database, and the native objects behind them.
+ * Builds the RocksDB options for one database and owns the native objects behind them.
  *
- * <p>Written in RocksDB's own names, so that the operator's options can overrule ours. What must not be overruled, because
- * atomicity and the detection of damage rest on it, is set last. Closed after the database.
+ * <p>Options are set by their RocksDB names, so that the operator's options can override them. Options on which
+ * atomicity and corruption detection depend are set last and cannot be overridden. Close this after the database.
  *
  * <p><i>Confined to the opening thread.</i>
  */
@@ -41,10 +41,10 @@ public final class RocksTuning implements AutoCloseable {
     private static final double BLOOM_BITS = 10;
     private static final int LEVELS = 7;
     private static final int LEVEL_0_FILES = 12;
-    private static final int LEVEL_0_WINDOWS = 6;
+    private static final int LEVEL_0_MEMTABLES = 6;
 
-    /** Values of ROWS from this length on stand in files of their own, and not in blocks. */
-    private static final int BLOB_BYTES_LEAST = 256 << 10;
+    /** ROWS values of at least this length are stored in blob files instead of data blocks. */
+    private static final int MIN_BLOB_BYTES = 256 << 10;
 
     /** What the database is opened for. */
     public enum Purpose {
@@ -67,7 +67,7 @@ public final class RocksTuning implements AutoCloseable {
         this.purpose = purpose;
         long cacheBytes = purpose == Purpose.LIVE ? options.blockCacheBytes() : CHECKPOINT_CACHE_BYTES;
         this.cache = own(new HyperClockCache(Math.min(cacheBytes, options.blockCacheBytes()), 0, -1, false));
-        // Histograms would ask for the time twice an operation.
+        // Histograms are disabled because they would read the clock twice per operation.
         this.statistics = own(new Statistics(EnumSet.allOf(HistogramType.class)));
         this.statistics.setStatsLevel(StatsLevel.EXCEPT_DETAILED_TIMERS);
         try {
@@ -91,20 +91,21 @@ public final class RocksTuning implements AutoCloseable {
     }
 
     /**
-     * Options of a file that is written beside the database to be taken into it.
+     * The options for an external SST file that will be ingested.
      *
-     * @param merged whether the file needs no merging: then it is compressed as the oldest level is, else not at all
+     * @param bottommost whether the file needs no compaction, in which case it is compressed like the bottommost level;
+     *     otherwise it is not compressed
      */
-    public Options fileOptions(Family family, boolean merged) {
-        Options made = new Options(database, families.get(family.ordinal()).getOptions());
-        if (!merged) {
-            made.setCompressionPerLevel(List.of());
-            made.setCompressionType(CompressionType.NO_COMPRESSION);
+    public Options fileOptions(Family family, boolean bottommost) {
+        Options created = new Options(database, families.get(family.ordinal()).getOptions());
+        if (!bottommost) {
+            created.setCompressionPerLevel(List.of());
+            created.setCompressionType(CompressionType.NO_COMPRESSION);
         }
-        return made;
+        return created;
     }
 
-    /** Rows from this length on are not written to files beside the database, which have no place for them but their blocks. */
+    /** Rows of at least this length are not written to external SST files, which cannot refer to blob files. */
     long longRowBytes(Family family) {
         ColumnFamilyOptions of = families.get(family.ordinal()).getOptions();
         return of.enableBlobFiles() ? Math.max(1, of.minBlobSize()) : Long.MAX_VALUE;
@@ -123,10 +124,10 @@ public final class RocksTuning implements AutoCloseable {
     }
 
     /**
-     * How far a compaction reads ahead in each of its files. Where reads bypass the page cache, that is memory of this process, and a
-     * load leaves dozens of files that are merged at once.
+     * The compaction read-ahead size per input file. With direct reads it counts as process memory, and a bulk load
+     * leaves dozens of files that are compacted at once.
      */
-    private static long mergedAheadBytes(long blockCacheBytes) {
+    private static long compactionReadaheadBytes(long blockCacheBytes) {
         return Math.min(2 << 20, Math.max(128 << 10, blockCacheBytes / 256));
     }
 
@@ -136,12 +137,12 @@ public final class RocksTuning implements AutoCloseable {
         set(names, "max_open_files", options.maxOpenFiles());
         set(names, "use_direct_reads", options.directReads() == DirectReads.YES);
         set(names, "bytes_per_sync", 1 << 20);
-        set(names, "compaction_readahead_size", mergedAheadBytes(options.blockCacheBytes()));
+        set(names, "compaction_readahead_size", compactionReadaheadBytes(options.blockCacheBytes()));
         set(names, "keep_log_file_num", 4);
         set(names, "max_log_file_size", 16 << 20);
         set(names, "info_log_level", purpose == Purpose.LIVE ? "INFO_LEVEL" : "WARN_LEVEL");
         set(names, "stats_persist_period_sec", 0);
-        // One writer at a time, so the cheaper memtable inserts will do.
+        // There is only one writer at a time, so the cheaper non-concurrent memtable inserts are enough.
         set(names, "allow_concurrent_memtable_write", false);
         set(names, "enable_write_thread_adaptive_yield", false);
         if (purpose == Purpose.BULK_LOAD) {
@@ -149,32 +150,32 @@ public final class RocksTuning implements AutoCloseable {
             set(names, "max_subcompactions", options.backgroundJobs());
         }
         addTo(names, options.databaseOptions());
-        DBOptions made;
+        DBOptions created;
         try (ConfigOptions strict = new ConfigOptions()) {
             strict.setIgnoreUnknownOptions(false);
-            made = DBOptions.getDBOptionsFromProps(strict, names);
+            created = DBOptions.getDBOptionsFromProps(strict, names);
         }
-        if (made == null) {
-            throw new IllegalArgumentException("RocksDB refuses these database options: " + options.databaseOptions());
+        if (created == null) {
+            throw new IllegalArgumentException("RocksDB rejected these database options: " + options.databaseOptions());
         }
-        own(made);
-        made.setCreateIfMissing(purpose != Purpose.CHECKPOINT);
-        made.setCreateMissingColumnFamilies(purpose != Purpose.CHECKPOINT);
-        made.setErrorIfExists(purpose == Purpose.BULK_LOAD);
-        made.setAtomicFlush(true);
-        made.setParanoidChecks(true);
-        made.setOpenFilesAsync(false);
-        // What is not flushed is in our log: closing need not wait for a flush.
-        made.setAvoidFlushDuringShutdown(true);
-        made.setStatistics(statistics);
+        own(created);
+        created.setCreateIfMissing(purpose != Purpose.CHECKPOINT);
+        created.setCreateMissingColumnFamilies(purpose != Purpose.CHECKPOINT);
+        created.setErrorIfExists(purpose == Purpose.BULK_LOAD);
+        created.setAtomicFlush(true);
+        created.setParanoidChecks(true);
+        created.setOpenFilesAsync(false);
+        // Unflushed data is in Cairn's WAL, so closing need not wait for a flush.
+        created.setAvoidFlushDuringShutdown(true);
+        created.setStatistics(statistics);
         if (purpose == Purpose.LIVE) {
-            made.setWriteBufferManager(
+            created.setWriteBufferManager(
                     own(new WriteBufferManager(WRITE_BUFFERS * options.writeBufferBytes(), cache, false)));
         }
         if (options.backgroundBytesPerSecond() > 0) {
-            made.setRateLimiter(own(new RateLimiter(options.backgroundBytesPerSecond())));
+            created.setRateLimiter(own(new RateLimiter(options.backgroundBytesPerSecond())));
         }
-        return made;
+        return created;
     }
 
     private ColumnFamilyOptions family(Family family) {
@@ -183,20 +184,21 @@ public final class RocksTuning implements AutoCloseable {
         set(names, "max_write_buffer_number", WRITE_BUFFERS);
         set(names, "level_compaction_dynamic_level_bytes", true);
         set(names, "target_file_size_base", 64 << 20);
-        // A merge of level 0 writes most of level 1 anew, so it waits for many files: there are more filters to ask. It
-        // begins, too, when they have more bytes than level 1 may have.
+        // A level 0 compaction rewrites most of level 1, so it waits for many files, at the cost of more filter checks
+        // per read. It also starts when level 0 exceeds the size limit of level 1.
         set(names, "level0_file_num_compaction_trigger", LEVEL_0_FILES);
-        set(names, "max_bytes_for_level_base", Math.max(64 << 20, LEVEL_0_WINDOWS * options.writeBufferBytes()));
+        set(names, "max_bytes_for_level_base", Math.max(64 << 20, LEVEL_0_MEMTABLES * options.writeBufferBytes()));
         set(names, "level0_slowdown_writes_trigger", 48);
         set(names, "level0_stop_writes_trigger", 80);
         set(names, "compression_per_level", compressionPerLevel());
-        // Rows come in the order of their keys: where one went in tells where the next belongs. All keys of a
-        // family that are alike in their first byte share the place, which is nearly all.
+        // Rows are inserted in key order, so each insert position is a hint for the next. Keys with the same first
+        // byte, which is nearly all keys of a column family, share one hint.
         set(names, "memtable_insert_with_hint_prefix_extractor", "fixed:1");
         if (family == Family.ROWS) {
-            // A value of hundreds of megabytes would be a block of its own: read, cached and merged as one.
+            // Without blob files, a value of hundreds of megabytes would be one block that is read, cached and
+            // compacted as a whole.
             set(names, "enable_blob_files", true);
-            set(names, "min_blob_size", BLOB_BYTES_LEAST);
+            set(names, "min_blob_size", MIN_BLOB_BYTES);
             set(names, "blob_compression_type", compressionName());
             set(names, "enable_blob_garbage_collection", true);
             set(names, "blob_garbage_collection_age_cutoff", 1.0);
@@ -206,17 +208,18 @@ public final class RocksTuning implements AutoCloseable {
             set(names, "disable_auto_compactions", true);
         }
         addTo(names, options.familyOptions());
-        ColumnFamilyOptions made;
+        ColumnFamilyOptions created;
         try (ConfigOptions strict = new ConfigOptions()) {
             strict.setIgnoreUnknownOptions(false);
-            made = ColumnFamilyOptions.getColumnFamilyOptionsFromProps(strict, names);
+            created = ColumnFamilyOptions.getColumnFamilyOptionsFromProps(strict, names);
         }
-        if (made == null) {
-            throw new IllegalArgumentException("RocksDB refuses these family options: " + options.familyOptions());
+        if (created == null) {
+            throw new IllegalArgumentException(
+                    "RocksDB rejected these column family options: " + options.familyOptions());
         }
-        own(made);
-        made.setTableFormatConfig(table(family));
-        return made;
+        own(created);
+        created.setTableFormatConfig(table(family));
+        return created;
     }
 
     private BlockBasedTableConfig table(Family family) {
@@ -233,7 +236,7 @@ public final class RocksTuning implements AutoCloseable {
         return table;
     }
 
-    /** SCORES and EXPIRES are only ever walked through. */
+    /** SCORES and EXPIRES are only read by range scans. */
     private static boolean hasPointReads(Family family) {
         return family != Family.SCORES && family != Family.EXPIRES;
     }
@@ -266,16 +269,16 @@ public final class RocksTuning implements AutoCloseable {
             }
             int equals = part.indexOf('=');
             if (equals < 1) {
-                throw new IllegalArgumentException("not name=value: " + part);
+                throw new IllegalArgumentException("expected name=value: " + part);
             }
             names.setProperty(
                     part.substring(0, equals).trim(), part.substring(equals + 1).trim());
         }
     }
 
-    private <T extends AutoCloseable> T own(T made) {
-        owned.push(made);
-        return made;
+    private <T extends AutoCloseable> T own(T created) {
+        owned.push(created);
+        return created;
     }
 
     @Override
@@ -285,7 +288,7 @@ public final class RocksTuning implements AutoCloseable {
         }
     }
 
-    /** Closes a native object, whose close declares an exception only because AutoCloseable does. */
+    /** Closes a native object, whose close method declares an exception only because AutoCloseable does. */
     static void closeQuietly(@Nullable AutoCloseable closeable) {
         if (closeable == null) {
             return;
@@ -295,7 +298,7 @@ public final class RocksTuning implements AutoCloseable {
         } catch (RuntimeException e) {
             throw e;
         } catch (Exception e) {
-            throw new StorageException("native object could not be released", e);
+            throw new StorageException("cannot release a native object", e);
         }
     }
 }

@@ -26,14 +26,15 @@ import org.rocksdb.WriteBatch;
 import org.rocksdb.WriteOptions;
 
 /**
- * Writes to an open RocksDB, and has it flush, merge, delete and link its files.
+ * Writes to an open RocksDB instance, and flushes, compacts, deletes and links its files.
  *
- * <p>RocksDB takes nothing more for some seconds after a flush that found the disk full, so none is begun that would.
+ * <p>After a flush fails on a full disk, RocksDB rejects writes for several seconds, so no flush is started that would
+ * not fit.
  *
  * <p><i>Thread-safe.</i>
  */
 public final class RocksWriter implements AutoCloseable {
-    private static final long MERGED_BYTES_LEAST = 16 << 20;
+    private static final long MIN_COMPACTION_BYTES = 16 << 20;
     private static final long OPTIONS_BYTES = 1 << 20;
 
     private final RocksDatabase database;
@@ -41,13 +42,14 @@ public final class RocksWriter implements AutoCloseable {
     private final WriteOptions unlogged = new WriteOptions().setDisableWAL(true);
     private final FlushOptions flushing =
             new FlushOptions().setWaitForFlush(true).setAllowWriteStall(true);
-    private final List<CompactRangeOptions> merges = new ArrayList<>(); // under way; guarded by itself
-    private volatile boolean mergesEnd;
-    private final long[] mergedBytesMax = new long[Family.values().length]; // as configured; guarded by this
-    private long mergedBytes = Long.MAX_VALUE; // guarded by this
-    private volatile @Nullable FileStore fileSystem; // to find it means reading all that is mounted
+    // Compactions in progress; guarded by itself.
+    private final List<CompactRangeOptions> compactions = new ArrayList<>();
+    private volatile boolean compactionsCanceled;
+    private final long[] maxCompactionBytes = new long[Family.values().length]; // as configured; guarded by this
+    private long compactionBytes = Long.MAX_VALUE; // guarded by this
+    private volatile @Nullable FileStore fileSystem; // cached, because finding it reads the entire mount table
 
-    /** Writes to a database, and closes it at the end. */
+    /** Creates a writer that owns the database and closes it in {@link #close}. */
     public RocksWriter(RocksDatabase database, Path directory) {
         this.database = database;
         this.directory = directory;
@@ -55,19 +57,20 @@ public final class RocksWriter implements AutoCloseable {
 
     // ---- memtables
 
-    /** Writes a batch as one. Only a {@link #flush} makes it last: RocksDB keeps no log. */
+    /** Writes a batch atomically. RocksDB's WAL is disabled, so only a {@link #flush} makes it durable. */
     void write(WriteBatch batch) {
-        requireSpace("write rows", batch.getDataSize()); // else each attempt would leave them in memory once more
+        // Checked first, because every retry would add the rows to RocksDB's memtable again.
+        requireSpace("write rows", batch.getDataSize());
         database.work("write", db -> db.write(unlogged, batch));
     }
 
-    /** Deletes the rows of a range, in the same way. */
+    /** Deletes a range. Like a write, this is durable only after a flush. */
     public void delete(RowRange range) {
         database.work(
                 "write", db -> db.deleteRange(database.handle(range.family()), unlogged, range.from(), range.to()));
     }
 
-    /** Makes all that was written durable. */
+    /** Makes all previous writes durable. */
     public void flush() {
         requireSpace("flush", 0);
         database.work("flush", db -> db.flush(flushing, database.handles()));
@@ -76,8 +79,9 @@ public final class RocksWriter implements AutoCloseable {
     // ---- files
 
     /**
-     * Makes a database of its own in a new directory, of what this one has flushed. Nothing is written to this one for it, so it works where
-     * RocksDB has stopped writing. If it fails nothing is left of it. (Rejected: RocksDB's own checkpoint, which waits while merges are behind.)
+     * Creates an independent database in a new directory from this one's flushed data. It writes nothing to this
+     * database, so it works even after RocksDB has stopped accepting writes. On failure the directory is removed.
+     * RocksDB's own checkpoint is not used, because it blocks while compaction is behind.
      */
     public void linkFlushed(Path to) {
         database.work("link its files", db -> {
@@ -101,7 +105,7 @@ public final class RocksWriter implements AutoCloseable {
     private void link(String name, long manifestBytes, Path to) throws IOException {
         Path file = directory.resolve(name);
         if (name.endsWith(".sst") || name.endsWith(".blob")) {
-            Files.createLink(to.resolve(name), file); // never written again
+            Files.createLink(to.resolve(name), file); // these files are immutable
         } else if (name.startsWith("MANIFEST-")) {
             copy(file, to.resolve(name), manifestBytes);
             Files.writeString(to.resolve("CURRENT"), name + "\n");
@@ -127,13 +131,13 @@ public final class RocksWriter implements AutoCloseable {
         }
     }
 
-    /** Refuses what the disk has no room for beside what is in memtables. */
+    /** Throws unless the disk has space for {@code more} bytes in addition to the content of RocksDB's memtables. */
     void requireSpace(String what, long more) {
-        database.work("read its figures", db -> {
+        database.work("read its statistics", db -> {
             long needed = more + db.getAggregatedLongProperty("rocksdb.cur-size-all-mem-tables");
             long usable = usableBytes();
             if (usable < needed) {
-                throw new StoreFullException("row store has no room to " + what + ": " + (usable >> 20)
+                throw new StoreFullException("row store has not enough disk space to " + what + ": " + (usable >> 20)
                         + " MB are free, " + (needed >> 20) + " MB needed");
             }
         });
@@ -148,14 +152,14 @@ public final class RocksWriter implements AutoCloseable {
             }
             return found.getUsableSpace();
         } catch (IOException e) {
-            throw new StorageException("free space of " + directory + " could not be read", e);
+            throw new StorageException("cannot read the free space of " + directory, e);
         }
     }
 
-    /** About the bytes of a range in files, without the values that stand in files of their own. */
+    /** The approximate size of a range in SST files, excluding blob files. */
     public long bytes(Family family, byte[] from, byte[] to) {
         long[] bytes = new long[1];
-        database.work("read its figures", db -> {
+        database.work("read its statistics", db -> {
             try (Slice first = new Slice(from);
                     Slice end = new Slice(to)) {
                 List<Range> range = List.of(new Range(first, end));
@@ -167,74 +171,77 @@ public final class RocksWriter implements AutoCloseable {
     }
 
     /**
-     * Deletes the files that have rows of a deleted range alone, and merges those that have others too. What deleted the rows may be in these files,
-     * while a file that goes on beyond the range keeps some of the rows: so the range is deleted once more, above all files and durably.
+     * Deletes the files that lie entirely within a dropped range, and compacts those that overlap it. The deleted files
+     * may contain the range tombstone while an overlapping file still holds some of the rows, so a new tombstone is
+     * first written and flushed above all files.
      */
     public void deleteFiles(RowRange range) {
         delete(range);
         flush();
         database.work("delete files", db -> {
             db.deleteFilesInRanges(database.handle(range.family()), List.of(range.from(), range.to()), false);
-            merge(db, range.family(), range.from(), range.to());
+            compactRange(db, range.family(), range.from(), range.to());
         });
     }
 
-    /** Merges all files of a family, so that nothing is left of deleted rows. */
+    /** Compacts an entire column family, which removes all deleted rows. */
     public void compact(Family family) {
-        database.work("merge files", db -> merge(db, family, null, null));
+        database.work("compact files", db -> compactRange(db, family, null, null));
     }
 
-    /** Merges files; ends early after {@link #endMerges}. */
-    private void merge(RocksDB db, Family family, byte @Nullable [] from, byte @Nullable [] to)
+    /** Runs a manual compaction, which {@link #endMerges} can cancel. */
+    private void compactRange(RocksDB db, Family family, byte @Nullable [] from, byte @Nullable [] to)
             throws RocksDBException {
-        try (CompactRangeOptions merging = new CompactRangeOptions().setExclusiveManualCompaction(false)) {
-            synchronized (merges) {
-                merging.setCanceled(mergesEnd);
-                merges.add(merging);
+        try (CompactRangeOptions compaction = new CompactRangeOptions().setExclusiveManualCompaction(false)) {
+            synchronized (compactions) {
+                compaction.setCanceled(compactionsCanceled);
+                compactions.add(compaction);
             }
             try {
-                db.compactRange(database.handle(family), from, to, merging);
+                db.compactRange(database.handle(family), from, to, compaction);
             } catch (RocksDBException e) {
-                if (!mergesEnd) {
+                if (!compactionsCanceled) {
                     throw e;
                 }
             } finally {
-                synchronized (merges) {
-                    merges.remove(merging);
+                synchronized (compactions) {
+                    compactions.remove(compaction);
                 }
             }
         }
     }
 
-    /** Has merges that were asked for end early, and others not begin: the database is about to be closed. */
+    /** Cancels current and future manual compactions, because the database is about to be closed. */
     public void endMerges() {
-        synchronized (merges) {
-            mergesEnd = true;
-            merges.forEach(merging -> merging.setCanceled(true));
+        synchronized (compactions) {
+            compactionsCanceled = true;
+            compactions.forEach(compaction -> compaction.setCanceled(true));
         }
     }
 
     /**
-     * Has RocksDB merge no more at a time than fits on the disk: files are replaced when the merged ones are whole, and a few
-     * deletions all over the keys would else have it write everything at once.
+     * Limits the size of one compaction to what fits on the disk. Input files are deleted only after the output is
+     * complete, and without a limit a few scattered deletions could make RocksDB rewrite everything at once.
      */
-    public synchronized void fitMerges(long usableBytes) {
+    public synchronized void limitCompactionSize(long usableBytes) {
         if (usableBytes < OPTIONS_BYTES) {
-            return; // RocksDB writes its options to a file, and nothing is merged now anyway
+            // Changing options writes a file, and no compaction can run now anyway.
+            return;
         }
-        long fitting = Math.max(MERGED_BYTES_LEAST, Long.highestOneBit(usableBytes / 4));
-        if (fitting == mergedBytes || fitting > mergedBytes && fitting <= 2 * mergedBytes) {
-            return; // not at each change, since RocksDB writes its options to a file
+        long fitting = Math.max(MIN_COMPACTION_BYTES, Long.highestOneBit(usableBytes / 4));
+        if (fitting == compactionBytes || fitting > compactionBytes && fitting <= 2 * compactionBytes) {
+            // Small changes are ignored, because each change makes RocksDB write an options file.
+            return;
         }
-        database.work("change how much it merges", db -> {
+        database.work("change the compaction size limit", db -> {
             for (Family family : Family.values()) {
                 ColumnFamilyHandle handle = database.handle(family);
                 int at = family.ordinal();
-                if (mergedBytes == Long.MAX_VALUE) {
-                    mergedBytesMax[at] = db.getOptions(handle).maxCompactionBytes();
+                if (compactionBytes == Long.MAX_VALUE) {
+                    maxCompactionBytes[at] = db.getOptions(handle).maxCompactionBytes();
                 }
-                long bytes = Math.min(fitting, mergedBytesMax[at]);
-                if (bytes != Math.min(mergedBytes, mergedBytesMax[at])) {
+                long bytes = Math.min(fitting, maxCompactionBytes[at]);
+                if (bytes != Math.min(compactionBytes, maxCompactionBytes[at])) {
                     db.setOptions(
                             handle,
                             MutableColumnFamilyOptions.builder()
@@ -242,7 +249,7 @@ public final class RocksWriter implements AutoCloseable {
                                     .build());
                 }
             }
-            mergedBytes = fitting;
+            compactionBytes = fitting;
         });
     }
 

@@ -1,9 +1,9 @@
 /**
- * RocksDB: the one place where its options, errors and native objects are known. {@link
- * io.cairn.engine.rows.rocks.RocksDatabase} is an open database, {@link io.cairn.engine.rows.rocks.SortedFiles} brings rows there.
+ * The only package that deals with RocksDB's options, errors and native objects.
+ * {@link io.cairn.engine.rows.rocks.RocksDatabase} is an open database, and
+ * {@link io.cairn.engine.rows.rocks.SstIngester} writes rows to it.
  *
- * <p>Used by {@code disk} and {@code bulk}; of the rest only {@link
- * io.cairn.engine.rows.rocks.RocksOptions} is known outside.
+ * <p>Used by {@code disk} and {@code bulk}. Other code uses only {@link io.cairn.engine.rows.rocks.RocksOptions}.
  */
 @NullMarked
 package io.cairn.engine.rows.rocks;

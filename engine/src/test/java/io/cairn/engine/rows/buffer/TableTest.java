@@ -54,7 +54,7 @@ class TableTest {
                 requireRange(model, table, family.fullKey(0, keys.next()));
             }
         }
-        Run all = table.sorted(List.of());
+        SortedRun all = table.sorted(List.of());
         all.seekToFirst();
         for (Map.Entry<byte[], byte[]> row : model.entrySet()) {
             assertArrayEquals(row.getKey(), all.key());
@@ -126,7 +126,7 @@ class TableTest {
             key[key.length - 1] = 1;
             table.add(0, key, FIRST);
         }
-        Run all = table.sorted(List.of());
+        SortedRun all = table.sorted(List.of());
         all.seekToFirst();
         for (int i = count - 1; i >= 0; i--, all.next()) {
             assertEquals(9 * i + 1, all.keyBytes());
@@ -139,7 +139,7 @@ class TableTest {
         for (byte i = 9; i >= 0; i--) {
             table.add(0, new byte[] {i}, FIRST);
         }
-        Run left = table.sorted(List.of(
+        SortedRun left = table.sorted(List.of(
                 new RowRange(Family.ROWS, new byte[] {1}, new byte[] {4}),
                 new RowRange(Family.ROWS, new byte[] {2}, new byte[] {8}),
                 new RowRange(Family.SCORES, new byte[] {0}, new byte[] {9})));

@@ -38,8 +38,8 @@ class WriteBufferTest {
     private final CountDownLatch blocked = new CountDownLatch(1);
     private WriteBuffer rows;
 
-    private void open(Consumer<Window> target) {
-        rows = new WriteBuffer((window, progress) -> target.accept(window), WINDOW_BYTES, directory, 0);
+    private void open(Consumer<Memtable> target) {
+        rows = new WriteBuffer((memtable, progress) -> target.accept(memtable), WINDOW_BYTES, directory, 0);
     }
 
     @AfterEach
@@ -50,7 +50,7 @@ class WriteBufferTest {
 
     @Test
     void findsWhatWaitsAndForgetsWhatIsFlushed() {
-        open(window -> {});
+        open(memtable -> {});
         rows.add(meta("k", "one"));
         BatchRows batch = meta("k", "two");
         rows.add(batch);
@@ -72,11 +72,11 @@ class WriteBufferTest {
     @Test
     void losesNothingBetweenWindows() throws InterruptedException {
         AtomicLong stored = new AtomicLong();
-        AtomicInteger windows = new AtomicInteger();
+        AtomicInteger memtables = new AtomicInteger();
         byte[] counter = bytes("counter");
-        open(window -> {
-            windows.incrementAndGet();
-            stored.set(ByteBuffer.wrap(window.table(Family.META).find(1, 0, counter))
+        open(memtable -> {
+            memtables.incrementAndGet();
+            stored.set(ByteBuffer.wrap(memtable.table(Family.META).find(1, 0, counter))
                     .getLong());
         });
         AtomicLong written = new AtomicLong();
@@ -108,13 +108,13 @@ class WriteBufferTest {
         rows.flush();
         assertEquals(0, wrong.get());
         assertEquals(50_000, stored.get());
-        assertTrue(windows.get() > 10, "windows: " + windows.get());
+        assertTrue(memtables.get() > 10, "windows: " + memtables.get());
     }
 
     /** A batch that writes has locks: if it waited here, all would. */
     @Test
     void neverWaitsForAFlushButSaysThatItIsBehind() {
-        open(window -> await(blocked));
+        open(memtable -> await(blocked));
         int added = 0;
         while (!rows.isBehind()) {
             rows.add(meta("k" + added++, "x".repeat(2000)));
@@ -132,7 +132,7 @@ class WriteBufferTest {
     /** Else several of them would become one batch, which may be more than RocksDB takes. */
     @Test
     void isBehindWithOneLargeBatchThatWaits() {
-        open(window -> await(blocked));
+        open(memtable -> await(blocked));
         int added = 0;
         while (!rows.isBehind()) {
             rows.add(meta("k" + added++, "x".repeat(2 * (int) Records.HEAP_BYTES_MAX)));
@@ -147,7 +147,7 @@ class WriteBufferTest {
 
     @Test
     void isNotBehindWhenClosed() throws InterruptedException {
-        open(window -> await(blocked));
+        open(memtable -> await(blocked));
         rows.add(meta("first", "x".repeat((int) WINDOW_BYTES)));
         while (!rows.isFlushing()) {
             Thread.onSpinWait(); // else it would take what is added below, and not be behind for that reason
@@ -170,7 +170,7 @@ class WriteBufferTest {
     @Test
     void rowsThatTheDiskHasNoRoomForAreFlushedWhenItHas() {
         AtomicBoolean full = new AtomicBoolean(true);
-        open(window -> {
+        open(memtable -> {
             if (full.get()) {
                 throw new StoreFullException("no space");
             }
@@ -194,7 +194,7 @@ class WriteBufferTest {
     @Test
     void aFailureStaysAndIsTold() {
         StorageException cause = new StorageException("disk is gone");
-        open(window -> {
+        open(memtable -> {
             throw cause;
         });
         rows.add(meta("k", "row"));
@@ -209,7 +209,7 @@ class WriteBufferTest {
     /** Else the thread would be gone, those that wait for it would wait for ever, and the next window would take this one's place. */
     @Test
     void anErrorOfWhateverKindIsAFailure() {
-        open(window -> {
+        open(memtable -> {
             throw new StackOverflowError("of a test");
         });
         assertThrows(StorageException.class, () -> {
@@ -224,7 +224,7 @@ class WriteBufferTest {
     @Test
     void goesOnWhenMemoryWasShort() {
         AtomicInteger attempts = new AtomicInteger();
-        open(window -> {
+        open(memtable -> {
             if (attempts.incrementAndGet() <= 3) {
                 throw new OutOfMemoryError("of a test");
             }

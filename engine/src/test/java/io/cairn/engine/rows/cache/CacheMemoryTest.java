@@ -50,7 +50,7 @@ class CacheMemoryTest {
     @Test
     void mayBeMoreThanTwoGigabytes() {
         try (CacheMemory large = new CacheMemory(3L << 30)) {
-            assertNotNull(large.segment(metas, CacheMemory.SEGMENTS_LEAST));
+            assertNotNull(large.segment(metas, CacheMemory.MIN_SEGMENTS));
         }
     }
 

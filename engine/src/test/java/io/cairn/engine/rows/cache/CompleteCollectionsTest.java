@@ -81,15 +81,15 @@ class CompleteCollectionsTest {
     void aVersionThatLacksTooManyRowsDoesNotCount() {
         begins(cache, 7);
         begins(cache, 8);
-        for (int i = 0; i < CompleteCollections.LACKING_MAX; i++) {
+        for (int i = 0; i < CompleteCollections.MAX_UNCACHED_PER_VERSION; i++) {
             put(key(7, i), TOO_LONG, false);
             put(key(7, i), TOO_LONG, false); // the same once more is not one more
         }
-        for (int i = 0; i < CompleteCollections.LACKING_MAX; i++) {
+        for (int i = 0; i < CompleteCollections.MAX_UNCACHED_PER_VERSION; i++) {
             assertSame(RowCache.MISS, find(key(7, i)));
         }
         assertSame(RowChanges.DELETED, find(key(7, -1)));
-        put(key(7, CompleteCollections.LACKING_MAX), TOO_LONG, false);
+        put(key(7, CompleteCollections.MAX_UNCACHED_PER_VERSION), TOO_LONG, false);
         assertSame(RowCache.MISS, find(key(7, -1)));
         assertSame(RowChanges.DELETED, find(key(8, -1)));
         assertEquals(1, figure("whole_versions"));
@@ -118,13 +118,13 @@ class CompleteCollectionsTest {
         int versions = 100;
         for (int version = 1; version <= versions; version++) {
             begins(cache, version);
-            for (int i = 0; i < CompleteCollections.LACKING_MAX; i++) {
+            for (int i = 0; i < CompleteCollections.MAX_UNCACHED_PER_VERSION; i++) {
                 put(key(version, i), TOO_LONG, false);
             }
         }
         assertEquals(64, figure("whole_versions"));
         for (int version = 1; version <= versions; version++) {
-            for (int i = 0; i < CompleteCollections.LACKING_MAX; i++) {
+            for (int i = 0; i < CompleteCollections.MAX_UNCACHED_PER_VERSION; i++) {
                 assertSame(RowCache.MISS, find(key(version, i)));
             }
             ends(cache, version);
@@ -252,7 +252,7 @@ class CompleteCollectionsTest {
     private void readOne(Epoch epoch, int at, AtomicInteger wholes) {
         byte[] key = key(epoch.version(), at);
         int hash = RowHash.of(key);
-        int least = epoch.done().get(at);
+        int min = epoch.done().get(at);
         byte[] row = cache.find(hash, 0, key);
         if (row == RowCache.MISS) {
             int stamp = cache.stamp(hash);
@@ -263,15 +263,15 @@ class CompleteCollectionsTest {
             row = null;
             wholes.incrementAndGet();
         }
-        int most = epoch.begun().get(at);
+        int max = epoch.begun().get(at);
         if (row == null) {
-            boolean possible = least == 0 || least % 7 == 0 || most != least;
-            assertTrue(possible, "absent between " + least + " and " + most);
+            boolean possible = min == 0 || min % 7 == 0 || max != min;
+            assertTrue(possible, "absent between " + min + " and " + max);
             return;
         }
         String text = new String(row, StandardCharsets.UTF_8);
         int number = Integer.parseInt(text.substring(0, text.indexOf(':')));
-        assertTrue(number >= least && number <= most, number + " is not between " + least + " and " + most);
+        assertTrue(number >= min && number <= max, number + " is not between " + min + " and " + max);
     }
 
     // ---- shorthand

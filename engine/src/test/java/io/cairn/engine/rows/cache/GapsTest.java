@@ -67,11 +67,11 @@ class GapsTest {
         batch.clear();
     }
 
-    private List<Long> due(long from, @Nullable Long to, int most) {
+    private List<Long> due(long from, @Nullable Long to, int limit) {
         List<Long> found = new ArrayList<>();
         byte[] begin = from == 0 ? NOTHING : due(from);
         try (RowCursor cursor = store.cursor(Family.EXPIRES, begin, to == null ? null : due(to), ReadOptions.DISK)) {
-            for (cursor.seekToFirst(); cursor.valid() && found.size() < most; cursor.next()) {
+            for (cursor.seekToFirst(); cursor.valid() && found.size() < limit; cursor.next()) {
                 found.add(ByteBuffer.wrap(cursor.key()).getLong());
             }
         }
@@ -101,8 +101,8 @@ class GapsTest {
                 batch.delete(Family.SYSTEM, mark(at));
             }));
         }
-        long most = 2L * rows / perBatch * (RocksDatabase.SKIPPED_MAX + 2);
-        assertTrue(skipped() < most, "skipped " + skipped()); // each turn over all before it: five times as many
+        long limit = 2L * rows / perBatch * (RocksDatabase.SKIPPED_MAX + 2);
+        assertTrue(skipped() < limit, "skipped " + skipped()); // each turn over all before it: five times as many
         due(0, (long) rows, 1);
         marks();
         long before = skipped();
@@ -219,12 +219,12 @@ class GapsTest {
             gaps.set(fresh);
             begun.set(round);
             spin(random.nextInt(12));
-            assertTrue(fresh.beginLook(NOTHING));
-            fresh.endLook(written.get() ? due(5) : due(9));
+            assertTrue(fresh.beginSearch(NOTHING));
+            fresh.endSearch(written.get() ? due(5) : due(9));
             while (ended.get() < round) {
                 LockSupport.parkNanos(1); // there may be few processors
             }
-            lost += Arrays.compareUnsigned(fresh.behind(NOTHING), due(5)) > 0 ? 1 : 0;
+            lost += Arrays.compareUnsigned(fresh.skipGap(NOTHING), due(5)) > 0 ? 1 : 0;
         }
         writer.join();
         assertEquals(0, lost);

@@ -436,12 +436,12 @@ class RangeCacheTest {
         return cursor;
     }
 
-    private RangeCursor.Behind behind(byte[] from, byte[] to, Random mayBlock) {
-        return new RangeCursor.Behind() {
+    private RangeCursor.Source behind(byte[] from, byte[] to, Random mayBlock) {
+        return new RangeCursor.Source() {
             @Override
             public RowCursor open() {
                 opened++;
-                return new Behind(rows.subMap(from, true, to, false), mayBlock);
+                return new Source(rows.subMap(from, true, to, false), mayBlock);
             }
 
             @Override
@@ -500,12 +500,12 @@ class RangeCacheTest {
     }
 
     /** A cursor as RocksDB has it: over the rows as they were when it was opened. */
-    private static final class Behind implements RowCursor {
+    private static final class Source implements RowCursor {
         private final NavigableMap<byte[], byte[]> rows = new TreeMap<>(Arrays::compareUnsigned);
         private final Random mayBlock;
         private Map.Entry<byte[], byte[]> at;
 
-        Behind(NavigableMap<byte[], byte[]> rows, Random mayBlock) {
+        Source(NavigableMap<byte[], byte[]> rows, Random mayBlock) {
             this.rows.putAll(rows);
             this.mayBlock = mayBlock;
         }

@@ -368,7 +368,7 @@ class RowCacheTest {
             int at, AtomicReferenceArray<byte[]> behind, AtomicIntegerArray begun, AtomicIntegerArray done) {
         byte[] key = bytes("k" + at);
         int hash = KeyHash.of(1, key);
-        int least = done.get(at);
+        int min = done.get(at);
         byte[] row = cache.find(hash, 1, key);
         if (row == RowCache.MISS) {
             int stamp = cache.stamp(hash);
@@ -377,16 +377,16 @@ class RowCacheTest {
         } else if (row == RowChanges.DELETED) {
             row = null;
         }
-        int most = begun.get(at);
+        int max = begun.get(at);
         if (row == null) {
             // Absent at first, after a delete, or in the middle of a span that may hold one.
-            boolean possible = least == 0 || least % 7 == 0 || most != least;
-            assertTrue(possible, "absent between " + least + " and " + most);
+            boolean possible = min == 0 || min % 7 == 0 || max != min;
+            assertTrue(possible, "absent between " + min + " and " + max);
             return;
         }
         String text = new String(row, StandardCharsets.UTF_8);
         int number = Integer.parseInt(text.substring(0, text.indexOf(':')));
-        assertTrue(number >= least && number <= most, number + " is not between " + least + " and " + most);
+        assertTrue(number >= min && number <= max, number + " is not between " + min + " and " + max);
     }
 
     // ---- shorthand

@@ -29,12 +29,12 @@ class RocksCrashIT {
     Path directory;
 
     /** Windows are so small that one is on its way nearly all the time. */
-    private static RocksOptions options(long seed, long windowBytes) {
+    private static RocksOptions options(long seed, long memtableBytes) {
         RocksOptions small = RocksOptions.small();
         return new RocksOptions(
                 small.blockCacheBytes(),
                 small.rowCacheBytes(),
-                windowBytes,
+                memtableBytes,
                 small.backgroundJobs(),
                 0,
                 small.blockBytes(),

@@ -6,8 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import org.junit.jupiter.api.Test;
 
-class PaceTest {
-    private final Pace pace = new Pace();
+class WriteThrottleTest {
+    private final WriteThrottle pace = new WriteThrottle();
 
     @Test
     void theNextWindowFillsAsTheFrozenOneIsFlushed() {

@@ -4,47 +4,47 @@ import io.cairn.engine.rows.StorageException;
 import java.util.Arrays;
 
 /**
- * Puts entries of a {@link Table} into the order of their keys.
+ * Sorts the entries of a {@link Table} by key.
  *
- * <p>Bytes that all keys of a range have in common are skipped; then the range is sorted by the next eight bytes, which
- * are fetched once, with a radix sort that leaves out the bytes that do not differ. Keys that agree in these eight are a
- * range of their own. Comparing keys in place would cost two cache misses a comparison.
+ * <p>For each range it skips the prefix that all keys share, loads the next eight bytes of each key once, and
+ * radix-sorts on them, skipping byte positions that do not differ. Keys that are equal in those eight bytes are then
+ * sorted recursively. Comparing the keys in place would cost two cache misses per comparison.
  *
  * <p><i>Confined to one call.</i>
  */
-final class KeyOrder {
-    private static final int FEW = 48;
+final class KeySorter {
+    private static final int INSERTION_SORT_MAX = 48;
     private static final int VALUES = 256;
 
-    /** Of ranges within ranges: keys may be made so that each one loses a single key. */
+    /** Limits the recursion depth, because keys can be crafted so that each level separates only one key. */
     private static final int LEVELS_MAX = 32;
 
     private final Records records;
-    private final int[] places;
+    private final int[] addresses;
     private final int[] entries;
     private final long[] words;
     private int[] otherEntries = {};
     private long[] otherWords = {};
     private int[] counts = {};
 
-    private KeyOrder(Records records, int[] places, int[] entries) {
+    private KeySorter(Records records, int[] addresses, int[] entries) {
         this.records = records;
-        this.places = places;
+        this.addresses = addresses;
         this.entries = entries;
         this.words = new long[entries.length];
     }
 
     /**
-     * The numbers from {@code from} to before {@code to}, in the order of the keys at their places.
+     * Returns the entry numbers from {@code from} (inclusive) to {@code to} (exclusive), sorted by key.
      *
-     * @throws StorageException if a key comes twice
+     * @throws StorageException if a key occurs twice
      */
-    static int[] of(Records records, int[] places, int from, int to) {
+    static int[] of(Records records, int[] addresses, int from, int to) {
         int[] entries = new int[to - from];
         Arrays.setAll(entries, i -> from + i);
         for (int entry = from + 1; entry < to; entry++) {
-            if (records.compare(places[entry - 1], places[entry], 0) >= 0) {
-                new KeyOrder(records, places, entries).sort(0, entries.length, 0, 0);
+            if (records.compare(addresses[entry - 1], addresses[entry], 0) >= 0) {
+                new KeySorter(records, addresses, entries).sort(0, entries.length, 0, 0);
                 break;
             }
         }
@@ -54,15 +54,15 @@ final class KeyOrder {
     private void sort(int from, int to, int knownCommon, int level) {
         int depth = knownCommon + common(from, to, knownCommon);
         for (int i = from; i < to; i++) {
-            words[i] = records.word(places[entries[i]], depth);
+            words[i] = records.word(addresses[entries[i]], depth);
         }
-        if (to - from <= FEW) {
-            insert(from, to);
+        if (to - from <= INSERTION_SORT_MAX) {
+            insertionSort(from, to);
         } else {
-            radix(from, to);
+            radixSort(from, to);
         }
         if (words[from] == words[to - 1] || level == LEVELS_MAX) {
-            compareAll(from, to, depth); // keys that end here stand among keys that go on with zeros
+            compareAll(from, to, depth); // padding makes a short key look like one that continues with zeros
             return;
         }
         int first = from;
@@ -76,14 +76,14 @@ final class KeyOrder {
         }
     }
 
-    /** Number of bytes from {@code depth} on in which all keys agree, as far as the first one goes. */
+    /** The length of the prefix, from {@code depth} onwards, that all keys share; at most the rest of the first key. */
     private int common(int from, int to, int depth) {
-        int first = places[entries[from]];
+        int first = addresses[entries[from]];
         int common = Math.max(0, records.keyLength(first) - depth);
         for (int i = from + 1; i < to && common > 0; i++) {
-            int place = places[entries[i]];
+            int address = addresses[entries[i]];
             for (int at = 0; at < common; at += Long.BYTES) {
-                long difference = records.word(first, depth + at) ^ records.word(place, depth + at);
+                long difference = records.word(first, depth + at) ^ records.word(address, depth + at);
                 if (difference != 0) {
                     common = Math.min(common, at + Long.numberOfLeadingZeros(difference) / Byte.SIZE);
                 }
@@ -92,7 +92,7 @@ final class KeyOrder {
         return common;
     }
 
-    private void insert(int from, int to) {
+    private void insertionSort(int from, int to) {
         for (int i = from + 1; i < to; i++) {
             long word = words[i];
             int entry = entries[i];
@@ -106,7 +106,7 @@ final class KeyOrder {
         }
     }
 
-    private void radix(int from, int to) {
+    private void radixSort(int from, int to) {
         if (counts.length == 0) {
             counts = new int[VALUES];
             otherEntries = new int[entries.length];
@@ -116,21 +116,21 @@ final class KeyOrder {
         for (int i = from; i < to; i++) {
             differing |= words[i] ^ words[from];
         }
-        boolean isAside = false;
+        boolean isInScratch = false;
         for (int shift = 0; shift < Long.SIZE; shift += Byte.SIZE) {
             if ((differing >>> shift & 0xFF) != 0) {
-                spread(from, to, shift, isAside);
-                isAside = !isAside;
+                radixPass(from, to, shift, isInScratch);
+                isInScratch = !isInScratch;
             }
         }
-        if (isAside) {
+        if (isInScratch) {
             System.arraycopy(otherWords, from, words, from, to - from);
             System.arraycopy(otherEntries, from, entries, from, to - from);
         }
     }
 
-    /** Moves a range aside or back, in the order of one byte of its words. */
-    private void spread(int from, int to, int shift, boolean back) {
+    /** One radix pass: moves a range to or from the scratch arrays, ordered by one byte of its words. */
+    private void radixPass(int from, int to, int shift, boolean back) {
         long[] fromWords = back ? otherWords : words;
         long[] toWords = back ? words : otherWords;
         int[] fromEntries = back ? otherEntries : entries;
@@ -156,9 +156,9 @@ final class KeyOrder {
         Integer[] sorted = new Integer[to - from];
         Arrays.setAll(sorted, i -> entries[from + i]);
         Arrays.sort(sorted, (left, right) -> {
-            int order = records.compare(places[left], places[right], depth);
+            int order = records.compare(addresses[left], addresses[right], depth);
             if (order == 0) {
-                throw new StorageException("a row comes twice in what is loaded: a key, or an element of a collection");
+                throw new StorageException("the loaded data contains a duplicate key or collection element");
             }
             return order;
         });

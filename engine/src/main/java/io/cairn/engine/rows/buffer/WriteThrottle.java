@@ -1,25 +1,26 @@
 package io.cairn.engine.rows.buffer;
 
 /**
- * Says when writers have to wait, so that they wait often and shortly, not seldom and long.
+ * Decides when writers must stall, so that stalls are frequent and short rather than rare and long.
  *
  * <ul>
- *   <li>While a window is flushed the next one may fill as that goes on, and is half a window ahead.
- *   <li>Work that no client waits for stops a little earlier, so that it alone holds up no client.
- *   <li>While merges are behind, rows come at the rate that RocksDB names.
+ *   <li>While a memtable is being flushed, the next one may fill in step with the flush, with a head start of half a
+ *       memtable.
+ *   <li>Background writers stall slightly earlier, so that they alone never cause a client to stall.
+ *   <li>While compaction is behind, writes are limited to RocksDB's delayed write rate.
  * </ul>
  *
- * <p><i>Guarded by the lock of the buffer's writers</i>; any thread asks.
+ * <p><i>Guarded by the write buffer's writer lock</i>; the query methods may be called from any thread.
  */
-final class Pace {
-    private static final double AHEAD = 0.5;
+final class WriteThrottle {
+    private static final double HEAD_START = 0.5;
     private static final double FILL_MAX = 1.25;
-    private static final double FOR_CLIENTS = 0.125;
+    private static final double CLIENT_RESERVE = 0.125;
 
-    /** One large batch holds up others for no longer. */
+    /** The longest stall that one large batch can cause. */
     private static final long WAIT_NANOS_MAX = 1_000_000_000;
 
-    /** Writers go on a little later than they may. */
+    /** Credit for idle time, because writers resume slightly later than they are allowed to. */
     private static final long CREDIT_NANOS = 10_000_000;
 
     private double fill;
@@ -30,7 +31,7 @@ final class Pace {
     private volatile boolean isNearlyFull;
     private volatile boolean isLimited;
     private volatile long notBeforeNanos;
-    private long stalledNanos; // read without the lock, for figures
+    private long stalledNanos; // read without the lock, for statistics
 
     boolean isBehind() {
         return isFull || isLimited && System.nanoTime() - notBeforeNanos < 0;
@@ -40,16 +41,16 @@ final class Pace {
         return isNearlyFull || isBehind();
     }
 
-    /** For how long writers had to wait so far. */
+    /** The total time for which writers were stalled. */
     long stalledMicros() {
         return stalledNanos / 1000;
     }
 
-    /** The active window is so full, see {@link Window#fill}. */
+    /** Reports the fill level of the active memtable; see {@link Memtable#fill}. */
     void filled(double now) {
         fill = now;
-        if (isNearlyFull != fill > allowed - FOR_CLIENTS) {
-            isNearlyFull = fill > allowed - FOR_CLIENTS;
+        if (isNearlyFull != fill > allowed - CLIENT_RESERVE) {
+            isNearlyFull = fill > allowed - CLIENT_RESERVE;
         }
         if (isFull != fill > allowed) {
             long nanos = System.nanoTime();
@@ -59,13 +60,13 @@ final class Pace {
         }
     }
 
-    /** This part of the frozen window is flushed; 1 if there is none. */
+    /** Reports the fraction of the frozen memtable that is flushed, or 1 if there is no frozen memtable. */
     void flushed(double part) {
-        allowed = AHEAD + (FILL_MAX - AHEAD) * part;
+        allowed = HEAD_START + (FILL_MAX - HEAD_START) * part;
         filled(fill);
     }
 
-    /** So many bytes may be added a second from now on; 0 for any number. */
+    /** Sets the write rate limit in bytes per second; 0 means unlimited. */
     void limit(long rate) {
         if (!isLimited) {
             notBeforeNanos = System.nanoTime();

@@ -12,14 +12,15 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Batches that were written one after the other and are flushed as one: each key's newest row, and the ranges that were dropped.
+ * A memtable: consecutive batches that are flushed atomically. It holds the newest row of each key and the dropped
+ * ranges.
  *
- * <p>One thread writes at a time, any number read. <i>Thread-safe.</i>
+ * <p>Supports one writer at a time and any number of readers. <i>Thread-safe.</i>
  */
-public final class Window {
+public final class Memtable {
     private static final Family[] FAMILIES = Family.values();
 
-    /** What a row takes in the heap, to be found and to be sorted. */
+    /** The heap used per row for the hash index and for sorting. */
     private static final int ROW_BYTES = 32;
 
     final Records records;
@@ -27,26 +28,27 @@ public final class Window {
     private final Table[] tables = new Table[FAMILIES.length];
     private final List<RowRange> dropped = new ArrayList<>();
 
-    /** The last frame of the {@link Journal} that it has. */
+    /** The last {@link Journal} frame that belongs to this memtable. */
     long lastFrame;
 
-    /** One that is full with so many bytes, and is likely to have as many keys as the one before. */
-    Window(long bytesMax, @Nullable Window before) {
+    /** Creates a memtable that is full at {@code bytesMax}, sized for as many keys as the previous one. */
+    Memtable(long bytesMax, @Nullable Memtable previous) {
         this.bytesMax = bytesMax;
         this.records = new Records(bytesMax + bytesMax / 4);
-        Arrays.setAll(tables, at -> new Table(FAMILIES[at], records, before == null ? 0 : before.tables[at].size()));
+        Arrays.setAll(
+                tables, at -> new Table(FAMILIES[at], records, previous == null ? 0 : previous.tables[at].size()));
     }
 
     public Table table(Family family) {
         return tables[family.ordinal()];
     }
 
-    /** Ranges of which all rows are to be deleted, those of this window too. */
+    /** The ranges whose rows are deleted by the flush, including rows in this memtable. */
     public List<RowRange> dropped() {
         return dropped;
     }
 
-    /** What {@link WriteBuffer} is to be told at the next start if this is the last window that was flushed. */
+    /** The frame number to pass to {@link WriteBuffer} at the next start if this is the last flushed memtable. */
     public long lastFrame() {
         return lastFrame;
     }
@@ -58,17 +60,18 @@ public final class Window {
     }
 
     void drop(RowRange range) {
-        if (Arrays.compareUnsigned(range.from(), range.to()) < 0) { // RocksDB does not take others for empty ones
+        // RocksDB does not treat a reversed range as empty.
+        if (Arrays.compareUnsigned(range.from(), range.to()) < 0) {
             dropped.add(range);
-            // Under SYSTEM, whose keys stand as they are.
+            // Recorded under SYSTEM, whose keys are stored without a namespace prefix.
             byte[] from = MetaKey.of(range.family().id(), range.from());
             records.append(Family.SYSTEM, Records.RANGE, 0, from, range.to(), 0);
         }
     }
 
     /**
-     * Adds what another window's records gave when they were sealed. No row counts as new: a start may cut windows elsewhere, and then the window before
-     * this one has the row that a deletion here is meant for.
+     * Adds a journal frame during recovery. No row is marked as new: recovery may split memtables at different points,
+     * so the row that a deletion here refers to may be in the previous memtable.
      */
     void add(ByteBuffer sealed) {
         Records.visit(sealed, (family, isRange, namespace, key, row) -> {
@@ -82,7 +85,7 @@ public final class Window {
         Arrays.stream(tables).forEach(Table::publish);
     }
 
-    /** Keys of all families. */
+    /** The number of keys in all column families. */
     public int rows() {
         int rows = 0;
         for (Table table : tables) {
@@ -91,7 +94,7 @@ public final class Window {
         return rows;
     }
 
-    /** How full it is: 1 if it is to be flushed. For the writer. */
+    /** The fill level, where 1 means that a flush is due. Only the writer may call this. */
     double fill() {
         return Math.max(
                 (records.bytes() + ROW_BYTES * (double) rows()) / bytesMax,

@@ -7,56 +7,60 @@ import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A cursor over entries of a {@link Table} in the order of their keys. A row may be {@link RowChanges#DELETED}, and may change meanwhile.
+ * A cursor over sorted entries of a {@link Table}. A row may be {@link RowChanges#DELETED}, and may be updated
+ * concurrently.
  *
  * <p><i>Confined to the calling thread.</i>
  */
-public final class Run implements RowCursor {
-    /** Records that are fetched from main memory together, and how much of each. */
+public final class SortedRun implements RowCursor {
+    /** The number of records that are prefetched together, and the cache lines per record. */
     private static final int FETCHED = 32;
 
     private static final int FETCHED_LINES = 3;
 
     private final Records records;
-    private final int[] places;
+    private final int[] addresses;
     private final int[] entries;
     private int from;
     private int to;
     private int at;
     private boolean keepsRecords;
-    private int unused; // kept, so that looking is not optimised away
+    private int unused; // keeps the prefetching from being optimized away
 
-    Run(Records records, int[] places, int[] entries) {
+    SortedRun(Records records, int[] addresses, int[] entries) {
         this.records = records;
-        this.places = places;
+        this.addresses = addresses;
         this.entries = entries;
         this.to = entries.length;
     }
 
-    /** Narrows it to a range, and keeps the records until it is closed; null if it has nothing there, or the records are retired. */
+    /**
+     * Restricts the cursor to a range, and keeps the records alive until it is closed. Returns null if the range is
+     * empty or the records are retired.
+     */
     @Nullable
-    Run within(byte[] low, byte @Nullable [] high) {
+    SortedRun within(byte[] low, byte @Nullable [] high) {
         from = ceiling(low);
         if (high != null && from < to) {
-            to = records.compare(place(from), 0, high) >= 0 ? from : ceiling(high);
+            to = records.compare(address(from), 0, high) >= 0 ? from : ceiling(high);
         }
         keepsRecords = from < to && records.enter();
         return keepsRecords ? this : null;
     }
 
-    private int place(int index) {
-        int place = places[entries[index]];
-        VarHandle.acquireFence(); // the record was written before its place
-        return place;
+    private int address(int index) {
+        int address = addresses[entries[index]];
+        VarHandle.acquireFence(); // the record was written before its address
+        return address;
     }
 
-    /** Index of the first entry whose key is not below {@code key}. */
+    /** The index of the first entry whose key is at least {@code key}. */
     int ceiling(byte[] key) {
         int low = from;
         int high = to;
         while (low < high) {
             int middle = (low + high) >>> 1;
-            if (records.compare(place(middle), 0, key) < 0) {
+            if (records.compare(address(middle), 0, key) < 0) {
                 low = middle + 1;
             } else {
                 high = middle;
@@ -65,7 +69,7 @@ public final class Run implements RowCursor {
         return low;
     }
 
-    /** Number of rows. */
+    /** The number of rows. */
     public int size() {
         return to - from;
     }
@@ -88,7 +92,7 @@ public final class Run implements RowCursor {
     @Override
     public void seekForPrev(byte[] key) {
         seek(key);
-        if (!valid() || records.compare(place(at), 0, key) != 0) {
+        if (!valid() || records.compare(address(at), 0, key) != 0) {
             at--;
         }
     }
@@ -102,7 +106,7 @@ public final class Run implements RowCursor {
     public void next() {
         if ((++at - from) % FETCHED == 0) {
             for (int i = at; i < Math.min(to, at + FETCHED); i++) {
-                unused += records.touch(places[entries[i]], FETCHED_LINES);
+                unused += records.touch(addresses[entries[i]], FETCHED_LINES);
             }
         }
     }
@@ -114,39 +118,39 @@ public final class Run implements RowCursor {
 
     @Override
     public byte[] key() {
-        return records.key(place(at));
+        return records.key(address(at));
     }
 
     @Override
     public byte[] value() {
-        return records.row(place(at));
+        return records.row(address(at));
     }
 
-    /** Length of the row; negative if it is deleted. */
+    /** The length of the row, or a negative number for a deletion. */
     @Override
     public int valueBytes() {
-        return records.rowLength(place(at));
+        return records.rowLength(address(at));
     }
 
     public int keyBytes() {
-        return records.keyLength(place(at));
+        return records.keyLength(address(at));
     }
 
-    /** Whether what is behind the table never had a row of the key. */
+    /** Whether no older layer has a row for the current key. */
     public boolean isNew() {
-        return records.isNew(place(at));
+        return records.isNew(address(at));
     }
 
-    /** Makes two buffers hold the key and the row, where nothing is written any more. */
+    /** Copies the current key and row into two buffers. Valid only once the table is no longer written. */
     public void copyTo(ByteBuffer key, ByteBuffer row) {
-        records.copy(place(at), key, row);
+        records.copy(address(at), key, row);
     }
 
     @Override
     public void close() {
         if (keepsRecords) {
             keepsRecords = false;
-            to = from; // others may have the memory from now on
+            to = from; // the memory may be reused from now on
             records.leave();
         }
     }

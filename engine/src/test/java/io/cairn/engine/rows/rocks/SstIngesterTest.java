@@ -33,7 +33,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.rocksdb.LiveFileMetaData;
 
 /** A window comes to RocksDB whole or not at all, at whichever step its way ends. A folder in the place of a file makes a step fail. */
-class SortedFilesTest {
+class SstIngesterTest {
     private static final int ROWS = 1000;
     private static final byte[] STATE = {1};
     private static final List<Family> LARGE = List.of(Family.ROWS, Family.SCORES);
@@ -68,33 +68,34 @@ class SortedFilesTest {
         return ByteBuffer.allocate(4).putInt(number).array();
     }
 
-    private static byte[] row(int window) {
+    private static byte[] row(int memtable) {
         byte[] row = new byte[100];
-        Arrays.fill(row, (byte) window);
+        Arrays.fill(row, (byte) memtable);
         return row;
     }
 
     /** Each window deletes the row of its number. */
-    private void write(int window) {
+    private void write(int memtable) {
         RowBatch batch = store.newBatch();
         for (Family family : LARGE) {
             for (int i = 0; i < ROWS; i++) {
-                batch.put(family, key(i), row(window));
+                batch.put(family, key(i), row(memtable));
             }
-            batch.delete(family, key(window));
+            batch.delete(family, key(memtable));
         }
-        batch.put(Family.EXPIRES, STATE, row(window));
-        batch.put(Family.SYSTEM, STATE, row(window));
+        batch.put(Family.EXPIRES, STATE, row(memtable));
+        batch.put(Family.SYSTEM, STATE, row(memtable));
         store.write(batch);
     }
 
-    private static void requireWindow(int window, RowView view) {
-        assertArrayEquals(row(window), view.get(Family.SYSTEM, STATE, ReadOptions.DISK_ONCE));
-        assertArrayEquals(row(window), view.get(Family.EXPIRES, STATE, ReadOptions.DISK_ONCE));
+    private static void requireWindow(int memtable, RowView view) {
+        assertArrayEquals(row(memtable), view.get(Family.SYSTEM, STATE, ReadOptions.DISK_ONCE));
+        assertArrayEquals(row(memtable), view.get(Family.EXPIRES, STATE, ReadOptions.DISK_ONCE));
         assertEquals(1, RowStoreContract.count(view, Family.SYSTEM));
         for (Family family : LARGE) {
             for (int i = 0; i < ROWS; i++) {
-                assertArrayEquals(i == window ? null : row(window), view.get(family, key(i), ReadOptions.DISK_ONCE));
+                assertArrayEquals(
+                        i == memtable ? null : row(memtable), view.get(family, key(i), ReadOptions.DISK_ONCE));
             }
             assertEquals(ROWS - 1, RowStoreContract.count(view, family));
         }
@@ -119,7 +120,7 @@ class SortedFilesTest {
     /** The first file, the second; then none is taken in, or one. */
     @ParameterizedTest
     @CsvSource({"window-rows.sst, 1", "window-scores.sst, 1", "run-3.sst, 2", "run-4.sst, 2"})
-    void aStartAndACopyFindAWholeWindow(String file, int window) throws IOException {
+    void aStartAndACopyFindAWholeWindow(String file, int memtable) throws IOException {
         failAt(file);
         requireWindow(2, store);
         Path copy = directory.resolve("copy");
@@ -127,7 +128,7 @@ class SortedFilesTest {
         store.close();
         for (Path where : List.of(copy, rows, rows)) {
             store = open(where);
-            requireWindow(window, store);
+            requireWindow(memtable, store);
             assertEquals(List.of(), leftovers(where));
             store.close();
         }
@@ -155,8 +156,8 @@ class SortedFilesTest {
     void checkpointsHaveWholeWindowsWhileOthersAreFlushed() throws InterruptedException {
         AtomicBoolean ends = new AtomicBoolean();
         Thread writer = new Thread(() -> {
-            for (int window = 3; !ends.get(); window++) {
-                write(window % 100);
+            for (int memtable = 3; !ends.get(); memtable++) {
+                write(memtable % 100);
                 store.flush();
             }
         });

@@ -8,15 +8,15 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 /** When memory is worth asking. */
-class MemoryOddsTest {
-    private final MemoryOdds odds = new MemoryOdds();
+class CacheHitEstimatorTest {
+    private final CacheHitEstimator odds = new CacheHitEstimator();
 
     private long asked(int times, boolean knows) {
         return IntStream.range(0, times)
                 .filter(i -> {
-                    boolean asks = odds.areGood();
+                    boolean asks = odds.shouldTry();
                     if (asks) {
-                        odds.learn(knows);
+                        odds.recordResult(knows);
                     }
                     return asks;
                 })
@@ -36,7 +36,9 @@ class MemoryOddsTest {
     void oneRowInTenIsWorthIt() {
         asked(10_000, false);
         Random chance = new Random(1);
-        IntStream.range(0, 100_000).filter(i -> odds.areGood()).forEach(i -> odds.learn(chance.nextInt(10) == 0));
-        assertTrue(IntStream.range(0, 15).allMatch(i -> odds.areGood()));
+        IntStream.range(0, 100_000)
+                .filter(i -> odds.shouldTry())
+                .forEach(i -> odds.recordResult(chance.nextInt(10) == 0));
+        assertTrue(IntStream.range(0, 15).allMatch(i -> odds.shouldTry()));
     }
 }

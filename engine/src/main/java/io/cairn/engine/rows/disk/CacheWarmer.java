@@ -21,29 +21,31 @@ import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Brings rows back into their caches when the store has been opened: those of all keys, then those of each set, hash and sorted set. To read them in
- * the order of their keys takes a tenth of what it costs to look for each one when somebody asks for it, and afterwards memory also knows what is not
- * there. At first nearly everybody waits for rows, so it goes as fast as it can; later it leaves the processors to others for most of the time.
+ * Warms the row caches after the store is opened: first with all keys, then with the elements of each set, hash and
+ * sorted set. A sequential scan costs a tenth of the equivalent point lookups, and afterwards the caches can also prove
+ * that a row is absent. It runs at full speed at first, while most requests miss the cache, and later pauses to leave
+ * most of the CPU time to other threads.
  *
- * <p>Rows are added between two commits, with what the write buffer has of them by then. Nothing depends on it.
+ * <p>Rows are added between commits, updated with any newer version from the write buffer. Correctness does not depend
+ * on this class.
  *
  * <p><i>Confined to the {@code cache-refill} thread.</i>
  */
-final class Refill {
-    /** Commits wait while so many are put into the cache. */
-    private static final int ROWS_AT_ONCE = 256;
+final class CacheWarmer {
+    /** The number of rows added to the cache at a time, while commits are blocked. */
+    private static final int BATCH_ROWS = 256;
 
     private static final int COLLECTIONS_MAX = 1 << 16;
 
-    /** Stands for a row that no cache takes: together such rows could take more than the heap. */
+    /** A placeholder for rows that are too long to cache. Loading them could exhaust the heap. */
     private static final byte[] TOO_LONG = new byte[RowCache.TOO_LONG];
 
-    private static final long HURRY_NANOS = TimeUnit.SECONDS.toNanos(20);
+    private static final long FULL_SPEED_NANOS = TimeUnit.SECONDS.toNanos(20);
     private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
 
     /**
-     * Rows of write buffer and RocksDB, behind all caches: those hear of a commit one after the other, so one may still lack a row that the cache
-     * which is filled has passed over.
+     * Reads from the write buffer and RocksDB, bypassing all caches. Caches are notified of a commit one after another,
+     * so another cache may still lack a row that the cache being filled has already skipped.
      */
     @FunctionalInterface
     interface Stored {
@@ -54,16 +56,16 @@ final class Refill {
     private final WriteBuffer buffer;
     private final Lock writing;
     private final Set<Long> versions = new TreeSet<>();
-    private final long begunNanos = System.nanoTime();
+    private final long startNanos = System.nanoTime();
 
-    /** @param writing is held by each commit */
-    Refill(Stored store, WriteBuffer buffer, Lock writing) {
+    /** @param writing the lock that every commit holds */
+    CacheWarmer(Stored store, WriteBuffer buffer, Lock writing) {
         this.store = store;
         this.buffer = buffer;
         this.writing = writing;
     }
 
-    /** Fills the cache of keys, and tells the filter of them; returns whether that were all. */
+    /** Fills the key cache and the key filter, and returns whether they received all keys. */
     boolean keys(RowCache cache, KeyFilter filter, ToLongFunction<byte[]> versionOfElements) {
         return fill(Family.META, new byte[0], null, rows -> {
             for (RowCache.Row each : rows) {
@@ -78,7 +80,7 @@ final class Refill {
         });
     }
 
-    /** Fills the cache of elements with the collections of those keys, as far as it has room. */
+    /** Fills the element cache with the collections found by {@link #keys}, until it is full. */
     void elements(RowCache cache) {
         for (long version : versions) {
             if (!cache.complete(version, () -> fill(Family.ROWS, start(version), start(version + 1), cache::refill))) {
@@ -91,9 +93,9 @@ final class Refill {
         return ByteBuffer.allocate(Long.BYTES).putLong(version).array();
     }
 
-    /** Returns whether all rows of a range were taken. */
+    /** Adds the rows of a range to a cache, and returns whether it accepted all of them. */
     private boolean fill(Family family, byte[] from, byte @Nullable [] to, Predicate<List<RowCache.Row>> cache) {
-        List<RowCache.Row> rows = new ArrayList<>(ROWS_AT_ONCE);
+        List<RowCache.Row> rows = new ArrayList<>(BATCH_ROWS);
         for (byte[] next = from; next != null; ) {
             long flushed = buffer.flushedFrame();
             try (RowCursor stored = store.cursor(family, next, to)) {
@@ -104,7 +106,7 @@ final class Refill {
                     try {
                         rows.replaceAll(row -> newest(family, row));
                         if (buffer.flushedFrame() != flushed) {
-                            break; // rows that are newer than the cursor's may have left the buffer
+                            break; // reopen the cursor: newer rows may have been flushed out of the buffer
                         }
                         if (buffer.isClosed() || !cache.test(rows)) {
                             return false;
@@ -113,8 +115,8 @@ final class Refill {
                         writing.unlock();
                     }
                     next = stored.valid() ? stored.key() : null;
-                    if (System.nanoTime() - begunNanos > HURRY_NANOS) {
-                        LockSupport.parkNanos(this, PAUSE_NANOS * rows.size() / ROWS_AT_ONCE);
+                    if (System.nanoTime() - startNanos > FULL_SPEED_NANOS) {
+                        LockSupport.parkNanos(this, PAUSE_NANOS * rows.size() / BATCH_ROWS);
                     }
                 }
             }
@@ -122,9 +124,9 @@ final class Refill {
         return true;
     }
 
-    /** Reads the next few rows. */
+    /** Reads the next batch of rows. */
     private static void read(Family family, RowCursor rows, List<RowCache.Row> into) {
-        for (into.clear(); rows.valid() && into.size() < ROWS_AT_ONCE; rows.next()) {
+        for (into.clear(); rows.valid() && into.size() < BATCH_ROWS; rows.next()) {
             byte[] full = rows.key();
             int namespace = family == Family.META ? MetaKey.namespace(full) : 0;
             byte[] key = family == Family.META ? MetaKey.name(full) : full;

@@ -1,0 +1,343 @@
+package io.cairn.engine.rows.rocks;
+
+import io.cairn.engine.rows.CorruptStoreException;
+import io.cairn.engine.rows.Family;
+import io.cairn.engine.rows.ReadOptions;
+import io.cairn.engine.rows.RowCursor;
+import io.cairn.engine.rows.RowRange;
+import io.cairn.engine.rows.WouldBlockException;
+import io.cairn.engine.rows.buffer.Memtable;
+import io.cairn.engine.rows.buffer.SortedRun;
+import io.cairn.engine.rows.buffer.Table;
+import io.cairn.engine.rows.buffer.WriteBuffer;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.DoubleConsumer;
+import org.rocksdb.ColumnFamilyHandle;
+import org.rocksdb.EnvOptions;
+import org.rocksdb.IngestExternalFileOptions;
+import org.rocksdb.Options;
+import org.rocksdb.RocksDBException;
+import org.rocksdb.SstFileWriter;
+import org.rocksdb.WriteBatch;
+
+/**
+ * Writes all rows to RocksDB, normally by creating SST files and ingesting them. Column families with too few rows for
+ * a file, and rows that are too long for a block, go through RocksDB's memtable, which is flushed immediately.
+ *
+ * <p>RocksDB ingests into one column family at a time, but a {@link Memtable} must be flushed atomically:
+ *
+ * <ol>
+ *   <li>Write and sync a file {@code memtable-FAMILY.sst} for each column family with many rows.
+ *   <li>Write and flush one batch with the dropped ranges, all remaining rows, and an <i>intent record</i> that names
+ *       those files. From this point the memtable is durable.
+ *   <li>Ingest hard links to the files.
+ *   <li>Durably delete the intent record, and then delete the files.
+ * </ol>
+ *
+ * <p>If the intent record exists at startup, the flush resumes at step 3 before anything is read. Ingesting a file
+ * twice is harmless, because no later memtable has been flushed.
+ *
+ * <pre>
+ *   SYSTEM   FF 'n' 00*7   intent record: the id of each column family that has a file
+ *            FF FF 'f'     last flushed journal frame (8 bytes)
+ * </pre>
+ *
+ * <p>Releases that do not know the intent record reject a store that has one, because they expect two such keys or
+ * none.
+ *
+ * <p>Only one memtable is flushed at a time. <i>Thread-safe.</i>
+ */
+public final class SstIngester {
+    private static final byte[] INTENT = {-1, 'n', 0, 0, 0, 0, 0, 0, 0};
+    private static final byte[] FLUSHED = {-1, -1, 'f'};
+    private static final String FLUSH_PREFIX = "window-";
+    private static final String INGEST_PREFIX = "run-";
+
+    /**
+     * A column family with less than 1/16 of a memtable gets no file, because RocksDB might never compact one so small.
+     */
+    private static final int FILE_SHARE = 16;
+
+    private static final int PROGRESS_STEPS = 64;
+
+    /** The fraction of a flush's time that is spent writing files; the rest is spent syncing. */
+    private static final double WRITING_PART = 0.8;
+
+    private final RocksDatabase database;
+    private final RocksWriter writer;
+    private final Path directory;
+    private final AtomicLong numbers = new AtomicLong();
+    private final AtomicLong writtenBytes = new AtomicLong();
+
+    /**
+     * The column families whose files for the current flush are complete. The intent record may already name them, so a
+     * retry must not rewrite them.
+     */
+    private final Set<Family> completeFiles = EnumSet.noneOf(Family.class);
+
+    /** Completes a flush that a crash interrupted, and deletes other files that were never ingested. */
+    public SstIngester(RocksDatabase database, RocksWriter writer, Path directory) {
+        this.database = database;
+        this.writer = writer;
+        this.directory = directory;
+        byte[] intent = database.get(Family.SYSTEM, INTENT, ReadOptions.DISK);
+        for (int i = 0; intent != null && i < intent.length; i++) {
+            Family family = Family.values()[intent[i]];
+            if (!Files.exists(flushFile(family))) {
+                throw new CorruptStoreException("row store " + directory + " is missing the file "
+                        + flushFile(family).getFileName() + CorruptStoreException.ADVICE);
+            }
+            completeFiles.add(family);
+        }
+        database.work("finish a flush", db -> {
+            RocksDirectory.delete(directory, INGEST_PREFIX + "*");
+            ingestFlushFiles();
+            RocksDirectory.delete(directory, FLUSH_PREFIX + "*");
+        });
+    }
+
+    /** The {@link Memtable#lastFrame} of the last flushed memtable, or 0 if there is none. */
+    public long flushedFrame() {
+        byte[] row = database.get(Family.SYSTEM, FLUSHED, ReadOptions.DISK);
+        return row == null ? 0 : ByteBuffer.wrap(row).getLong();
+    }
+
+    /** The total size of all files written so far. */
+    public long writtenBytes() {
+        return writtenBytes.get();
+    }
+
+    /** RocksDB's delayed write rate in bytes per second while compaction is behind, otherwise 0. */
+    public long bytesPerSecond() {
+        return database.property(Family.SYSTEM, "rocksdb.actual-delayed-write-rate");
+    }
+
+    // ---- memtable flushes
+
+    /** See {@link WriteBuffer.Target#flush}. */
+    public void flush(Memtable memtable, DoubleConsumer progress) {
+        long bytes = 0;
+        for (Family family : Family.values()) {
+            bytes += completeFiles.contains(family) ? 0 : memtable.table(family).bytes();
+        }
+        writer.requireSpace("write rows", bytes);
+        Progress done = new Progress(progress, memtable.rows());
+        database.work("write rows", db -> {
+            try (WriteBatch batch = new WriteBatch()) {
+                for (RowRange range : memtable.dropped()) {
+                    batch.deleteRange(database.handle(range.family()), range.from(), range.to());
+                }
+                for (Family family : Family.values()) {
+                    write(memtable.table(family), memtable.dropped(), batch, done);
+                }
+                ColumnFamilyHandle system = database.handle(Family.SYSTEM);
+                batch.put(
+                        system,
+                        FLUSHED,
+                        ByteBuffer.allocate(Long.BYTES)
+                                .putLong(memtable.lastFrame())
+                                .array());
+                if (!completeFiles.isEmpty()) {
+                    RocksWriter.sync(directory);
+                    ByteBuffer intent = ByteBuffer.allocate(completeFiles.size());
+                    completeFiles.forEach(family -> intent.put((byte) family.id()));
+                    batch.put(system, INTENT, intent.array());
+                }
+                writer.write(batch);
+            }
+            writer.flush();
+            ingestFlushFiles();
+        });
+    }
+
+    private void write(Table table, List<RowRange> dropped, WriteBatch batch, Progress done)
+            throws RocksDBException, IOException {
+        Family family = table.family();
+        SortedRun rows = table.sorted(dropped);
+        double bytes = (double) table.bytes() * rows.size() / Math.max(1, table.size());
+        if (bytes * FILE_SHARE < database.tuning().options().writeBufferBytes()) {
+            put(family, rows, 0, batch);
+        } else if (completeFiles.contains(family)) {
+            put(family, rows, database.tuning().longRowBytes(family), batch);
+        } else if (write(family, rows, flushFile(family), batch, done)) {
+            completeFiles.add(family);
+        }
+    }
+
+    private void ingestFlushFiles() throws RocksDBException, IOException {
+        if (completeFiles.isEmpty()) {
+            return;
+        }
+        for (Family family : completeFiles) {
+            ingest(family, Files.createLink(nextFile(), flushFile(family)));
+        }
+        try (WriteBatch batch = new WriteBatch()) {
+            batch.delete(database.handle(Family.SYSTEM), INTENT);
+            writer.write(batch);
+        }
+        writer.flush();
+        completeFiles.clear();
+        RocksDirectory.delete(directory, FLUSH_PREFIX + "*");
+    }
+
+    /**
+     * Links the files of an incomplete flush into a copy of the store, whose intent record may name them. No flush may
+     * run concurrently.
+     */
+    public void linkUnfinished(Path to) {
+        database.work("link its files", db -> {
+            for (Family family : completeFiles) {
+                Files.createLink(to.resolve(flushFile(family).getFileName()), flushFile(family));
+            }
+            RocksWriter.sync(to);
+        });
+    }
+
+    private Path flushFile(Family family) {
+        return directory.resolve(FLUSH_PREFIX + family.columnFamily() + ".sst");
+    }
+
+    // ---- rows that are not yet read
+
+    /** Adds the rows of a table to the store durably, but not atomically. */
+    public void add(Table table) {
+        writer.requireSpace("write an SST file", table.bytes());
+        database.work("write an SST file", db -> {
+            Path file = nextFile();
+            try (WriteBatch batch = new WriteBatch()) {
+                if (write(
+                        table.family(), table.sorted(List.of()), file, batch, new Progress(part -> {}, table.size()))) {
+                    ingest(table.family(), file);
+                }
+                if (batch.count() > 0) {
+                    writer.write(batch);
+                    writer.flush();
+                }
+            }
+        });
+    }
+
+    private Path nextFile() {
+        return directory.resolve(INGEST_PREFIX + numbers.incrementAndGet() + ".sst");
+    }
+
+    /** Ingests a file by moving it into the database. The file is removed even on failure. */
+    private void ingest(Family family, Path file) throws RocksDBException, IOException {
+        try (IngestExternalFileOptions moving =
+                new IngestExternalFileOptions().setMoveFiles(true).setWriteGlobalSeqno(false)) {
+            database.db().ingestExternalFile(database.handle(family), List.of(file.toString()), moving);
+        } finally {
+            Files.deleteIfExists(file);
+        }
+    }
+
+    // ---- files and batches
+
+    /**
+     * Writes rows to a synced SST file, and long rows to the batch. Returns false, and creates no file, if it would be
+     * empty.
+     */
+    private boolean write(Family family, SortedRun rows, Path file, WriteBatch batch, Progress done)
+            throws RocksDBException, IOException {
+        Files.deleteIfExists(file); // RocksDB may hold a hard link to it, so it must not be overwritten
+        boolean isBottommost = isBottommost(family, rows);
+        long longBytes = database.tuning().longRowBytes(family);
+        RocksDatabase.Buffers buffers = RocksDatabase.BUFFERS.get();
+        boolean any = false;
+        boolean isComplete = false;
+        try (EnvOptions environment = new EnvOptions(database.tuning().databaseOptions());
+                Options options = database.tuning().fileOptions(family, isBottommost);
+                SstFileWriter out = new SstFileWriter(environment, options)) {
+            out.open(file.toString());
+            for (rows.seekToFirst(); rows.valid(); rows.next(), done.next()) {
+                int length = rows.valueBytes();
+                if (length >= longBytes) {
+                    batch.put(database.handle(family), rows.key(), rows.value());
+                } else if (length >= 0 || !isBottommost && !rows.isNew()) {
+                    put(rows, length, buffers.directKey, buffers.directValue, out);
+                    any = true;
+                }
+            }
+            if (any) {
+                out.finish();
+                writtenBytes.addAndGet(Files.size(file));
+            }
+            isComplete = any;
+        } finally {
+            if (!isComplete) {
+                Files.deleteIfExists(file);
+            }
+        }
+        return any;
+    }
+
+    private static void put(SortedRun rows, int length, ByteBuffer key, ByteBuffer row, SstFileWriter out)
+            throws RocksDBException {
+        if (length < 0) {
+            out.delete(rows.key());
+        } else if (length > row.capacity() || rows.keyBytes() > key.capacity()) {
+            out.put(rows.key(), rows.value());
+        } else {
+            rows.copyTo(key, row);
+            out.put(key, row);
+        }
+    }
+
+    /**
+     * Whether the store has no rows in the key range of these rows. Such a file may go to the bottommost level and
+     * never be compacted, so it is compressed and omits tombstones.
+     */
+    private boolean isBottommost(Family family, SortedRun rows) {
+        rows.seekToLast();
+        byte[] last = rows.key();
+        rows.seekToFirst();
+        byte[] end = Arrays.copyOf(last, last.length + 1);
+        try (RowCursor stored =
+                database.cursor(family, rows.key(), end, ReadOptions.DISK_ONCE, RocksDatabase.SKIPPED_MAX)) {
+            stored.seekToFirst();
+            return !stored.valid();
+        } catch (WouldBlockException e) {
+            return false; // the range holds many tombstones
+        }
+    }
+
+    /** Puts the rows of at least {@code minBytes} bytes into a batch. With 0, deletions are included. */
+    private void put(Family family, SortedRun rows, long minBytes, WriteBatch batch) throws RocksDBException {
+        ColumnFamilyHandle handle = database.handle(family);
+        for (rows.seekToFirst(); rows.valid(); rows.next()) {
+            if (rows.valueBytes() >= minBytes) {
+                batch.put(handle, rows.key(), rows.value());
+            } else if (minBytes == 0 && !rows.isNew()) {
+                batch.delete(handle, rows.key());
+            }
+        }
+    }
+
+    /** Counts rows and periodically reports progress. */
+    private static final class Progress {
+        private final DoubleConsumer listener;
+        private final int rows;
+        private int count;
+        private int nextReport;
+
+        Progress(DoubleConsumer listener, int rows) {
+            this.listener = listener;
+            this.rows = rows;
+        }
+
+        void next() {
+            if (++count >= nextReport) {
+                nextReport = count + rows / PROGRESS_STEPS;
+                listener.accept(WRITING_PART * count / rows);
+            }
+        }
+    }
+}
