@@ -21,16 +21,16 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * RDB files on disk.
+ * Saves and loads RDB files.
  *
- * <p>A file is written under the name {@code temp-<pid>.rdb}, synced, renamed over the old one, and the directory synced:
- * under the final name there is at all times either the old file or the whole new one. A process saves one file of a
- * directory at a time.
+ * <p>A file is written as {@code temp-<pid>.rdb}, synced and renamed over the old one, and then the directory is
+ * synced. The final name therefore always refers to either the old file or the complete new one. A process may save
+ * only one file per directory at a time.
  *
  * <p><i>Thread-safe.</i>
  */
 public final class RdbFile {
-    /** Written bytes are pushed to the disk in steps, so that the sync at the end does not hold up everything else. */
+    /** The file is synced incrementally, so that one large final sync does not stall other I/O. */
     private static final long SYNC_STEP_BYTES = 32L << 20;
 
     private static final Pattern TEMPORARY = Pattern.compile("temp-([0-9]{1,18})\\.rdb");
@@ -38,32 +38,32 @@ public final class RdbFile {
     private RdbFile() {}
 
     /**
-     * What goes into a file.
+     * Produces the content of a file.
      *
      * <p><i>Confined to the saving thread.</i>
      */
     @FunctionalInterface
     public interface Content {
-        /** Writes databases and keys; header and end are written around it. */
+        /** Writes the databases and keys. The caller writes the header and the trailer. */
         void write(RdbWriter writer) throws IOException;
     }
 
     /**
-     * What a load has read.
+     * The result of a load.
      *
      * <p><i>Immutable.</i>
      *
      * @param version RDB version of the file
-     * @param bytes length of the RDB
-     * @param keys keys handed to the sink
-     * @param emptyKeys keys left out because their collection was empty
-     * @param trailingBytes bytes of the file behind the RDB, which belong to something else
+     * @param bytes length of the RDB data
+     * @param keys number of keys passed to the sink
+     * @param emptyKeys number of keys skipped because their collection was empty
+     * @param trailingBytes number of bytes in the file after the RDB data
      */
     public record Loaded(int version, long bytes, long keys, long emptyKeys, long trailingBytes) {}
 
     /**
-     * Writes a new file and puts it in the place of an older one; returns its length. If it fails, the older one stays as
-     * it was and nothing else is left behind.
+     * Writes a new file, atomically replaces the old one, and returns the new length. If writing fails, the old file is
+     * unchanged and the temporary file is deleted.
      */
     public static long save(Path directory, String name, RdbHeader header, RdbWriteOptions options, Content content)
             throws IOException {
@@ -111,7 +111,7 @@ public final class RdbFile {
         }
     }
 
-    /** Deletes what processes that are no more have left of {@link #save}. */
+    /** Deletes temporary files that {@link #save} left behind in processes that no longer run. */
     public static void deleteUnfinished(Path directory) throws IOException {
         long own = ProcessHandle.current().pid();
         try (Stream<Path> files = Files.list(directory)) {
@@ -136,15 +136,15 @@ public final class RdbFile {
     }
 
     /**
-     * Reads a file. Bytes behind the RDB are counted but not looked at.
+     * Loads a file. Bytes after the RDB data are counted but not read.
      *
-     * @throws RdbException if the file cannot be loaded; the sink may have got keys by then
+     * @throws RdbException if the file cannot be loaded; the sink may already have received keys
      */
     public static Loaded load(Path file, EntrySink sink, RdbEvents events, RdbReadOptions options) throws IOException {
         return load(file, sink, events, options, 0, -1);
     }
 
-    /** The same from a position on that was told before, see {@link RdbReader#goOn}. */
+    /** Resumes loading at a position that was reported earlier; see {@link RdbReader#goOn}. */
     public static Loaded load(
             Path file, EntrySink sink, RdbEvents events, RdbReadOptions options, long position, int selectedDb)
             throws IOException {

@@ -11,16 +11,16 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * Looks at RDB files from the command line: {@code digest FILE...} prints what each comes to, {@code diff LEFT RIGHT} names
- * the keys that differ.
+ * A command-line tool for RDB files: {@code digest FILE...} prints the digest of each file, and {@code diff LEFT RIGHT}
+ * lists the keys that differ.
  *
- * <p>Exit status: 0 all read (and equal), 1 different, 2 not read or called wrongly.
+ * <p>Exit status: 0 on success (for diff, if the files are equal), 1 if they differ, 2 on a read or usage error.
  *
  * <p><i>Thread-safe.</i>
  */
 public final class RdbTool {
     private static final int MAX_LINES = 100;
-    /** Files of servers with more databases than usual are to be looked at, too. */
+    /** Accepts files from servers with any number of databases. */
     private static final RdbReadOptions OPTIONS = RdbReadOptions.DEFAULT.withDatabases(Integer.MAX_VALUE);
 
     private RdbTool() {}

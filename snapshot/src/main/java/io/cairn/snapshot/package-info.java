@@ -1,8 +1,8 @@
 /**
- * The RDB format in both directions: {@link io.cairn.snapshot.RdbFile} keeps it in files, {@code rdb} is the codec, and
- * {@code digest} compares what went in with what came out.
+ * Reads and writes the RDB format. {@link io.cairn.snapshot.RdbFile} saves and loads files, {@code rdb} is the codec,
+ * and {@code digest} compares datasets.
  *
- * <p>What a snapshot is for (a replica, SAVE, DUMP) is unknown here.
+ * <p>This module does not know what a snapshot is used for (a full resync, SAVE or DUMP).
  */
 @NullMarked
 package io.cairn.snapshot;

@@ -9,10 +9,10 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Compares two keyspaces and names the keys that differ.
+ * Compares two keyspaces and lists the keys that differ.
  *
- * <p>Fill {@link #left} and {@link #right}, in any order, then ask {@link #differences}. Keeps about 150 bytes a key and
- * side, with no values; for keyspaces too large for that there is {@link DumpDigest}.
+ * <p>Fill {@link #left} and {@link #right} in any order, then call {@link #differences}. It keeps about 150 bytes per
+ * key and side, and no values. Use {@link DumpDigest} for keyspaces that are too large for that.
  *
  * <p><i>Confined to the calling thread.</i>
  */
@@ -46,22 +46,22 @@ public final class DumpDiff {
         void key(int db, byte[] key, ValueType type, long expireAtMillis, long elements, Fingerprint digest) {
             State state = new State(type, expireAtMillis, elements, digest.high(), digest.low());
             if (keys.put(new Name(db, key), state) != null) {
-                throw new IllegalArgumentException("key comes twice: " + new Name(db, key));
+                throw new IllegalArgumentException("duplicate key: " + new Name(db, key));
             }
         }
     }
 
-    /** Takes the keys of one side. */
+    /** The sink for the keys of the left side. */
     public EntrySink left() {
         return left;
     }
 
-    /** Takes the keys of the other side. */
+    /** The sink for the keys of the right side. */
     public EntrySink right() {
         return right;
     }
 
-    /** One line for each of the first {@code limit} keys that differ; none if the sides are equal. */
+    /** One line for each of the first {@code limit} keys that differ; empty if the sides are equal. */
     public List<String> differences(int limit) {
         List<String> lines = new ArrayList<>();
         for (Map.Entry<Name, State> entry : left.keys.entrySet()) {

@@ -4,10 +4,10 @@ import io.cairn.engine.entry.ValueType;
 import java.util.HexFormat;
 
 /**
- * Takes any number of keys and says in 128 bits what they were, in whatever order they came.
+ * Computes a 128-bit digest of any number of keys, independent of their order, in constant memory.
  *
- * <p>Two keyspaces with the same {@link Sum} hold the same keys with the same types, expiries and elements (lists in the
- * same order), but for a chance in the order of 2^-128. The state is of constant size.
+ * <p>Two keyspaces with the same {@link Sum} have the same keys, types, expiry times and elements (in the same order
+ * for lists), except with a probability of about 2^-128.
  *
  * <p><i>Confined to the calling thread.</i>
  */
@@ -18,25 +18,25 @@ public final class DumpDigest extends KeyDigests {
     private long low;
 
     /**
-     * What a keyspace comes to.
+     * The digest and size of a keyspace.
      *
      * <p><i>Immutable.</i>
      *
      * @param keys number of keys
-     * @param elements number of elements of all keys, a string being one
+     * @param elements total number of elements, where a string counts as one
      * @param high first 64 bits of the digest
      * @param low last 64 bits of the digest
      */
     public record Sum(long keys, long elements, long high, long low) {
-        /** The sum of no keys. */
+        /** The sum of an empty keyspace. */
         public static final Sum EMPTY = new Sum(0, 0, 0, 0);
 
-        /** The sum of both, for keyspaces that are read in parts. */
+        /** Combines the sums of two parts of a keyspace. */
         public Sum plus(Sum other) {
             return new Sum(keys + other.keys, elements + other.elements, high + other.high, low + other.low);
         }
 
-        /** The digest in 32 hexadecimal digits. */
+        /** The digest as 32 hexadecimal digits. */
         public String hex() {
             return HexFormat.of().toHexDigits(high) + HexFormat.of().toHexDigits(low);
         }

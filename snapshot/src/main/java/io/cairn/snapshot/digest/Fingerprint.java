@@ -5,10 +5,10 @@ import java.lang.invoke.VarHandle;
 import java.nio.ByteOrder;
 
 /**
- * A 128-bit hash of bytes and numbers, for telling values apart, not for keeping secrets.
+ * A non-cryptographic 128-bit hash of bytes and numbers.
  *
- * <p>Life: {@link #reset}, any number of {@link #add}, {@link #finish}, then {@link #high} and {@link #low}. What was added
- * in which pieces matters: {@code add(ab)} and {@code add(a), add(b)} differ.
+ * <p>Usage: {@link #reset}, any number of {@link #add} calls, {@link #finish}, then {@link #high} and {@link #low}. The
+ * boundaries between calls matter: {@code add(ab)} differs from {@code add(a), add(b)}.
  *
  * <p><i>Confined to the calling thread.</i>
  */
@@ -22,7 +22,7 @@ public final class Fingerprint {
     private long high;
     private long low;
 
-    /** Forgets everything and starts from {@code seed}. */
+    /** Starts a new hash from {@code seed}. */
     public Fingerprint reset(long seed) {
         high = seed ^ K3;
         low = seed * K1 + K4;
@@ -35,7 +35,7 @@ public final class Fingerprint {
         return this;
     }
 
-    /** Adds bytes and their count. */
+    /** Adds bytes and their length. */
     public Fingerprint add(byte[] bytes) {
         int length = bytes.length;
         int at = 0;
@@ -51,7 +51,7 @@ public final class Fingerprint {
         for (int shift = 0; at < length; at++, shift += 8) {
             second |= (bytes[at] & 0xFFL) << shift;
         }
-        // The length keeps apart what differs only in zeroes at the end.
+        // The length distinguishes inputs that differ only in trailing zeros.
         step(first ^ K2, second);
         step(length, K3);
         return this;
@@ -62,7 +62,7 @@ public final class Fingerprint {
         low = Long.rotateLeft((low ^ second * K3) * K4, 29) + high;
     }
 
-    /** Mixes everything added into all bits. */
+    /** Finalizes the hash, so that every input bit affects all output bits. */
     public Fingerprint finish() {
         high += low;
         low += high;
@@ -73,7 +73,7 @@ public final class Fingerprint {
         return this;
     }
 
-    /** Spreads every bit of a number over all bits; one to one. */
+    /** A bijective mixing function that spreads every input bit over all output bits. */
     static long mix(long number) {
         long x = number;
         x = (x ^ x >>> 32) * K3;

@@ -6,12 +6,12 @@ import io.cairn.engine.entry.StreamPart;
 import io.cairn.engine.entry.ValueType;
 
 /**
- * Boils every key down to 128 bits: name, database, type, expiry and elements, the order of which counts for
- * lists and streams alone.
+ * Reduces each key to a 128-bit digest of its name, database, type, expiry and elements. Element order matters only for
+ * lists and streams.
  */
 abstract class KeyDigests implements EntrySink {
-    private final Fingerprint whole = new Fingerprint();
-    private final Fingerprint each = new Fingerprint();
+    private final Fingerprint keyHash = new Fingerprint();
+    private final Fingerprint elementHash = new Fingerprint();
     private int db;
     private byte[] key = {};
     private long expireAtMillis;
@@ -20,14 +20,14 @@ abstract class KeyDigests implements EntrySink {
     private long sumHigh;
     private long sumLow;
 
-    /** A key is complete; {@code digest} is valid during the call. */
+    /** Called for each complete key. {@code digest} is valid only during the call. */
     abstract void key(int db, byte[] key, ValueType type, long expireAtMillis, long elements, Fingerprint digest);
 
     @Override
     public final void string(int db, byte[] key, long expireAtMillis, byte[] value) {
         open(db, key, expireAtMillis, ValueType.STRING);
         elements = 1;
-        whole.add(value);
+        keyHash.add(value);
         finish();
     }
 
@@ -44,30 +44,30 @@ abstract class KeyDigests implements EntrySink {
         elements = 0;
         sumHigh = 0;
         sumLow = 0;
-        whole.reset(valueType.code()).add(index).add(expiry).add(name);
+        keyHash.reset(valueType.code()).add(index).add(expiry).add(name);
     }
 
     @Override
     public final void element(byte[] element) {
         elements++;
         if (type == ValueType.LIST) {
-            whole.add(element);
+            keyHash.add(element);
         } else {
-            sum(each.reset(0).add(element));
+            sum(elementHash.reset(0).add(element));
         }
     }
 
     @Override
     public final void pair(byte[] field, byte[] value) {
         elements++;
-        sum(each.reset(0).add(field).add(value));
+        sum(elementHash.reset(0).add(field).add(value));
     }
 
     @Override
     public final void scored(byte[] member, double score) {
         elements++;
-        // Zero and minus zero are equal as scores, and which of them is kept depends on the way they took.
-        sum(each.reset(0).add(member).add(Double.doubleToLongBits(score == 0 ? 0.0 : score)));
+        // 0 and -0 are equal as scores, and which one is stored depends on how the value was transferred.
+        sum(elementHash.reset(0).add(member).add(Double.doubleToLongBits(score == 0 ? 0.0 : score)));
     }
 
     @Override
@@ -76,30 +76,30 @@ abstract class KeyDigests implements EntrySink {
             elements++;
             add(entry.id());
             for (byte[] word : entry.words()) {
-                whole.add(word);
+                keyHash.add(word);
             }
         } else if (part instanceof StreamPart.State state) {
             add(state.lastId());
             add(state.firstId());
             add(state.maxDeletedId());
-            whole.add(state.entriesAdded()).add(state.groups());
+            keyHash.add(state.entriesAdded()).add(state.groups());
         } else if (part instanceof StreamPart.Group group) {
-            whole.add(group.name());
+            keyHash.add(group.name());
             add(group.lastId());
-            whole.add(group.entriesRead()).add(group.pending());
+            keyHash.add(group.entriesRead()).add(group.pending());
         } else if (part instanceof StreamPart.Pending pending) {
             add(pending.id());
-            whole.add(pending.deliveredMillis()).add(pending.deliveries());
+            keyHash.add(pending.deliveredMillis()).add(pending.deliveries());
         } else if (part instanceof StreamPart.Consumer consumer) {
-            // When it was last seen is not replicated: each node has its own.
-            whole.add(consumer.name()).add(consumer.pending());
+            // The consumer's seen time is excluded because it is not replicated.
+            keyHash.add(consumer.name()).add(consumer.pending());
         } else if (part instanceof StreamPart.Claimed claimed) {
             add(claimed.id());
         }
     }
 
     private void add(StreamId id) {
-        whole.add(id.millis()).add(id.sequence());
+        keyHash.add(id.millis()).add(id.sequence());
     }
 
     private void sum(Fingerprint element) {
@@ -114,7 +114,7 @@ abstract class KeyDigests implements EntrySink {
     }
 
     private void finish() {
-        whole.add(elements).add(sumHigh).add(sumLow).finish();
-        key(db, key, type, expireAtMillis, elements, whole);
+        keyHash.add(elements).add(sumHigh).add(sumLow).finish();
+        key(db, key, type, expireAtMillis, elements, keyHash);
     }
 }

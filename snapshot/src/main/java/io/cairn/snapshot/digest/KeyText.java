@@ -3,8 +3,8 @@ package io.cairn.snapshot.digest;
 import java.util.HexFormat;
 
 /**
- * Keys and other bytes as they stand in messages: printable ASCII as it is, everything else as {@code \xNN}, cut where it
- * gets long.
+ * Formats keys and other bytes for messages: printable ASCII unchanged, other bytes as {@code \xNN}, and long input
+ * truncated.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -13,7 +13,7 @@ public final class KeyText {
 
     private KeyText() {}
 
-    /** The text for {@code bytes}, without blanks. */
+    /** Formats {@code bytes}. The result contains no spaces. */
     public static String of(byte[] bytes) {
         StringBuilder text = new StringBuilder();
         for (int i = 0; i < Math.min(bytes.length, MAX_BYTES); i++) {

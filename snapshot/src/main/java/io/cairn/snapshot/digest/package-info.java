@@ -1,8 +1,8 @@
 /**
- * Comparison of whole keyspaces: {@link io.cairn.snapshot.digest.DumpDigest} for millions of keys, {@link
- * io.cairn.snapshot.digest.DumpDiff} for naming the keys that differ.
+ * Compares entire keyspaces. {@link io.cairn.snapshot.digest.DumpDigest} scales to millions of keys, and
+ * {@link io.cairn.snapshot.digest.DumpDiff} lists the keys that differ.
  *
- * <p>Digests do not depend on the order of keys, so a checkpoint, an RDB stream and a live keyspace can be compared.
+ * <p>Digests do not depend on key order, so a checkpoint, an RDB stream and a live keyspace can be compared.
  */
 @NullMarked
 package io.cairn.snapshot.digest;

@@ -1,8 +1,8 @@
 package io.cairn.snapshot.rdb;
 
 /**
- * A string or blob inside an RDB breaks its own format; the reader that knows the position turns it into a {@link
- * CorruptRdbException}.
+ * Thrown when a string or blob inside an RDB is malformed. The reader, which knows the position, converts it into a
+ * {@link CorruptRdbException}.
  */
 final class BadEncodingException extends Exception {
     private static final long serialVersionUID = 1;
@@ -10,7 +10,7 @@ final class BadEncodingException extends Exception {
     private final String what;
 
     BadEncodingException(String message) {
-        // The trace would be of no use: the reader throws its own.
+        // No stack trace is needed, because the reader throws its own exception.
         super(message, null, false, false);
         this.what = message;
     }

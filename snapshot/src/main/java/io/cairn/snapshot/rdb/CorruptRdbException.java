@@ -1,7 +1,7 @@
 package io.cairn.snapshot.rdb;
 
 /**
- * The bytes are no valid RDB: cut off, changed on the way, or never right.
+ * Thrown when the input is not a valid RDB, for example because it was truncated or corrupted.
  *
  * <p><i>Immutable.</i>
  */

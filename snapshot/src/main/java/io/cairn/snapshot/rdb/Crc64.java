@@ -9,8 +9,8 @@ import java.util.Objects;
 /**
  * The checksum at the end of an RDB: CRC-64 with the Jones polynomial, reflected, initial value 0, no final inversion.
  *
- * <p>The CRC of the ASCII bytes {@code 123456789} is {@code e9c6d914c4b8d9ca}. Sixteen bytes are taken at a time, with a
- * table for each of the sixteen distances a byte can have from the end of its group.
+ * <p>The CRC of the ASCII bytes {@code 123456789} is {@code e9c6d914c4b8d9ca}. The implementation is slicing-by-16: it
+ * processes sixteen bytes at a time, with one table per byte position.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -41,7 +41,7 @@ public final class Crc64 {
         return table;
     }
 
-    /** Continues {@code crc} (0 at the start) over a part of an array. */
+    /** Updates {@code crc}, which is initially 0, with a range of an array. */
     public static long update(long crc, byte[] bytes, int from, int length) {
         Objects.checkFromIndexSize(from, length, bytes.length);
         int at = from;
@@ -56,7 +56,7 @@ public final class Crc64 {
         return sum;
     }
 
-    /** Continues {@code crc} over what stands between position and limit; neither moves. */
+    /** Updates {@code crc} with the buffer's remaining bytes, without changing its position or limit. */
     public static long update(long crc, ByteBuffer bytes) {
         if (bytes.hasArray()) {
             return update(crc, bytes.array(), bytes.arrayOffset() + bytes.position(), bytes.remaining());

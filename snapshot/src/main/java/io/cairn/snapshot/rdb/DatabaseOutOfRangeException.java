@@ -1,7 +1,7 @@
 package io.cairn.snapshot.rdb;
 
 /**
- * The stream holds a database that the configured number of databases leaves no room for.
+ * Thrown when an RDB selects a database beyond the configured number of databases.
  *
  * <p><i>Immutable.</i>
  */

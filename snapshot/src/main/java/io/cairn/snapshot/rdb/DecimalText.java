@@ -2,9 +2,9 @@ package io.cairn.snapshot.rdb;
 
 import java.nio.charset.StandardCharsets;
 
-/** Numbers as decimal text, and back where the text is exactly what the number prints as. */
+/** Converts between numbers and their canonical decimal text. */
 final class DecimalText {
-    /** Says that a text is no number in canonical form; no 32-bit number equals it. */
+    /** The result for text that is not a canonical integer. It is outside the 32-bit range. */
     static final long NONE = Long.MIN_VALUE;
 
     private static final byte[] MIN = "-9223372036854775808".getBytes(StandardCharsets.US_ASCII);
@@ -38,14 +38,14 @@ final class DecimalText {
         return digits;
     }
 
-    /** The number of at most 11 characters that prints as exactly this text, or {@link #NONE}. */
+    /** Parses a canonical integer of at most 11 characters; returns {@link #NONE} for any other text. */
     static long parse(byte[] text) {
         int length = text.length;
         if (length == 0 || length > 11) {
             return NONE;
         }
         int at = text[0] == '-' ? 1 : 0;
-        // Neither "-", "-0" nor a leading zero prints back the same.
+        // "-", "-0" and leading zeros are not canonical.
         if (at == length || text[at] == '0' && length > 1) {
             return NONE;
         }
@@ -60,7 +60,7 @@ final class DecimalText {
         return at == 1 ? -value : value;
     }
 
-    /** A score as text: a decimal number, {@code inf}, {@code -inf}; NaN and anything else is refused. */
+    /** Parses a score: a decimal number, {@code inf} or {@code -inf}. NaN and any other text is rejected. */
     static double score(byte[] text) throws BadEncodingException {
         String string = new String(text, StandardCharsets.ISO_8859_1);
         switch (string) {
@@ -71,16 +71,16 @@ final class DecimalText {
                 return Double.NEGATIVE_INFINITY;
             }
             default -> {
-                // Double.parseDouble takes more than numbers: blanks, suffixes, hexadecimal, names.
+                // Double.parseDouble also accepts whitespace, type suffixes, hexadecimal and names such as NaN.
                 for (byte b : text) {
                     if ((b < '0' || b > '9') && b != '.' && b != '-' && b != '+' && b != 'e' && b != 'E') {
-                        throw new BadEncodingException("score is no number");
+                        throw new BadEncodingException("score is not a number");
                     }
                 }
                 try {
                     return Double.parseDouble(string);
                 } catch (NumberFormatException e) {
-                    throw new BadEncodingException("score is no number");
+                    throw new BadEncodingException("score is not a number");
                 }
             }
         }

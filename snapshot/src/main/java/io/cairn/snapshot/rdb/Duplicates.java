@@ -4,9 +4,10 @@ import io.cairn.snapshot.digest.Fingerprint;
 import java.util.Arrays;
 
 /**
- * Tells whether an element of one collection came before, by 128-bit hashes in an open table.
+ * Detects duplicate elements in one collection, using 128-bit hashes in an open-addressing table.
  *
- * <p>Only the first {@link #MAX_CHECKED} elements are kept, which bounds the table at 8 MiB, and a fraction of the heap, however large a collection is.
+ * <p>Only the first {@link #MAX_CHECKED} elements are checked, which limits the table to 8 MiB and to a small fraction
+ * of the heap for a collection of any size.
  */
 final class Duplicates {
     static final int MAX_CHECKED = (int) Math.min(1 << 18, Runtime.getRuntime().maxMemory() / 2048);
@@ -18,7 +19,7 @@ final class Duplicates {
     private long[] low = new long[FIRST_SLOTS];
     private int size;
 
-    /** Forgets all elements. */
+    /** Resets the table for the next collection. */
     void clear() {
         if (high.length > 16 * FIRST_SLOTS) {
             high = new long[FIRST_SLOTS];
@@ -30,13 +31,13 @@ final class Duplicates {
         size = 0;
     }
 
-    /** Whether the element is new. */
+    /** Adds an element; returns false if it is a duplicate. */
     boolean add(byte[] element) {
         if (size == MAX_CHECKED) {
             return true;
         }
         fingerprint.reset(0).add(element).finish();
-        // A low half of zero means a free slot.
+        // The lowest bit is set because a low half of zero marks an empty slot.
         if (!insert(fingerprint.high(), fingerprint.low() | 1)) {
             return false;
         }

@@ -1,13 +1,13 @@
 package io.cairn.snapshot.rdb;
 
 /**
- * The elements of a collection that an RDB holds as one blob. A blob is looked through when it is opened, so that what
- * comes out of {@link #next} can be relied on.
+ * An iterator over a collection that an RDB stores as one blob. The blob is validated when it is opened, so
+ * {@link #next} cannot fail.
  */
 interface Elements {
-    /** How many there are. */
+    /** The number of elements. */
     int count();
 
-    /** The next one, numbers as their decimal text; called {@link #count} times. */
+    /** The next element, with numbers as decimal text. May be called {@link #count} times. */
     byte[] next();
 }

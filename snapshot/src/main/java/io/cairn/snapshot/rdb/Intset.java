@@ -1,7 +1,7 @@
 package io.cairn.snapshot.rdb;
 
 /**
- * A set of integers as one blob.
+ * Decodes an intset, which is a set of integers stored as one blob.
  *
  * <pre>
  *   intset := width count number{count}     width: 4 bytes, 2, 4 or 8; count: 4 bytes; numbers of width bytes, ascending;
@@ -24,7 +24,7 @@ final class Intset implements Elements {
         long numbers = LittleEndian.unsigned(blob, 4, 4);
         if (bytes != 2 && bytes != 4 && bytes != 8 || HEADER + bytes * numbers != blob.length) {
             throw new BadEncodingException(
-                    "intset of " + blob.length + " bytes says width=" + bytes + " count=" + numbers);
+                    "intset of " + blob.length + " bytes declares width=" + bytes + " count=" + numbers);
         }
         this.blob = blob;
         this.width = (int) bytes;

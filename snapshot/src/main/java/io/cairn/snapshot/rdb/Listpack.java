@@ -4,7 +4,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
 /**
- * A listpack: many small strings and integers as one blob, as Redis writes it since 7.0.
+ * Decodes a listpack, the blob of small strings and integers that Redis has written since 7.0.
  *
  * <pre>
  *   listpack := total count entry* FF         total: 4 bytes, of the whole blob; count: 2 bytes, FFFF = unknown
@@ -18,7 +18,7 @@ import java.util.Arrays;
  *             | F1 2 bytes | F2 3 bytes | F3 4 bytes | F4 8 bytes     number, signed
  * </pre>
  *
- * All little endian but where said otherwise.
+ * <p>Numbers are little-endian unless noted otherwise.
  */
 final class Listpack implements Elements {
     private static final int HEADER = 6;
@@ -34,7 +34,7 @@ final class Listpack implements Elements {
         if (blob.length < HEADER + 1
                 || LittleEndian.unsigned(blob, 0, 4) != blob.length
                 || (blob[blob.length - 1] & 0xFF) != END) {
-            throw new BadEncodingException("listpack of " + blob.length + " bytes has no valid frame");
+            throw new BadEncodingException("listpack of " + blob.length + " bytes has an invalid header or terminator");
         }
         this.blob = blob;
         this.count = checkedCount();
@@ -47,20 +47,20 @@ final class Listpack implements Elements {
         while (index < end) {
             long size = dataBytes(index, end);
             long next = index + size + backBytes(size);
-            if (next > end || !isBack(index + (int) size, size)) {
-                throw new BadEncodingException("listpack entry " + entries + " does not fit its place");
+            if (next > end || !hasBackLength(index + (int) size, size)) {
+                throw new BadEncodingException("listpack entry " + entries + " has an invalid length");
             }
             index = (int) next;
             entries++;
         }
         long stated = LittleEndian.unsigned(blob, 4, 2);
         if (stated != UNKNOWN_COUNT && stated != entries) {
-            throw new BadEncodingException("listpack of " + entries + " entries says count=" + stated);
+            throw new BadEncodingException("listpack of " + entries + " entries declares count=" + stated);
         }
         return entries;
     }
 
-    /** Length of an entry's data with its head, of which at least the first byte is before {@code end}. */
+    /** The length of an entry's data including its encoding header, whose first byte must be before {@code end}. */
     private long dataBytes(int index, int end) throws BadEncodingException {
         int first = blob[index] & 0xFF;
         if (first < 0x80) {
@@ -75,7 +75,7 @@ final class Listpack implements Elements {
         int head = first < 0xF0 ? 2 : 5;
         if (first <= 0xF0) {
             if (index + head > end) {
-                throw new BadEncodingException("listpack entry is cut off");
+                throw new BadEncodingException("listpack entry is truncated");
             }
             return head + stringLength(index, first);
         }
@@ -92,7 +92,10 @@ final class Listpack implements Elements {
         return first == 0xF0 ? LittleEndian.unsigned(blob, index + 1, 4) : (first & 0x0F) << 8 | blob[index + 1] & 0xFF;
     }
 
-    /** Length of the length behind an entry. The steps are one short of the powers of two, as Redis has them. */
+    /**
+     * The size of the back length that follows an entry. As in Redis, the thresholds are one less than the powers of
+     * two.
+     */
     static int backBytes(long dataBytes) {
         if (dataBytes <= 127) {
             return 1;
@@ -106,7 +109,7 @@ final class Listpack implements Elements {
         return dataBytes < 268435455 ? 4 : 5;
     }
 
-    private boolean isBack(int index, long dataBytes) {
+    private boolean hasBackLength(int index, long dataBytes) {
         int bytes = backBytes(dataBytes);
         for (int i = 0; i < bytes; i++) {
             long digit = dataBytes >>> 7 * (bytes - 1 - i) & 0x7F | (i == 0 ? 0 : 0x80);
@@ -122,12 +125,12 @@ final class Listpack implements Elements {
         return count;
     }
 
-    /** How many have not been read. */
+    /** The number of unread elements. */
     int left() {
         return count - read;
     }
 
-    /** As {@link #next}, where the number of elements is not known beforehand. */
+    /** Like {@link #next}, but throws if no element is left. */
     byte[] nextElement() throws BadEncodingException {
         requireOne();
         return next();
@@ -140,7 +143,7 @@ final class Listpack implements Elements {
         try {
             return Long.parseLong(new String(text, StandardCharsets.ISO_8859_1));
         } catch (NumberFormatException e) {
-            throw new BadEncodingException("listpack holds a text where a number belongs");
+            throw new BadEncodingException("listpack has a string where a number is expected");
         }
     }
 

@@ -2,7 +2,7 @@ package io.cairn.snapshot.rdb;
 
 import java.util.Arrays;
 
-/** Builds a listpack, see {@link Listpack}; numbers in canonical decimal form are kept as numbers, as Redis does. */
+/** Builds a listpack (see {@link Listpack}). As in Redis, canonical decimal strings are stored as integers. */
 final class ListpackBuilder {
     private static final int HEADER = 6;
     private static final int UNKNOWN_COUNT = 0xFFFF;
@@ -11,13 +11,13 @@ final class ListpackBuilder {
     private int at = HEADER;
     private int entries;
 
-    /** Starts an empty one. */
+    /** Starts a new, empty listpack. */
     void clear() {
         at = HEADER;
         entries = 0;
     }
 
-    /** Bytes so far. */
+    /** The current size in bytes, including the terminator. */
     int bytes() {
         return at + 1;
     }
@@ -29,7 +29,7 @@ final class ListpackBuilder {
             return;
         }
         int length = text.length;
-        room(length + 10);
+        ensureCapacity(length + 10);
         int from = at;
         if (length < 64) {
             blob[at++] = (byte) (0x80 | length);
@@ -38,15 +38,15 @@ final class ListpackBuilder {
             blob[at++] = (byte) length;
         } else {
             blob[at++] = (byte) 0xF0;
-            little(length, 4);
+            putLittleEndian(length, 4);
         }
         System.arraycopy(text, 0, blob, at, length);
         at += length;
-        back(at - from);
+        putBackLength(at - from);
     }
 
     void add(long number) {
-        room(10);
+        ensureCapacity(10);
         int from = at;
         if (number >= 0 && number <= 127) {
             blob[at++] = (byte) number;
@@ -56,9 +56,9 @@ final class ListpackBuilder {
         } else {
             int width = width(number);
             blob[at++] = (byte) (width == 8 ? 0xF4 : 0xEF + width);
-            little(number, width);
+            putLittleEndian(number, width);
         }
-        back(at - from);
+        putBackLength(at - from);
     }
 
     private static int width(long number) {
@@ -71,13 +71,13 @@ final class ListpackBuilder {
         return number == (int) number ? 4 : 8;
     }
 
-    private void little(long number, int bytes) {
+    private void putLittleEndian(long number, int bytes) {
         for (int i = 0; i < bytes; i++) {
             blob[at++] = (byte) (number >>> 8 * i);
         }
     }
 
-    private void back(int dataBytes) {
+    private void putBackLength(int dataBytes) {
         int bytes = Listpack.backBytes(dataBytes);
         for (int i = bytes - 1; i >= 0; i--) {
             blob[at++] = (byte) (dataBytes >>> 7 * i & 0x7F | (i == bytes - 1 ? 0 : 0x80));
@@ -85,19 +85,19 @@ final class ListpackBuilder {
         entries++;
     }
 
-    private void room(int bytes) {
+    private void ensureCapacity(int bytes) {
         if (blob.length - at < bytes + 1) {
             blob = Arrays.copyOf(blob, Math.max(blob.length * 2, at + bytes + 1));
         }
     }
 
-    /** The listpack. */
+    /** Returns a copy of the finished listpack. */
     byte[] build() {
         int end = at;
         blob[end] = (byte) 0xFF;
         at = 0;
-        little(end + 1L, 4);
-        little(Math.min(entries, UNKNOWN_COUNT), 2);
+        putLittleEndian(end + 1L, 4);
+        putLittleEndian(Math.min(entries, UNKNOWN_COUNT), 2);
         at = end;
         return Arrays.copyOf(blob, end + 1);
     }

@@ -1,6 +1,6 @@
 package io.cairn.snapshot.rdb;
 
-/** Numbers in blobs, at any index, low byte first. The caller has made sure that the bytes are there. */
+/** Reads little-endian numbers from blobs at any offset. The caller must check the bounds. */
 final class LittleEndian {
     private LittleEndian() {}
 

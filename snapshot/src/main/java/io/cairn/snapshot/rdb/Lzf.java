@@ -4,7 +4,7 @@ import io.cairn.engine.rows.LargeRows;
 import java.util.Arrays;
 
 /**
- * The LZF format, in which RDB holds long strings.
+ * Implements LZF, which RDB uses to compress long strings.
  *
  * <pre>
  *   stream    := ( literals | reference )*
@@ -22,14 +22,14 @@ final class Lzf {
     private static final int MIN_COPY = 3;
     private static final int HASH_BITS = 13;
 
-    /** Where a hash of three bytes was seen last, plus {@link #base}; smaller entries are of earlier calls. */
+    /** The last position of each three-byte hash, plus {@link #base}. Entries below the base are from earlier calls. */
     private final int[] seen = new int[1 << HASH_BITS];
 
     private int base = 1;
 
     /**
-     * Compresses {@code input} into the front of {@code output}; returns the compressed length, or 0 if it does not fit
-     * into {@code limit} bytes.
+     * Compresses {@code input} into the start of {@code output}. Returns the compressed length, or 0 if that would
+     * exceed {@code limit}.
      */
     int compress(byte[] input, byte[] output, int limit) {
         if (base > Integer.MAX_VALUE - input.length - 1) {
@@ -68,7 +68,7 @@ final class Lzf {
             }
             output[out++] = (byte) distance;
             int end = in + copy;
-            // The last positions of the copy are the likeliest starts of the next one.
+            // The last positions of a match are the most likely starts of the next one.
             for (int at = Math.max(in + 1, end - 2); at < end && at <= lastStart; at++) {
                 seen[hash(input, at)] = start + at;
             }
@@ -104,21 +104,21 @@ final class Lzf {
     }
 
     private static int matchLength(byte[] bytes, int candidate, int at) {
-        int most = Math.min(MAX_COPY, bytes.length - at);
-        int mismatch = Arrays.mismatch(bytes, candidate, candidate + most, bytes, at, at + most);
-        return mismatch < 0 ? most : mismatch;
+        int maxLength = Math.min(MAX_COPY, bytes.length - at);
+        int mismatch = Arrays.mismatch(bytes, candidate, candidate + maxLength, bytes, at, at + maxLength);
+        return mismatch < 0 ? maxLength : mismatch;
     }
 
     /**
-     * Decompresses into an array of exactly {@code length} bytes. The array is made only after the input has been seen to
-     * fill it.
+     * Decompresses into an array of exactly {@code length} bytes. The array is allocated only after the input is
+     * verified to produce that length.
      */
     static byte[] decompress(byte[] input, long length) throws BadEncodingException {
         long actual = decompressedLength(input);
         if (actual != length || length > RdbSource.MAX_STRING) {
-            throw new BadEncodingException("compressed string of " + actual + " bytes says length=" + length);
+            throw new BadEncodingException("compressed string of " + actual + " bytes declares length=" + length);
         }
-        LargeRows.reading((int) length); // a few bytes may stand for many
+        LargeRows.reading((int) length); // a short input may expand greatly
         byte[] output = new byte[(int) length];
         int out = 0;
         int in = 0;
@@ -137,7 +137,7 @@ final class Lzf {
             copy += 2;
             int from = out - ((control & 0x1F) << 8 | input[in++] & 0xFF) - 1;
             if (from < 0) {
-                throw new BadEncodingException("compressed string refers to before its start");
+                throw new BadEncodingException("compressed string has a back reference before its start");
             }
             repeat(output, from, out, copy);
             out += copy;
@@ -145,7 +145,7 @@ final class Lzf {
         return output;
     }
 
-    /** Copies forward; where source and target overlap, bytes just written are read again. */
+    /** Copies forward, so that an overlapping copy repeats the bytes that it has just written. */
     private static void repeat(byte[] bytes, int from, int to, int count) {
         if (to - from >= count) {
             System.arraycopy(bytes, from, bytes, to, count);
@@ -173,7 +173,7 @@ final class Lzf {
             }
         }
         if (in != input.length) {
-            throw new BadEncodingException("compressed string is cut off");
+            throw new BadEncodingException("compressed string is truncated");
         }
         return length;
     }

@@ -5,7 +5,7 @@ import java.io.InputStream;
 import java.util.function.Function;
 
 /**
- * A long string in the format of {@link Lzf}, decompressed as it is read: no more is kept than what may be referred to.
+ * Decompresses a long {@link Lzf} string as it is read, keeping only the window that back references can reach.
  *
  * <p><i>Confined to the calling thread.</i>
  */
@@ -15,12 +15,12 @@ final class LzfStream extends InputStream {
     private final long length;
     private final byte[] window = new byte[Lzf.MAX_DISTANCE];
     private long position;
-    private int run; // bytes that are left of literals or of a copy
-    private int distance; // of the copy; 0 for literals
+    private int run; // bytes remaining in the current literal run or back reference
+    private int distance; // of the back reference; 0 for literals
 
     /**
-     * @param compressed ends with the string
-     * @param corrupt makes an exception of what is wrong
+     * @param compressed the compressed bytes, ending where the string ends
+     * @param corrupt creates an exception from a description of the problem
      */
     LzfStream(InputStream compressed, long length, Function<String, IOException> corrupt) {
         this.compressed = compressed;
@@ -35,14 +35,14 @@ final class LzfStream extends InputStream {
     }
 
     @Override
-    public int read(byte[] into, int offset, int most) throws IOException {
+    public int read(byte[] into, int offset, int maxBytes) throws IOException {
         if (position == length) {
             if (run > 0 || compressed.read() >= 0) {
                 throw corrupt.apply("compressed string is longer than length=" + length);
             }
-            return most == 0 ? 0 : -1;
+            return maxBytes == 0 ? 0 : -1;
         }
-        int count = (int) Math.min(most, length - position);
+        int count = (int) Math.min(maxBytes, length - position);
         for (int i = offset; i < offset + count; i++) {
             if (run == 0) {
                 control();
@@ -67,14 +67,14 @@ final class LzfStream extends InputStream {
         run = 2 + (copy < 7 ? copy : copy + (next() & 0xFF));
         distance = ((control & 0x1F) << 8 | next() & 0xFF) + 1;
         if (distance > position) {
-            throw corrupt.apply("compressed string refers to before its start");
+            throw corrupt.apply("compressed string has a back reference before its start");
         }
     }
 
     private byte next() throws IOException {
         int next = compressed.read();
         if (next < 0) {
-            throw corrupt.apply("compressed string is cut off");
+            throw corrupt.apply("compressed string is truncated");
         }
         return (byte) next;
     }

@@ -1,16 +1,16 @@
 package io.cairn.snapshot.rdb;
 
-/** The numbers of the RDB format: opcodes, types, kinds of lengths and strings. */
+/** The constants of the RDB format: opcodes, value types, and length and string encodings. */
 final class RdbCodes {
     static final int NEWEST_READ = 13;
     static final int WRITTEN = 9;
-    /** The version of Valkey 9, whose numbers are counted apart from Redis's. */
+    /** The RDB version of Valkey 9, which is numbered independently of Redis. */
     static final int VALKEY = 80;
-    /** Streams before this version end without a checksum. */
+    /** Earlier versions have no checksum at the end. */
     static final int FIRST_WITH_CHECKSUM = 5;
 
     static final int OPCODE_KEY_META = 243;
-    /** In Valkey's streams, where they have no notes of modules. */
+    /** Valkey's meaning of the opcode that Redis uses for module key metadata. */
     static final int OPCODE_VALKEY_SLOT_IMPORT = 243;
 
     static final int OPCODE_SLOT_INFO = 244;
@@ -50,7 +50,7 @@ final class RdbCodes {
     static final int TYPE_HASH_METADATA = 24;
     static final int TYPE_HASH_LISTPACK_EX = 25;
     static final int TYPE_STREAM_4 = 26;
-    /** In Valkey's streams. */
+    /** Valkey's meaning of type 22. */
     static final int TYPE_VALKEY_HASH_2 = 22;
 
     static final int LENGTH_32_BIT = 0x80;
@@ -77,7 +77,7 @@ final class RdbCodes {
         return type >= 0 && type <= TYPE_ZSET_2 || type >= TYPE_HASH_ZIPMAP && type <= TYPE_STREAM_4;
     }
 
-    /** What a type is called in messages. */
+    /** The name of a type in messages. */
     static String typeName(int type) {
         return switch (type) {
             case TYPE_STRING -> "string";
@@ -86,7 +86,7 @@ final class RdbCodes {
             case TYPE_ZSET -> "sorted set with text scores";
             case TYPE_HASH -> "hash";
             case TYPE_ZSET_2 -> "sorted set";
-            case 6 -> "module value of the first kind";
+            case 6 -> "pre-GA module value";
             case 7 -> "module value";
             case TYPE_HASH_ZIPMAP -> "zipmap hash";
             case TYPE_LIST_ZIPLIST -> "ziplist list";

@@ -1,27 +1,27 @@
 package io.cairn.snapshot.rdb;
 
 /**
- * What a reader of RDB streams knows beyond the types that every Redis since 7.0 and every Valkey has. Each server that writes when
- * fields of hashes expire has a form of its own for it, and refuses the others'.
+ * The RDB features that a reader supports beyond the types common to Redis 7.0 and later and to every Valkey. Redis and
+ * Valkey encode hash field expiration differently, and each rejects the other's encoding.
  *
- * <p>In the order in which one is preferred to those before it, where a reader knows several.
+ * <p>If a reader supports several dialects, the one declared last is preferred.
  *
  * <p><i>Immutable.</i>
  */
 public enum RdbDialect {
-    /** Nothing: hashes come without the expiry of their fields, streams without the messages of their producers. */
+    /** No extensions: hashes are written without field expiration, and streams without idempotent producer state. */
     COMMON,
 
-    /** Hashes of which fields expire, as Redis writes them since 7.4. */
+    /** Hash field expiration as Redis has written it since 7.4. */
     REDIS_8,
 
-    /** Hashes of which fields expire, as Valkey writes them since 9.0. */
+    /** Hash field expiration as Valkey has written it since 9.0. */
     VALKEY_9,
 
-    /** As Redis 8.6: such hashes, and streams with the messages of their producers. */
+    /** The features of Redis 8.6: hash field expiration, and streams with idempotent producer state. */
     NEWEST;
 
-    /** Whether it has a form for hashes of which fields expire. */
+    /** Whether the dialect can encode hash field expiration. */
     public boolean hasFieldExpiry() {
         return this != COMMON;
     }

@@ -1,26 +1,26 @@
 package io.cairn.snapshot.rdb;
 
 /**
- * Hears of what an RDB stream carries beside keys.
+ * Receives the metadata of an RDB stream, that is, everything except keys.
  *
  * <p><i>Confined to the reading thread.</i>
  */
 public interface RdbEvents {
-    /** Hears nothing. */
+    /** Ignores all events. */
     RdbEvents NONE = new RdbEvents() {};
 
-    /** The RDB version of the stream, before anything else. */
+    /** The RDB version. This is the first event. */
     default void version(int version) {}
 
     /** An auxiliary field, such as {@code redis-ver} or {@code repl-id}; names are ASCII in practice. */
     default void aux(String name, byte[] value) {}
 
     /**
-     * How many keys the producer says to send for a database and how many of them expire. A hint: it may be wrong in a
-     * damaged stream, so nothing is to be allocated by it without a bound.
+     * The number of keys, and of keys with an expiry, that the writer announced for a database. This is only a hint and
+     * may be wrong in a corrupt stream, so it must not size an allocation without a limit.
      */
     default void databaseSize(int db, long keys, long expires) {}
 
-    /** A key of a database was handed on, and ends at a position: {@link RdbReader#goOn} can begin there. */
+    /** A key that ends at {@code position} was passed to the sink. {@link RdbReader#goOn} can resume from there. */
     default void key(int db, long position) {}
 }

@@ -3,7 +3,7 @@ package io.cairn.snapshot.rdb;
 import java.io.IOException;
 
 /**
- * An RDB stream that cannot be loaded, and where it stopped.
+ * Thrown when an RDB stream cannot be loaded. It records the position at which reading stopped.
  *
  * <p><i>Immutable.</i>
  */
@@ -21,7 +21,7 @@ public abstract sealed class RdbException extends IOException
         this.position = position;
     }
 
-    /** Bytes from the start of the RDB to where reading stopped. */
+    /** The offset from the start of the RDB at which reading stopped. */
     public final long position() {
         return position;
     }

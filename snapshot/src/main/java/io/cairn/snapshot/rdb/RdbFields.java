@@ -7,12 +7,12 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps the auxiliary fields of a stream that is being read, the last of a name winning.
+ * Collects the auxiliary fields of an RDB stream. If a name occurs twice, the last value wins.
  *
  * <p><i>Confined to the reading thread.</i>
  */
 public final class RdbFields implements RdbEvents {
-    /** A stream has a dozen; more than this many are not kept. */
+    /** A normal stream has about a dozen fields. Fields beyond this limit are ignored. */
     private static final int MAX_FIELDS = 1024;
 
     private final Map<String, String> fields = new LinkedHashMap<>();
@@ -40,7 +40,7 @@ public final class RdbFields implements RdbEvents {
         return fields.get(name);
     }
 
-    /** The replication position, if the stream says one. */
+    /** The replication id and offset, if the stream contains valid ones. */
     public Optional<RdbOrigin> origin() {
         String id = fields.get("repl-id");
         String offset = fields.get("repl-offset");

@@ -6,15 +6,15 @@ import java.nio.ByteBuffer;
 import java.nio.channels.ReadableByteChannel;
 
 /**
- * Where the bytes of an RDB stream come from.
+ * The source of the bytes of an RDB stream.
  *
  * <p><i>Confined to the reading thread.</i>
  */
 @FunctionalInterface
 public interface RdbInput {
     /**
-     * Waits for bytes and puts them into the buffer, which has room for at least one; returns how many, or -1 at the end
-     * of the input.
+     * Blocks until bytes are available and reads them into the buffer, which has space for at least one. Returns their
+     * number, or -1 at the end of the input.
      */
     int read(ByteBuffer into) throws IOException;
 
@@ -42,7 +42,7 @@ public interface RdbInput {
         };
     }
 
-    /** Reads what stands between position and limit of a buffer. */
+    /** Reads the remaining bytes of a buffer. */
     static RdbInput from(ByteBuffer bytes) {
         return into -> {
             if (!bytes.hasRemaining()) {

@@ -3,20 +3,20 @@ package io.cairn.snapshot.rdb;
 import java.nio.charset.StandardCharsets;
 
 /**
- * The point of a replication history that an RDB stream is a picture of.
+ * The point in a replication history at which a snapshot was taken.
  *
  * <p><i>Immutable.</i>
  *
  * @param replicationId 40 characters
- * @param offset the stream's bytes up to and including this one are in the picture
- * @param streamDb the database that the replication stream has selected at this offset, or -1 if it selects one before
- *     the next command
+ * @param offset the snapshot includes the replication stream up to and including this offset
+ * @param streamDb the database selected in the replication stream at this offset, or -1 if the stream selects one
+ *     before its next command
  */
 public record RdbOrigin(String replicationId, long offset, int streamDb) {
-    /** Length of a replication id. */
+    /** The length of a replication id. */
     public static final int ID_CHARACTERS = 40;
 
-    /** Checks the shape of the id. */
+    /** Validates the length of the id. */
     public RdbOrigin {
         if (replicationId.getBytes(StandardCharsets.ISO_8859_1).length != ID_CHARACTERS) {
             throw new IllegalArgumentException("replicationId=" + replicationId);

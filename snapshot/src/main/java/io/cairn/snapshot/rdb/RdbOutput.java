@@ -6,15 +6,15 @@ import java.nio.ByteBuffer;
 import java.nio.channels.WritableByteChannel;
 
 /**
- * Where the bytes of an RDB stream go.
+ * The destination of the bytes of an RDB stream.
  *
  * <p><i>Confined to the writing thread.</i>
  */
 @FunctionalInterface
 public interface RdbOutput {
     /**
-     * Takes all bytes between position and limit, waiting if it has to. The buffer is used again as soon as this returns,
-     * so an output that keeps the bytes copies them.
+     * Writes all remaining bytes, blocking if necessary. The buffer is reused as soon as this returns, so an
+     * implementation that keeps the bytes must copy them.
      */
     void write(ByteBuffer bytes) throws IOException;
 

@@ -1,36 +1,36 @@
 package io.cairn.snapshot.rdb;
 
 /**
- * What a reader accepts.
+ * The settings of an {@link RdbReader}.
  *
  * <p><i>Immutable.</i>
  *
- * @param databases indexes of databases are below this
- * @param checksum whether the checksum at the end is verified (a stream that carries none passes)
+ * @param databases number of databases; higher indexes are rejected
+ * @param checksum whether to verify the checksum; a stream without one is accepted
  * @param bufferBytes size of the read buffer
  */
 public record RdbReadOptions(int databases, boolean checksum, int bufferBytes) {
-    /** 16 databases, checksum verified. */
+    /** The defaults: 16 databases, with checksum verification. */
     public static final RdbReadOptions DEFAULT = new RdbReadOptions(16, true, 256 << 10);
 
-    /** Checks the ranges. */
+    /** Validates the ranges. */
     public RdbReadOptions {
         if (databases < 1 || bufferBytes < 64) {
             throw new IllegalArgumentException("databases=" + databases + " bufferBytes=" + bufferBytes);
         }
     }
 
-    /** The same with another number of databases. */
+    /** Returns a copy with the given number of databases. */
     public RdbReadOptions withDatabases(int count) {
         return new RdbReadOptions(count, checksum, bufferBytes);
     }
 
-    /** The same with the checksum verified or not. */
+    /** Returns a copy with checksum verification enabled or disabled. */
     public RdbReadOptions withChecksum(boolean verify) {
         return new RdbReadOptions(databases, verify, bufferBytes);
     }
 
-    /** The same with another size of the read buffer. */
+    /** Returns a copy with the given buffer size. */
     public RdbReadOptions withBufferBytes(int bytes) {
         return new RdbReadOptions(databases, checksum, bytes);
     }

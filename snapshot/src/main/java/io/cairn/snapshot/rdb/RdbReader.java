@@ -15,17 +15,22 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reads one RDB stream of version 1 to 13, or of Valkey's version 80, and hands its keys to a sink.
+ * Reads one RDB stream of version 1 to 13, or Valkey's version 80, and passes its keys to a sink.
  *
- * <p>Strings, lists, sets, sorted sets and hashes are read in every encoding that Redis has written for them. Nothing in
- * the stream is believed: what does not hold is a {@link CorruptRdbException}, and memory is taken only for bytes that have
- * arrived. (The {@code count} that the sink's {@code begin} gets of a plain collection is the stream's word; elements are
- * sure to come in that number or an exception is thrown.) An element that comes twice is found among the first 262,144 of
- * a collection; past these, and for keys, it is left to the code that stores them. Empty collections are skipped. Keys that have
- * expired are handed on like any other. Data that modules keep beside keys is skipped, with a line in the log.
+ * <ul>
+ *   <li>Strings, lists, sets, sorted sets and hashes are supported in every encoding that Redis has written.
+ *   <li>The input is untrusted. Invalid data causes a {@link CorruptRdbException}, and memory is allocated only for
+ *       bytes that have arrived.
+ *   <li>For a plain collection, the {@code count} passed to the sink's {@code begin} is the unverified count from the
+ *       stream. Either exactly that many elements follow or an exception is thrown.
+ *   <li>Duplicates are detected among the first 262,144 elements of a collection. Later duplicates, and duplicate keys,
+ *       are left to the code that stores them.
+ *   <li>Empty collections are skipped. Expired keys are passed on like any other. Auxiliary module data is skipped with
+ *       a warning.
+ * </ul>
  *
- * <p>Life: one call of {@link #read}, which stops right behind the checksum. It may have taken more bytes from the input:
- * these are {@link #rest}.
+ * <p>Call {@link #read} once; it stops right after the checksum. Any further bytes that it read from the input are
+ * available from {@link #rest}.
  *
  * <p><i>Confined to the reading thread.</i>
  */
@@ -38,22 +43,22 @@ public final class RdbReader {
     private int db;
     private long keys;
     private long emptyKeys;
-    private long doneTo;
-    private int doneDb;
+    private long resumePosition;
+    private int resumeDb;
 
-    /** A reader of one stream. */
+    /** Creates a reader for one stream. */
     public RdbReader(RdbInput input, RdbReadOptions options) {
         this.source = new RdbSource(input, options.checksum(), options.bufferBytes());
         this.options = options;
     }
 
     /**
-     * Has {@link #read} pass over keys that were handed on before: all that end at a position, as {@link RdbEvents#key} told it, or
-     * earlier. The checksum is of all bytes still, so it shows whether the stream is the same.
+     * Makes {@link #read} skip the keys that an earlier load already delivered: all that end at or before a position
+     * that {@link RdbEvents#key} reported. The checksum still covers all bytes, so it detects a changed stream.
      */
     public void goOn(long position, int selectedDb) {
-        doneTo = position;
-        doneDb = selectedDb;
+        resumePosition = position;
+        resumeDb = selectedDb;
     }
 
     /**
@@ -70,7 +75,7 @@ public final class RdbReader {
         while (true) {
             int opcode = source.unsignedByte();
             if (version < RdbCodes.FIRST_WITH_CHECKSUM && opcode < RdbCodes.OPCODE_EXPIRETIME_MS && opcode >= 128) {
-                // A changed version must not do away with the checksum that would show the change.
+                // A corrupted version number must not disable the checksum that would detect the corruption.
                 throw source.corrupt("opcode=" + opcode + " in version=" + version);
             }
             switch (opcode) {
@@ -97,16 +102,16 @@ public final class RdbReader {
                     source.length();
                 }
                 case RdbCodes.OPCODE_EOF -> {
-                    checkSum();
+                    verifyChecksum();
                     if (emptyKeys > 0) {
                         log.warn("empty keys skipped count={}", emptyKeys);
                     }
                     return source.position();
                 }
                 default -> {
-                    if (source.position() <= doneTo) {
-                        source.skip(doneTo - source.position());
-                        db = doneDb;
+                    if (source.position() <= resumePosition) {
+                        source.skip(resumePosition - source.position());
+                        db = resumeDb;
                     } else {
                         key(opcode, values, expireAtMillis);
                         events.key(db, source.position());
@@ -117,7 +122,7 @@ public final class RdbReader {
         }
     }
 
-    /** What was taken from the input beyond the end of the stream; belongs to the caller. */
+    /** The bytes that were read from the input after the end of the RDB. They belong to the caller. */
     public ByteBuffer rest() {
         return source.rest();
     }
@@ -127,17 +132,17 @@ public final class RdbReader {
         return version;
     }
 
-    /** Keys handed to the sink so far. */
+    /** The number of keys passed to the sink so far. */
     public long keys() {
         return keys;
     }
 
-    /** Empty collections skipped so far. */
+    /** The number of empty collections skipped so far. */
     public long emptyKeys() {
         return emptyKeys;
     }
 
-    /** Bytes consumed so far. */
+    /** The number of bytes consumed so far. */
     public long position() {
         return source.position();
     }
@@ -163,12 +168,17 @@ public final class RdbReader {
         return number;
     }
 
-    /** An expiry of long ago that would read as "none" or as no time at all becomes the oldest time there is. */
+    /**
+     * Maps a negative expiry time, which could be mistaken for "no expiry" or be invalid, to the earliest valid time.
+     */
     private static long expiry(long millis) {
         return millis < -1 ? 0 : millis;
     }
 
-    /** As the release candidates of Redis 7.0 wrote it: name, engine and description stand beside the code. */
+    /**
+     * Reads a function library in the format of the Redis 7.0 release candidates, with separate name, engine and
+     * description.
+     */
     private void libraryOfReleaseCandidate(EntrySink sink) throws IOException {
         String name = KeyText.of(source.string());
         String engine = KeyText.of(source.string());
@@ -186,25 +196,28 @@ public final class RdbReader {
     private void library(EntrySink sink, byte[] code) throws IOException {
         try {
             byte[] whole = FunctionLibrary.of(code).code();
-            if (source.position() > doneTo) {
+            if (source.position() > resumePosition) {
                 sink.library(whole);
             }
         } catch (IllegalArgumentException e) {
-            throw source.corrupt("a library of functions: " + e.getMessage());
+            throw source.corrupt("invalid function library: " + e.getMessage());
         }
     }
 
     private void aux(EntrySink sink, RdbEvents events, String name, byte[] value) throws IOException {
         if (name.equals(RdbWriter.ARRIVING)) {
             String text = new String(value, StandardCharsets.ISO_8859_1);
-            int behindMove = text.lastIndexOf(':');
-            BitSet slots = slots(() -> SlotRanges.of(text.substring(behindMove + 1)));
-            sink.arriving(text.substring(0, Math.max(0, behindMove)), slots);
+            int colon = text.lastIndexOf(':');
+            BitSet slots = slots(() -> SlotRanges.of(text.substring(colon + 1)));
+            sink.arriving(text.substring(0, Math.max(0, colon)), slots);
         }
         events.aux(name, value);
     }
 
-    /** Slots that are on their way to the server that wrote this: the name of the move, how many ranges, of each the first and the last. */
+    /**
+     * Reads a slot import that was in progress on the writing server: its name, the number of ranges, and the first and
+     * last slot of each.
+     */
     private void slotImport(EntrySink sink) throws IOException {
         String move = new String(source.string(), StandardCharsets.ISO_8859_1);
         BitSet slots = new BitSet();
@@ -216,11 +229,11 @@ public final class RdbReader {
         sink.arriving(move, slots);
     }
 
-    private BitSet slots(Supplier<BitSet> told) throws CorruptRdbException {
+    private BitSet slots(Supplier<BitSet> parser) throws CorruptRdbException {
         try {
-            return told.get();
+            return parser.get();
         } catch (IllegalArgumentException e) {
-            throw source.corrupt("slots on their way: " + e.getMessage());
+            throw source.corrupt("invalid slot import: " + e.getMessage());
         }
     }
 
@@ -249,19 +262,19 @@ public final class RdbReader {
         }
     }
 
-    /** Module data outside of keys: module id, tag and time, then tagged values up to an end tag. */
+    /** Skips auxiliary module data: the module id, the tagged "when" value, then tagged values up to an end tag. */
     private void skipModuleData() throws IOException {
         long from = source.position();
         source.skipNumber();
         if (source.length() != RdbCodes.MODULE_UINT) {
-            throw source.corrupt("module data without its time");
+            throw source.corrupt("module data lacks its 'when' value");
         }
         source.skipNumber();
         skipTagged();
         log.warn("module data skipped: modules are not supported bytes={}", source.position() - from);
     }
 
-    /** What modules have noted of the next key: a number of classes, each with four bytes and tagged values. */
+    /** Skips the module metadata of the next key: a count of classes, each with four bytes and tagged values. */
     private void skipKeyMeta() throws IOException {
         for (long classes = source.length(); classes > 0; classes--) {
             source.skip(4);
@@ -285,14 +298,15 @@ public final class RdbReader {
         }
     }
 
-    private void checkSum() throws IOException {
+    private void verifyChecksum() throws IOException {
         if (version < RdbCodes.FIRST_WITH_CHECKSUM) {
             return;
         }
         long actual = source.crc();
         long stated = source.longLittleEndian();
         if (options.checksum() && stated != 0 && stated != actual) {
-            throw source.corrupt("checksum=" + Long.toHexString(stated) + " of bytes with " + Long.toHexString(actual));
+            throw source.corrupt("checksum=" + Long.toHexString(stated) + " does not match the computed "
+                    + Long.toHexString(actual));
         }
     }
 }

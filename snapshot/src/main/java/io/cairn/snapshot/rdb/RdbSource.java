@@ -11,7 +11,7 @@ import java.nio.ByteOrder;
 import java.util.Arrays;
 
 /**
- * The bytes of an RDB stream as numbers, lengths and strings.
+ * Decodes the primitives of an RDB stream: numbers, lengths and strings.
  *
  * <pre>
  *   length := 00llllll | 01llllll byte | 80 4 bytes | 81 8 bytes      big endian
@@ -20,12 +20,12 @@ import java.util.Arrays;
  *           | C3 length length byte*                                  LZF: compressed length, length, compressed bytes
  * </pre>
  *
- * The buffer holds what was read from the input and not yet consumed. The checksum is taken over whole stretches of the
- * buffer, when it is filled anew and at the end. A string is allocated as its bytes arrive, so a length that is a lie
- * costs no more than twice the bytes received and {@link #FIRST_STEP}.
+ * <p>The buffer holds input that was read but not yet consumed. The checksum is computed in bulk, when the buffer is
+ * refilled and at the end. A string's array grows as its bytes arrive, so a false length allocates no more than twice
+ * the bytes received plus {@link #FIRST_STEP}.
  */
 final class RdbSource {
-    /** Strings cannot be longer than an array. */
+    /** Limited by the maximum array length. */
     static final int MAX_STRING = Integer.MAX_VALUE - 16;
 
     static final int FIRST_STEP = 1 << 20;
@@ -40,7 +40,7 @@ final class RdbSource {
     private final boolean checksum;
     private final byte[] buffer;
 
-    /** Bytes of the stream before the buffer. */
+    /** The stream position of the start of the buffer. */
     private long base;
 
     private int at;
@@ -54,17 +54,17 @@ final class RdbSource {
         this.buffer = new byte[bufferBytes];
     }
 
-    /** Bytes consumed. */
+    /** The number of bytes consumed. */
     long position() {
         return base + at;
     }
 
-    /** What was read from the input but not consumed. */
+    /** The bytes that were read from the input but not consumed. */
     ByteBuffer rest() {
         return ByteBuffer.wrap(buffer, at, limit - at).slice();
     }
 
-    /** The checksum of all bytes consumed; 0 if none is wanted. */
+    /** The checksum of all consumed bytes, or 0 if checksums are disabled. */
     long crc() {
         sum();
         return crc;
@@ -81,7 +81,7 @@ final class RdbSource {
         return new CorruptRdbException("Corrupt RDB: " + what, position());
     }
 
-    /** Makes {@code count} bytes available from {@link #at} on; {@code count} is not more than the buffer holds. */
+    /** Makes {@code count} bytes available from {@link #at} onwards. {@code count} must not exceed the buffer size. */
     private void need(int count) throws IOException {
         if (limit - at < count) {
             fill(count);
@@ -102,7 +102,7 @@ final class RdbSource {
                 throw corrupt("the stream ends too early:");
             }
             if (received == 0) {
-                throw new IOException("input returned without bytes");
+                throw new IOException("input returned zero bytes");
             }
             limit += received;
         }
@@ -141,7 +141,7 @@ final class RdbSource {
         return value;
     }
 
-    /** A count or length; never negative. */
+    /** Reads a count or length, which is never negative. */
     long length() throws IOException {
         return length(unsignedByte());
     }
@@ -166,13 +166,13 @@ final class RdbSource {
         return length;
     }
 
-    /** An unsigned number of 64 bits, written as lengths are. */
+    /** Reads an unsigned 64-bit number in the length encoding. */
     long number() throws IOException {
         int first = unsignedByte();
         return first == RdbCodes.LENGTH_64_BIT ? longBigEndian() : length(first);
     }
 
-    /** An unsigned number of 64 bits where the format holds lengths that are none, as in module data. */
+    /** Skips an unsigned 64-bit number in the length encoding, as used in module data. */
     void skipNumber() throws IOException {
         int first = unsignedByte();
         if (first == RdbCodes.LENGTH_64_BIT) {
@@ -182,7 +182,7 @@ final class RdbSource {
         }
     }
 
-    /** A string in any of its encodings. */
+    /** Reads a string in any of its encodings. */
     byte[] string() throws IOException {
         return string(unsignedByte());
     }
@@ -209,7 +209,7 @@ final class RdbSource {
         }
     }
 
-    /** The value of a string key, whole or in parts. */
+    /** Reads the value of a string key and passes it to the sink, as a stream if it is long. */
     void value(EntrySink sink, int db, byte[] key, long expireAtMillis) throws IOException {
         int first = unsignedByte();
         boolean isCompressed = first == (0xC0 | RdbCodes.STRING_LZF);
@@ -231,7 +231,7 @@ final class RdbSource {
         value.transferTo(OutputStream.nullOutputStream());
     }
 
-    /** A long string as it stands in the stream. */
+    /** Streams the raw bytes of a long string. */
     private final class Plain extends InputStream {
         private long left;
 
@@ -249,12 +249,12 @@ final class RdbSource {
         }
 
         @Override
-        public int read(byte[] into, int offset, int most) throws IOException {
-            if (most == 0 || left == 0) {
-                return most == 0 ? 0 : -1;
+        public int read(byte[] into, int offset, int maxBytes) throws IOException {
+            if (maxBytes == 0 || left == 0) {
+                return maxBytes == 0 ? 0 : -1;
             }
             need(1);
-            int part = (int) Math.min(Math.min(most, left), limit - at);
+            int part = (int) Math.min(Math.min(maxBytes, left), limit - at);
             System.arraycopy(buffer, at, into, offset, part);
             at += part;
             left -= part;
@@ -271,7 +271,7 @@ final class RdbSource {
         }
     }
 
-    /** Skips a string; returns the length of its text, or of its compressed text. */
+    /** Skips a string and returns its stored length, which is the compressed length if it is compressed. */
     long skipString() throws IOException {
         int first = unsignedByte();
         long bytes;
@@ -293,7 +293,7 @@ final class RdbSource {
         return bytes;
     }
 
-    /** Exactly {@code length} bytes. */
+    /** Reads exactly {@code length} bytes. */
     byte[] bytes(long length) throws IOException {
         if (length <= limit - at) {
             byte[] bytes = Arrays.copyOfRange(buffer, at, at + (int) length);

@@ -20,29 +20,30 @@ import java.util.BitSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes keys as an RDB stream of version 9, which every Redis since 5.0 and every Valkey loads.
+ * Writes keys as an RDB stream of version 9, which Redis 5.0 and later and every Valkey can load.
  *
  * <pre>
  *   rdb    := "REDIS0009" aux* (FUNCTION2 code)* ( SELECTDB db [RESIZEDB keys expires] key* )* EOF crc64
  *   key    := [EXPIRETIME_MS millis] type name value
  * </pre>
  *
- * Only the plain types 0 (string), 1 (list), 2 (set), 4 (hash) and 5 (sorted set) are written, 15 or 19 for a stream ({@link
- * StreamWriter}), and for hashes of which fields expire the type that the reader knows ({@link RdbDialect}): one that does not know it refuses the RDB
- * there. What Valkey 9 reads begins with {@code VALKEY080}. A reader dies of a key that comes twice and of a count that does not match: counts are checked here, keys are the
- * caller's duty.
+ * <p>It writes only the plain types 0 (string), 1 (list), 2 (set), 4 (hash) and 5 (sorted set), the stream types that
+ * {@link StreamWriter} chooses, and for hashes with field expiration the type of the reader's {@link RdbDialect}. A
+ * reader that does not support that type rejects the RDB at that key. Output for Valkey 9 starts with
+ * {@code VALKEY080}. A duplicate key or a wrong count crashes the reading server; this class checks the counts, and the
+ * caller must ensure that keys are unique.
  *
- * <p>Life: {@link #header}, then for each database {@link #database} (optional) and its keys, then {@link #finish}. After
- * an exception the stream is of no use.
+ * <p>Usage: {@link #header}, then for each database an optional {@link #database} call and its keys, then
+ * {@link #finish}. After an exception the stream is unusable.
  *
  * <p><i>Confined to the writing thread.</i>
  */
 public final class RdbWriter implements EntrySink {
-    /** Version and first field, {@code redis-ver}. */
+    /** The magic number, the version and the first auxiliary field, {@code redis-ver}. */
     private static final byte[] BEGINNING =
             "REDIS0009\u00FA\u0009redis-ver\u00067.0.15".getBytes(StandardCharsets.ISO_8859_1);
 
-    /** Field that names slots which are on their way here, where only Cairn understands it: {@code move:5 100-200}. */
+    /** The auxiliary field, understood only by Cairn, that lists the slots being imported: {@code move:5 100-200}. */
     static final String ARRIVING = "cairn-arriving-slots";
 
     private static final byte[] VALKEY_MAGIC = "VALKEY080".getBytes(StandardCharsets.ISO_8859_1);
@@ -52,7 +53,10 @@ public final class RdbWriter implements EntrySink {
     private static final VarHandle LONG_BE = MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.BIG_ENDIAN);
     private static final VarHandle INT_BE = MethodHandles.byteArrayViewVarHandle(int[].class, ByteOrder.BIG_ENDIAN);
 
-    /** Redis leaves strings up to this length alone, and such that compression shortens by less than four bytes. */
+    /**
+     * As in Redis, strings up to this length are not compressed, nor are those that would shrink by less than four
+     * bytes.
+     */
     private static final int MAX_UNCOMPRESSED = 20;
 
     private static final int MIN_SAVED = 4;
@@ -78,8 +82,8 @@ public final class RdbWriter implements EntrySink {
     private long untimedHashes;
 
     /**
-     * Whether a file begins as those that this class writes: as of Redis 7.0.15, but in version 9, so that servers before 7.0 load it,
-     * too, or in that of Valkey 9. These write no such files.
+     * Whether a file was written by this class. Such a file claims Redis 7.0.15 as its writer but has RDB version 9, so
+     * that older servers can load it, or the version of Valkey 9. Neither Redis nor Valkey writes these combinations.
      */
     public static boolean hasWritten(Path file) throws IOException {
         try (InputStream bytes = Files.newInputStream(file)) {
@@ -91,7 +95,7 @@ public final class RdbWriter implements EntrySink {
         }
     }
 
-    /** A writer of one stream. */
+    /** Creates a writer for one stream. */
     public RdbWriter(RdbOutput output, RdbWriteOptions options) {
         this.output = output;
         this.options = options;
@@ -100,10 +104,10 @@ public final class RdbWriter implements EntrySink {
         this.lzf = options.compression() ? new Lzf() : null;
     }
 
-    /** Writes what stands in front of the keys. */
+    /** Writes the magic number, the version and the auxiliary fields. */
     public void header(RdbHeader header) throws IOException {
         byte[] beginning = BEGINNING.clone();
-        if (options.dialect() == RdbDialect.VALKEY_9) { // of the same length
+        if (options.dialect() == RdbDialect.VALKEY_9) { // both magic numbers have the same length
             System.arraycopy(VALKEY_MAGIC, 0, beginning, 0, VALKEY_MAGIC.length);
         }
         raw(beginning);
@@ -126,7 +130,7 @@ public final class RdbWriter implements EntrySink {
         text(value.getBytes(StandardCharsets.ISO_8859_1));
     }
 
-    /** Selects a database and says how many keys will come and how many of them expire (a hint for the reader). */
+    /** Selects a database and writes its number of keys and of keys with an expiry, as a hint for the reader. */
     public void database(int index, long keys, long expires) throws IOException {
         select(index);
         code(RdbCodes.OPCODE_RESIZEDB);
@@ -140,7 +144,7 @@ public final class RdbWriter implements EntrySink {
         text(value);
     }
 
-    /** It is not compressed: its compressed length would have to come first. */
+    /** The value is not compressed, because its compressed length would have to be written first. */
     @Override
     public void longString(int db, byte[] key, long expireAtMillis, int length, InputStream value) throws IOException {
         key(db, key, expireAtMillis, RdbCodes.TYPE_STRING);
@@ -152,7 +156,7 @@ public final class RdbWriter implements EntrySink {
             written += count;
         }
         if (written != length) {
-            throw new EOFException("a string ends before its length");
+            throw new EOFException("string is shorter than its declared length");
         }
     }
 
@@ -241,14 +245,14 @@ public final class RdbWriter implements EntrySink {
         pair(field, value);
     }
 
-    /** Hashes of which fields expire that were written without these times. */
+    /** The number of hashes that were written without their field expiration times. */
     public long untimedHashes() {
         return untimedHashes;
     }
 
-    /** Streams that were written without the messages that their producers have named. */
+    /** The number of streams that were written without their idempotent producer state. */
     public long forgetfulStreams() {
-        return streams.forgetful();
+        return streams.withoutProducers();
     }
 
     @Override
@@ -307,18 +311,18 @@ public final class RdbWriter implements EntrySink {
         timed = false;
     }
 
-    /** Writes the end and the checksum, and hands over the last bytes. */
+    /** Writes the EOF opcode and the checksum, and flushes. */
     public void finish() throws IOException {
         requireClosed("finish");
         code(RdbCodes.OPCODE_EOF);
         flush();
-        room(Long.BYTES);
+        ensureSpace(Long.BYTES);
         LONG_LE.set(buffer, at, crc);
         at += Long.BYTES;
         flush();
     }
 
-    /** Hands over the bytes that are still in the buffer. */
+    /** Passes the buffered bytes to the output. */
     public void flush() throws IOException {
         if (at == 0) {
             return;
@@ -335,7 +339,7 @@ public final class RdbWriter implements EntrySink {
         at = 0;
     }
 
-    /** Bytes written so far, with those that are still in the buffer. */
+    /** The number of bytes written so far, including buffered ones. */
     public long writtenBytes() {
         return flushedBytes + at;
     }
@@ -354,7 +358,7 @@ public final class RdbWriter implements EntrySink {
             select(index);
         }
         if (expireAtMillis != -1) {
-            room(1 + Long.BYTES);
+            ensureSpace(1 + Long.BYTES);
             buffer[at] = (byte) RdbCodes.OPCODE_EXPIRETIME_MS;
             LONG_LE.set(buffer, at + 1, expireAtMillis);
             at += 1 + Long.BYTES;
@@ -373,12 +377,12 @@ public final class RdbWriter implements EntrySink {
     }
 
     private void code(int code) throws IOException {
-        room(1);
+        ensureSpace(1);
         buffer[at++] = (byte) code;
     }
 
     private void length(long length) throws IOException {
-        room(1 + Long.BYTES);
+        ensureSpace(1 + Long.BYTES);
         if (length < 1 << 6) {
             buffer[at++] = (byte) length;
         } else if (length < 1 << 14) {
@@ -396,17 +400,17 @@ public final class RdbWriter implements EntrySink {
         }
     }
 
-    /** Whether the reader knows streams with the messages of their producers. */
+    /** Whether the reader supports streams with idempotent producer state. */
     boolean writesProducers() {
         return options.dialect() == RdbDialect.NEWEST;
     }
 
-    /** An unsigned number of 64 bits, written as lengths are. */
+    /** Writes an unsigned 64-bit number in the length encoding. */
     void number(long number) throws IOException {
         if (number >= 0) {
             length(number);
         } else {
-            room(1 + Long.BYTES);
+            ensureSpace(1 + Long.BYTES);
             buffer[at] = (byte) RdbCodes.LENGTH_64_BIT;
             LONG_BE.set(buffer, at + 1, number);
             at += 1 + Long.BYTES;
@@ -414,25 +418,26 @@ public final class RdbWriter implements EntrySink {
     }
 
     void longLittleEndian(long number) throws IOException {
-        room(Long.BYTES);
+        ensureSpace(Long.BYTES);
         LONG_LE.set(buffer, at, number);
         at += Long.BYTES;
     }
 
-    /** An id of a stream's entry, without a length. */
+    /** Writes a stream entry id as 16 raw bytes, without a length. */
     void id(StreamId id) throws IOException {
         raw(StreamWriter.bytes(id));
     }
 
     void text(byte[] text) throws IOException {
-        if (text.length <= 11 && number(text) || text.length > MAX_UNCOMPRESSED && lzf != null && shorter(lzf, text)) {
+        if (text.length <= 11 && number(text)
+                || text.length > MAX_UNCOMPRESSED && lzf != null && writeCompressed(lzf, text)) {
             return;
         }
         length(text.length);
         raw(text);
     }
 
-    /** Writes a number of up to 32 bits in 2 to 5 bytes; false if the text is none. */
+    /** Writes text as an integer of up to 32 bits, in 2 to 5 bytes. Returns false if it is not such an integer. */
     private boolean number(byte[] text) throws IOException {
         if (text.length == 0 || text[0] > '9') {
             return false;
@@ -441,7 +446,7 @@ public final class RdbWriter implements EntrySink {
         if (value != (int) value) {
             return false;
         }
-        room(5);
+        ensureSpace(5);
         if (value == (byte) value) {
             buffer[at] = (byte) (0xC0 | RdbCodes.STRING_INT8);
             buffer[at + 1] = (byte) value;
@@ -459,7 +464,7 @@ public final class RdbWriter implements EntrySink {
         return true;
     }
 
-    private boolean shorter(Lzf compressor, byte[] text) throws IOException {
+    private boolean writeCompressed(Lzf compressor, byte[] text) throws IOException {
         int limit = text.length - MIN_SAVED;
         if (compressed.length < limit) {
             compressed = new byte[Math.max(limit, 4096)];
@@ -495,7 +500,7 @@ public final class RdbWriter implements EntrySink {
         at += count - from;
     }
 
-    private void room(int bytes) throws IOException {
+    private void ensureSpace(int bytes) throws IOException {
         if (buffer.length - at < bytes) {
             flush();
         }

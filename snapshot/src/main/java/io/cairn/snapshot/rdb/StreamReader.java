@@ -10,17 +10,18 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 
 /**
- * Reads a stream of type 15, 19, 21 or 26; see {@link StreamWriter} for the grammar, to which type 21 adds a time for each
- * consumer, and type 26 what producers have sent, so that they can send it again:
+ * Reads a stream of RDB type 15, 19, 21 or 26. {@link StreamWriter} has the grammar. Type 21 adds an active time for
+ * each consumer, and type 26 adds the idempotent producer state, which lets producers retry messages:
  *
  * <pre>
- *   producers := duration most count ( producer count ( message-id millis sequence ){count} ){count} added duplicates
+ *   producers := duration max-size count ( producer count ( message-id millis sequence ){count} ){count}
+ *                added duplicates
  * </pre>
  *
- * <p>Counts of entries need not be right, since Redis has written wrong ones: the entries that are there count.
+ * <p>Stored entry counts are ignored in favor of the actual entries, because Redis has written wrong counts.
  *
- * <p>Everything goes to the sink as it comes. That each pending entry of a group is claimed by one of its consumers is
- * checked by sums over both.
+ * <p>All parts are passed to the sink as they are read. Hash sums over both sides verify that each pending entry of a
+ * group belongs to one of its consumers.
  */
 final class StreamReader {
     private static final int DELETED = 1;
@@ -67,8 +68,8 @@ final class StreamReader {
     private void producers() throws IOException, BadEncodingException {
         StreamPart.Producers producers = new StreamPart.Producers(source.length(), source.length(), source.length());
         if (producers.durationSeconds() < 1 || producers.durationSeconds() > DURATION_MAX || producers.most() < 1) {
-            throw new BadEncodingException("stream that remembers " + producers.most() + " messages for "
-                    + producers.durationSeconds() + " seconds");
+            throw new BadEncodingException("invalid producer settings: stream tracks " + producers.most()
+                    + " messages for " + producers.durationSeconds() + " seconds");
         }
         sink.part(producers);
         for (long i = 1; i <= producers.count(); i++) {
@@ -77,7 +78,7 @@ final class StreamReader {
             long messages = source.length();
             if (messages > 0) {
                 sink.part(new StreamPart.Producer(name, messages));
-            } // else all that it sent has been forgotten, and with it the producer
+            } // a producer whose messages have all expired is dropped
             for (; messages > 0; messages--) {
                 byte[] message = source.string();
                 checkNew(-1 - i, message, "message");
@@ -96,8 +97,8 @@ final class StreamReader {
         }
         StreamId master = id(id);
         Listpack listpack = new Listpack(source.string());
-        listpack.nextNumber(); // entries
-        listpack.nextNumber(); // deleted ones
+        listpack.nextNumber(); // number of live entries
+        listpack.nextNumber(); // number of deleted entries
         byte[][] fields = new byte[count(listpack.nextNumber(), listpack.left())][];
         for (int i = 0; i < fields.length; i++) {
             fields[i] = listpack.nextElement();
@@ -108,7 +109,7 @@ final class StreamReader {
         }
     }
 
-    /** Reads an entry; the sink does not get a deleted one. */
+    /** Reads an entry and passes it to the sink unless it is deleted. */
     private void entry(StreamId master, byte[][] fields, Listpack listpack) throws IOException, BadEncodingException {
         long flags = listpack.nextNumber();
         if ((flags & ~(DELETED | SAME_FIELDS)) != 0) {
@@ -129,7 +130,7 @@ final class StreamReader {
             throw new BadEncodingException("stream entry without fields: " + id);
         }
         if (!id.isAfter(lastId)) {
-            throw new BadEncodingException("stream entry " + id + " comes behind " + lastId);
+            throw new BadEncodingException("stream entry " + id + " is not greater than the previous id " + lastId);
         }
         firstId = entries == 0 ? id : firstId;
         lastId = id;
@@ -137,9 +138,9 @@ final class StreamReader {
         sink.part(new StreamPart.Entry(id, words));
     }
 
-    private static int count(long stated, int most) throws BadEncodingException {
-        if (stated < 0 || stated > most) {
-            throw new BadEncodingException("stream entry says that it has " + stated + " fields");
+    private static int count(long stated, int max) throws BadEncodingException {
+        if (stated < 0 || stated > max) {
+            throw new BadEncodingException("stream entry declares " + stated + " fields");
         }
         return (int) stated;
     }
@@ -151,18 +152,18 @@ final class StreamReader {
         }
     }
 
-    // ---- what stands behind them
+    // ---- metadata and consumer groups
 
     private StreamPart.State state(int type) throws IOException, BadEncodingException {
         source.length();
         StreamId last = numbers();
         if (last.isBefore(lastId)) {
-            throw new BadEncodingException("stream with an entry " + lastId + " behind its last id " + last);
+            throw new BadEncodingException("stream with an entry " + lastId + " greater than its last id " + last);
         }
         StreamId deleted = StreamId.ZERO;
         long added = entries;
         if (type != RdbCodes.TYPE_STREAM) {
-            numbers(); // the first entry's
+            numbers(); // the first entry's id
             deleted = numbers();
             added = Math.max(entries, source.number());
         }
@@ -201,7 +202,8 @@ final class StreamReader {
             long claims = source.length();
             claimed += claims;
             if (claimed > pending) {
-                throw new BadEncodingException("consumers have more entries than the " + pending + " of their group");
+                throw new BadEncodingException(
+                        "consumers have more pending entries than the " + pending + " of their group");
             }
             sink.part(new StreamPart.Consumer(name, seenMillis, activeMillis, claims));
             StreamId before = StreamId.ZERO;
@@ -213,14 +215,14 @@ final class StreamReader {
             }
         }
         if (claimed != pending || (sumHigh | sumLow) != 0) {
-            throw new BadEncodingException("what is pending in a group is not what its consumers have");
+            throw new BadEncodingException("the pending entries of a group do not match those of its consumers");
         }
     }
 
     private StreamId ascending(long index, StreamId before) throws IOException, BadEncodingException {
         StreamId id = id(source.bytes(ID_BYTES));
         if (index > 0 && !id.isAfter(before)) {
-            throw new BadEncodingException("pending entry " + id + " comes behind " + before);
+            throw new BadEncodingException("pending entry " + id + " is not greater than the previous id " + before);
         }
         return id;
     }
@@ -237,7 +239,7 @@ final class StreamReader {
                 .put(name)
                 .array();
         if (!names.add(scoped)) {
-            throw new BadEncodingException(what + " comes twice: " + KeyText.of(name));
+            throw new BadEncodingException(what + " is a duplicate: " + KeyText.of(name));
         }
     }
 

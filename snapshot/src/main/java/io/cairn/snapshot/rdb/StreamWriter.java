@@ -10,25 +10,27 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes one stream after another into an RDB.
+ * Writes stream values into an RDB, one after another.
  *
  * <pre>
  *   stream   := nodes:length (16:length id listpack:str)* length last [first deleted added:length]
  *               groups:length group*
  *   group    := name:str last [read:length] pending:length (id millis:u64 deliveries:length)*
  *               consumers:length (name:str seen:u64 pending:length id*)*
- *   sent     := duration most count:length (producer:str count:length (message:str id:2 lengths)*)* added duplicates
- *   listpack := count deleted fields field* 0 entry*          the first node's entry gives id and fields
- *   entry    := flags millis sequence [fields] word* count    millis, sequence: behind the node's id
+ *   sent     := duration max-size count:length (producer:str count:length (message:str id:2 lengths)*)*
+ *               added duplicates
+ *   listpack := count deleted fields field* 0 entry*          the node's first entry gives id and fields
+ *   entry    := flags millis sequence [fields] word* count    millis, sequence: relative to the node's id
  * </pre>
  *
- * Ids as bytes are big endian, two lengths elsewhere. What stands in brackets belongs to type 19, which Redis has since
- * 7.0. A stream of which producers name their messages is written as type 26, which Redis has since 8.6, if the reader knows it:
- * as 19, with a second time for each consumer, and what was {@code sent} at the end. A stream of which type 15 tells everything is written as that, so that older ones can load it. (Rejected: type 15 for every
- * peer, which makes the lag of groups wrong without a word. Replicas do not say their version before Redis 7.2.)
+ * <p>Raw ids are big-endian; elsewhere an id is two lengths. The parts in brackets belong to type 19 (Redis 7.0 and
+ * later). A stream with idempotent producers is written as type 26 (Redis 8.6 and later) if the reader supports it;
+ * that is type 19 with a second time for each consumer and the {@code sent} section at the end. A stream that type 15
+ * can represent without loss is written as type 15, so that older servers can load it. Using type 15 for every peer
+ * would silently make the lag of consumer groups wrong, and replicas before Redis 7.2 do not announce their version.
  *
- * <p>How many nodes there are comes first. So all nodes but the last have the same number of entries, as many as are
- * sure to fit {@link #NODE_BYTES} when each is as wide as the widest.
+ * <p>The number of nodes is written first. All nodes but the last therefore have the same number of entries: as many as
+ * fit into {@link #NODE_BYTES} if each were as large as the largest.
  */
 final class StreamWriter {
     private static final int NODE_BYTES = 16 << 10;
@@ -43,14 +45,14 @@ final class StreamWriter {
     private byte[] key = {};
     private long expireAtMillis;
     private boolean plain;
-    private boolean remembers;
-    private long forgetful;
+    private boolean withProducers;
+    private long withoutProducers;
     private long producers;
     private long messages;
     private boolean ended;
     private int nodeEntries;
     private long entries;
-    private boolean stated;
+    private boolean stateWritten;
     private long groups;
     private long pending;
     private long consumers;
@@ -60,9 +62,9 @@ final class StreamWriter {
         this.out = out;
     }
 
-    /** How many streams were written without what their producers have sent. */
-    long forgetful() {
-        return forgetful;
+    /** The number of streams that were written without their idempotent producer state. */
+    long withoutProducers() {
+        return withoutProducers;
     }
 
     void begin(int inDb, byte[] name, long expiry, long count) {
@@ -74,7 +76,7 @@ final class StreamWriter {
         expireAtMillis = expiry;
         entries = count;
         nodeEntries = 0;
-        stated = false;
+        stateWritten = false;
         groups = 0;
         pending = 0;
         consumers = 0;
@@ -94,10 +96,10 @@ final class StreamWriter {
                 writeNode();
             }
         } else if (part instanceof StreamPart.State state) {
-            expect(nodeEntries > 0 && !stated && entries == 0, part);
+            expect(nodeEntries > 0 && !stateWritten && entries == 0, part);
             state(state);
         } else if (part instanceof StreamPart.Group group) {
-            expect(stated && groups-- > 0 && isBetween(), part);
+            expect(stateWritten && groups-- > 0 && isBetween(), part);
             group(group);
         } else if (part instanceof StreamPart.Pending one) {
             expect(pending-- > 0, part);
@@ -112,7 +114,7 @@ final class StreamWriter {
             expect(consumers-- > 0 && claims == 0, part);
             out.text(consumer.name());
             out.longLittleEndian(consumer.seenMillis());
-            if (remembers) {
+            if (withProducers) {
                 out.longLittleEndian(consumer.activeMillis());
             }
             claims = consumer.pending();
@@ -120,13 +122,13 @@ final class StreamWriter {
         } else if (part instanceof StreamPart.Claimed claimed) {
             expect(claims-- > 0, part);
             out.id(claimed.id());
-        } else if (remembers) {
+        } else if (withProducers) {
             producerPart(part);
         }
     }
 
     private void producerPart(StreamPart part) throws IOException {
-        expect(!ended && stated && groups == 0 && isBetween(), part);
+        expect(!ended && stateWritten && groups == 0 && isBetween(), part);
         if (part instanceof StreamPart.Producers all) {
             out.number(all.durationSeconds());
             out.number(all.most());
@@ -155,26 +157,26 @@ final class StreamWriter {
 
     private static void expect(boolean expected, @Nullable StreamPart part) {
         if (!expected) {
-            throw new IllegalStateException("out of order or too many or too few: " + part);
+            throw new IllegalStateException("stream part is out of order or its count is wrong: " + part);
         }
     }
 
     void end() {
-        expect(stated && groups == 0 && isBetween() && ended == remembers, null);
+        expect(stateWritten && groups == 0 && isBetween() && ended == withProducers, null);
     }
 
     private void head(StreamPart.Head head) throws IOException {
         expect(nodeEntries == 0, head);
-        remembers = head.producers() && out.writesProducers();
-        forgetful += head.producers() && !remembers ? 1 : 0;
-        plain = head.plain() && !remembers;
+        withProducers = head.producers() && out.writesProducers();
+        withoutProducers += head.producers() && !withProducers ? 1 : 0;
+        plain = head.plain() && !withProducers;
         nodeEntries = Math.max(1, Math.min(NODE_ENTRIES_MAX, NODE_BYTES / Math.max(1, head.widestBytes())));
         out.key(db, key, expireAtMillis, type());
         out.number((entries + nodeEntries - 1) / nodeEntries);
     }
 
     private int type() {
-        return remembers ? RdbCodes.TYPE_STREAM_4 : plain ? RdbCodes.TYPE_STREAM : RdbCodes.TYPE_STREAM_2;
+        return withProducers ? RdbCodes.TYPE_STREAM_4 : plain ? RdbCodes.TYPE_STREAM : RdbCodes.TYPE_STREAM_2;
     }
 
     private void writeNode() throws IOException {
@@ -234,7 +236,7 @@ final class StreamWriter {
         }
         groups = state.groups();
         out.number(groups);
-        stated = true;
+        stateWritten = true;
     }
 
     private void group(StreamPart.Group group) throws IOException {
@@ -253,7 +255,7 @@ final class StreamWriter {
         out.number(id.sequence());
     }
 
-    /** An id as it stands in keys. */
+    /** Encodes an id as 16 big-endian bytes, the form used in node keys. */
     static byte[] bytes(StreamId id) {
         return ByteBuffer.allocate(ID_BYTES)
                 .putLong(id.millis())

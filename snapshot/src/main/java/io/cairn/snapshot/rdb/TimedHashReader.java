@@ -5,20 +5,20 @@ import io.cairn.snapshot.digest.KeyText;
 import java.io.IOException;
 
 /**
- * Reads hashes of which fields expire, in the encodings of Redis 7.4 and of Valkey 9.
+ * Reads hashes with field expiration in the encodings of Redis 7.4 and Valkey 9.
  *
  * <pre>
- *   Redis 22         := count ( due field value )*          due: 0 for none, else Unix milliseconds, a length
- *   Redis 23         := listpack of field, value, due
- *   Redis 24         := first(8) count ( due field value )* due: 0 for none, else milliseconds behind first - 1
- *   Redis 25         := first(8) listpack of field, value, due; due as in 23
- *   Valkey 22        := count ( field value due(8) )*       due: -1 for none
+ *   Redis 22   := count ( expiry field value )*           expiry: a length; 0 for none, else Unix milliseconds
+ *   Redis 23   := listpack of field, value, expiry
+ *   Redis 24   := first(8) count ( expiry field value )*  expiry: 0 for none, else milliseconds after first - 1
+ *   Redis 25   := first(8) listpack of field, value, expiry; expiry as in 23
+ *   Valkey 22  := count ( field value expiry(8) )*        expiry: -1 for none
  * </pre>
  */
 final class TimedHashReader {
     private static final long NEVER = -1;
 
-    /** Redis keeps 48 bits of a time. */
+    /** Redis stores field expiry times in 48 bits. */
     private static final long MAX_MILLIS = (1L << 48) - 2;
 
     private final RdbSource source;
@@ -31,7 +31,7 @@ final class TimedHashReader {
         this.duplicates = duplicates;
     }
 
-    /** Reads a hash of Redis's; false if it is empty. */
+    /** Reads a hash in one of the Redis encodings; returns false if it is empty. */
     boolean read(int type, int db, byte[] key, long expireAtMillis) throws IOException, BadEncodingException {
         boolean hasFirst = type == RdbCodes.TYPE_HASH_METADATA || type == RdbCodes.TYPE_HASH_LISTPACK_EX;
         long first = hasFirst ? source.longLittleEndian() : 0;
@@ -48,10 +48,10 @@ final class TimedHashReader {
         }
         sink.beginTimedHash(db, key, expireAtMillis, count, 0);
         for (long i = 0; i < count; i++) {
-            long due = source.length();
+            long expiry = source.length();
             byte[] field = field(source.string());
-            long dueMillis = due == 0 ? NEVER : checked(relative ? first + (due - 1) : due);
-            sink.timedPair(field, source.string(), dueMillis);
+            long expiryMillis = expiry == 0 ? NEVER : checked(relative ? first + (expiry - 1) : expiry);
+            sink.timedPair(field, source.string(), expiryMillis);
         }
         sink.end();
         return true;
@@ -60,7 +60,7 @@ final class TimedHashReader {
     private boolean listpack(int db, byte[] key, long expireAtMillis) throws IOException, BadEncodingException {
         Listpack blob = new Listpack(source.string());
         if (blob.count() % 3 != 0) {
-            throw new BadEncodingException("number of elements is no multiple of three: " + blob.count());
+            throw new BadEncodingException("number of elements is not a multiple of three: " + blob.count());
         }
         int count = blob.count() / 3;
         if (count == 0) {
@@ -70,14 +70,14 @@ final class TimedHashReader {
         for (int i = 0; i < count; i++) {
             byte[] field = field(blob.next());
             byte[] value = blob.next();
-            long due = number(blob.next());
-            sink.timedPair(field, value, due == 0 ? NEVER : checked(due));
+            long expiry = number(blob.next());
+            sink.timedPair(field, value, expiry == 0 ? NEVER : checked(expiry));
         }
         sink.end();
         return true;
     }
 
-    /** Reads a hash of Valkey's; false if it is empty. */
+    /** Reads a hash in Valkey's encoding; returns false if it is empty. */
     boolean readValkey(int db, byte[] key, long expireAtMillis) throws IOException, BadEncodingException {
         long count = source.length();
         if (count == 0) {
@@ -87,8 +87,8 @@ final class TimedHashReader {
         for (long i = 0; i < count; i++) {
             byte[] field = field(source.string());
             byte[] value = source.string();
-            long due = source.longLittleEndian();
-            sink.timedPair(field, value, due == NEVER ? NEVER : checked(due));
+            long expiry = source.longLittleEndian();
+            sink.timedPair(field, value, expiry == NEVER ? NEVER : checked(expiry));
         }
         sink.end();
         return true;
@@ -96,27 +96,27 @@ final class TimedHashReader {
 
     private byte[] field(byte[] field) throws BadEncodingException {
         if (!duplicates.add(field)) {
-            throw new BadEncodingException("element comes twice: " + KeyText.of(field));
+            throw new BadEncodingException("duplicate element: " + KeyText.of(field));
         }
         return field;
     }
 
-    /** A time in a listpack; longer than 15 digits is none. */
+    /** Parses an expiry time from a listpack, which may have at most 15 digits. */
     private static long number(byte[] text) throws BadEncodingException {
         long number = 0;
         for (byte digit : text) {
             if (digit < '0' || digit > '9' || text.length > 15) {
-                throw new BadEncodingException("a field's time is no number");
+                throw new BadEncodingException("field expiry time is not a number");
             }
             number = number * 10 + digit - '0';
         }
         return number;
     }
 
-    private static long checked(long dueMillis) throws BadEncodingException {
-        if (dueMillis < 0 || dueMillis > MAX_MILLIS) {
-            throw new BadEncodingException("a field expires at " + dueMillis);
+    private static long checked(long expiryMillis) throws BadEncodingException {
+        if (expiryMillis < 0 || expiryMillis > MAX_MILLIS) {
+            throw new BadEncodingException("field expiry time is out of range: " + expiryMillis);
         }
-        return dueMillis;
+        return expiryMillis;
     }
 }

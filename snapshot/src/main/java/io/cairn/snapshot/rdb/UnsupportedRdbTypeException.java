@@ -1,7 +1,7 @@
 package io.cairn.snapshot.rdb;
 
 /**
- * The stream holds a value of a type that cannot be stored here.
+ * Thrown when an RDB contains a value of a type that Cairn does not support.
  *
  * <p><i>Immutable.</i>
  */

@@ -1,7 +1,7 @@
 package io.cairn.snapshot.rdb;
 
 /**
- * The stream is of an RDB version that is newer than what is read here, or of a foreign line of versions.
+ * Thrown when an RDB's version is newer than the supported ones, or belongs to an unknown version series.
  *
  * <p><i>Immutable.</i>
  */

@@ -7,9 +7,9 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Reads the value of one key, in whatever encoding, and hands key and value to the sink. */
+/** Reads the value of one key in any encoding, and passes key and value to the sink. */
 final class ValueReader {
-    /** Bytes of a list's nodes in the stream (compressed, they may be more in memory). */
+    /** The limit on buffered list nodes, in stream bytes. Compressed nodes may take more in memory. */
     private static final long MAX_KEPT_NODES_BYTES = 16L << 20;
 
     private static final int NAN_SCORE = 253;
@@ -32,7 +32,7 @@ final class ValueReader {
         this.streams = new StreamReader(source, sink, duplicates);
     }
 
-    /** Reads a value of a supported type; false if it is an empty collection, which the sink does not get. */
+    /** Reads a value of a supported type. Returns false for an empty collection, which is not passed to the sink. */
     boolean read(int type, int db, byte[] key, long expireAtMillis) throws IOException {
         if (type == RdbCodes.TYPE_STRING) {
             source.value(sink, db, key, expireAtMillis);
@@ -159,7 +159,7 @@ final class ValueReader {
         List<Elements> kept = new ArrayList<>();
         long count = 0;
         long read = 0;
-        // The number of items stands nowhere, so nodes are kept until the last has come; within reason.
+        // The element count is not stored, so nodes are buffered, up to a limit, in order to count them first.
         for (; read < nodes && source.position() < keepTo; read++) {
             Elements node = node(type);
             if (node.count() > 0) {
@@ -197,7 +197,7 @@ final class ValueReader {
         if (container == RdbCodes.QUICKLIST_PLAIN) {
             return new SingleElement(source.string());
         }
-        throw new BadEncodingException("list node of kind " + container);
+        throw new BadEncodingException("unknown quicklist container type " + container);
     }
 
     private boolean elements(ValueType type, Elements blob, int db, byte[] key, long expireAtMillis)
@@ -266,11 +266,11 @@ final class ValueReader {
 
     private void checkNew(byte[] element) throws BadEncodingException {
         if (!duplicates.add(element)) {
-            throw new BadEncodingException("element comes twice: " + KeyText.of(element));
+            throw new BadEncodingException("duplicate element: " + KeyText.of(element));
         }
     }
 
-    /** A list node that is one long element. */
+    /** A plain quicklist node, which holds one large element. */
     private record SingleElement(byte[] element) implements Elements {
         @Override
         public int count() {

@@ -3,7 +3,7 @@ package io.cairn.snapshot.rdb;
 import java.util.Arrays;
 
 /**
- * A ziplist: many small strings and integers as one blob, as Redis wrote it up to 6.2.
+ * Decodes a ziplist, the blob of small strings and integers that Redis wrote up to 6.2.
  *
  * <pre>
  *   ziplist  := total tail count entry* FF    total: 4 bytes, of the whole blob; tail: 4 bytes, where the last entry
@@ -16,7 +16,7 @@ import java.util.Arrays;
  *             | F1 ... FD                     number 0 to 12
  * </pre>
  *
- * All little endian but where said otherwise.
+ * <p>Numbers are little-endian unless noted otherwise.
  */
 final class Ziplist implements Elements {
     private static final int HEADER = 10;
@@ -32,7 +32,7 @@ final class Ziplist implements Elements {
         if (blob.length < HEADER + 1
                 || LittleEndian.unsigned(blob, 0, 4) != blob.length
                 || (blob[blob.length - 1] & 0xFF) != END) {
-            throw new BadEncodingException("ziplist of " + blob.length + " bytes has no valid frame");
+            throw new BadEncodingException("ziplist of " + blob.length + " bytes has an invalid header or terminator");
         }
         this.blob = blob;
         this.count = checkedCount();
@@ -47,11 +47,11 @@ final class Ziplist implements Elements {
         while (index < end) {
             int prefix = previousBytes(index);
             if (index + prefix >= end || previous(index) != previous) {
-                throw new BadEncodingException("ziplist entry " + entries + " does not follow the one before");
+                throw new BadEncodingException("ziplist entry " + entries + " has an invalid previous entry length");
             }
             long size = prefix + dataBytes(index + prefix, end);
             if (index + size > end) {
-                throw new BadEncodingException("ziplist entry " + entries + " does not fit its place");
+                throw new BadEncodingException("ziplist entry " + entries + " has an invalid length");
             }
             last = index;
             previous = size;
@@ -60,7 +60,7 @@ final class Ziplist implements Elements {
         }
         long stated = LittleEndian.unsigned(blob, 8, 2);
         if (stated != UNKNOWN_COUNT && stated != entries || LittleEndian.unsigned(blob, 4, 4) != last) {
-            throw new BadEncodingException("ziplist of " + entries + " entries says count=" + stated);
+            throw new BadEncodingException("ziplist of " + entries + " entries declares count=" + stated);
         }
         return entries;
     }
@@ -74,7 +74,7 @@ final class Ziplist implements Elements {
         return first == LONG_PREVIOUS ? LittleEndian.unsigned(blob, index + 1, 4) : first;
     }
 
-    /** Length of an entry's data with its head, of which at least the first byte is before {@code end}. */
+    /** The length of an entry's data including its encoding header, whose first byte must be before {@code end}. */
     private long dataBytes(int index, int end) throws BadEncodingException {
         int first = blob[index] & 0xFF;
         if (first < 0xC0) {
@@ -114,7 +114,9 @@ final class Ziplist implements Elements {
                 | blob[index + 4] & 0xFF;
     }
 
-    /** Width of a number behind its head, 0 if it stands in the head, -1 if there is no such head. */
+    /**
+     * The size of the integer that follows an encoding byte: 0 if the byte itself holds it, -1 if the byte is invalid.
+     */
     private static int numberBytes(int first) {
         return switch (first) {
             case 0xC0 -> 2;

@@ -3,11 +3,12 @@ package io.cairn.snapshot.rdb;
 import java.util.Arrays;
 
 /**
- * A zipmap: a small hash as one blob, as Redis wrote it up to 2.4. Its elements are fields and values in turn.
+ * Decodes a zipmap, the blob for small hashes that Redis wrote up to 2.4. Its elements alternate between fields and
+ * values.
  *
  * <pre>
  *   zipmap := count pair* FF                  count: 1 byte, number of pairs, FE or more = unknown
- *   pair   := length byte{length} length free byte{length} byte{free}     free: 1 byte, unused bytes behind the value
+ *   pair   := length byte{length} length free byte{length} byte{free}     free: 1 byte, unused bytes after the value
  *   length := 1 byte below FE | FE 4 bytes    little endian
  * </pre>
  */
@@ -22,7 +23,7 @@ final class Zipmap implements Elements {
 
     Zipmap(byte[] blob) throws BadEncodingException {
         if (blob.length < 2 || (blob[blob.length - 1] & 0xFF) != END) {
-            throw new BadEncodingException("zipmap of " + blob.length + " bytes has no valid frame");
+            throw new BadEncodingException("zipmap of " + blob.length + " bytes has an invalid header or terminator");
         }
         this.blob = blob;
         this.count = checkedCount();
@@ -36,7 +37,7 @@ final class Zipmap implements Elements {
             int from = (int) index;
             int head = lengthBytes(from) + strings % 2;
             if ((blob[from] & 0xFF) == END || from + head > end) {
-                throw new BadEncodingException("zipmap ends too early");
+                throw new BadEncodingException("zipmap is truncated");
             }
             long free = strings % 2 == 1 ? blob[from + head - 1] & 0xFF : 0;
             index += head + length(from) + free;
@@ -44,7 +45,7 @@ final class Zipmap implements Elements {
         }
         int stated = blob[0] & 0xFF;
         if (index != end || strings % 2 == 1 || stated < LONG_LENGTH && stated != strings / 2) {
-            throw new BadEncodingException("zipmap of " + strings + " strings says count=" + stated);
+            throw new BadEncodingException("zipmap of " + strings + " strings declares count=" + stated);
         }
         return strings;
     }
