@@ -22,8 +22,8 @@ public final class CorruptLogException extends IOException {
      */
     public CorruptLogException(String file, long position, String reason) {
         super("WAL is corrupt: " + reason + " (file=" + file + " position=" + position
-                + "). Nothing was changed. Restore the file from a backup, or start with an empty directory and replicate"
-                + " the data from another node");
+                + "). Nothing was changed. Restore the file from a backup, or start with an empty directory and"
+                + " replicate the data from another node");
         this.file = file;
         this.position = position;
     }

@@ -38,7 +38,10 @@ public interface Directory {
     /** Renames a file, atomically replacing any file with the new name. */
     void rename(String from, String to) throws IOException;
 
-    /** Hard-links an immutable file into another directory of the same kind, or copies it durably where that is not possible. */
+    /**
+     * Hard-links an immutable file into another directory of the same kind, or copies it durably where that is not
+     * possible.
+     */
     void link(String name, Directory other) throws IOException;
 
     /** Makes all previous creations, deletions, links and renames durable. */

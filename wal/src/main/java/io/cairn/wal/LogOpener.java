@@ -26,7 +26,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>The procedure is idempotent: after a crash at any step, running it again gives the same result.
  *
- * <p><i>Confined to the thread that opens the log.</i>
+ * <p><i>Confined to the thread that opens the WAL.</i>
  */
 final class LogOpener {
     private static final Logger logger = LoggerFactory.getLogger(LogOpener.class);

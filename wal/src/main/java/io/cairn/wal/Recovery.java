@@ -35,7 +35,7 @@ import org.slf4j.LoggerFactory;
  * proves that the invalid bytes were once durable. With an unchanged boot id the page cache holds every completed
  * write, so a checksum mismatch is always corruption.
  *
- * <p><i>Confined to the thread that opens the log.</i>
+ * <p><i>Confined to the thread that opens the WAL.</i>
  */
 final class Recovery {
     private static final Logger logger = LoggerFactory.getLogger(Recovery.class);
@@ -169,7 +169,7 @@ final class Recovery {
                     "the newest segment is missing: it existed before the previous one was sealed"
                             + (sameBoot
                                     ? ""
-                                    : "; if a power failure caused this and the file was not deleted, create it as an empty file"));
+                                    : "; if the cause was a power failure, not a deletion, create it as an empty file"));
         }
     }
 

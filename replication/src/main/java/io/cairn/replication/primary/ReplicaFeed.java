@@ -337,7 +337,7 @@ public final class ReplicaFeed {
             long wait = feeds.fullSyncBackoff().failed(name(), logBytesMax, nowMillis - startedMillis, nowMillis);
             LOG.warn(
                     "full resync aborted reason=too_slow, replica={} cannot keep up with the write rate: log_bytes={}"
-                            + " repl-log-bytes-max={} state={} next_attempt_in_millis={}; raise the limit to retry immediately",
+                            + " repl-log-bytes-max={} state={} next_attempt_in_millis={}; raise the limit to retry now",
                     name(),
                     bytes,
                     logBytesMax,

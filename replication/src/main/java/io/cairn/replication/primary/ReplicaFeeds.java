@@ -187,8 +187,8 @@ public final class ReplicaFeeds {
         count(resync.reason());
         String id = ids.get(0);
         LOG.info(
-                "replica requests synchronization replica={} decision={} reason={} id={} offset={} other_ids={} own_id={}"
-                        + " own_previous={} previous_end={} log_start={} log_end={}",
+                "replica requests synchronization replica={} decision={} reason={} id={} offset={} other_ids={}"
+                        + " own_id={} own_previous={} previous_end={} log_start={} log_end={}",
                 feed.name(),
                 resync.partial() ? "partial" : "full",
                 resync.reason().code(),

@@ -110,8 +110,8 @@ final class SnapshotSender implements RdbOutput {
         }
         if (writer.forgetfulStreams() > 0) {
             LOG.warn(
-                    "replica may not support idempotent stream producers; sent streams without producer state, so messages"
-                            + " retried after its promotion will be duplicated streams={}",
+                    "replica may not support idempotent stream producers; sent streams without producer state,"
+                            + " so messages retried after its promotion will be duplicated streams={}",
                     writer.forgetfulStreams());
         }
     }

@@ -329,7 +329,7 @@ public final class ReplicaLink {
         }
         if (complete) {
             LOG.info(
-                    "connection closed after the complete snapshot was received; installing it primary={}:{} reason=\"{}\"",
+                    "connection closed after the snapshot was received; installing it primary={}:{} reason=\"{}\"",
                     host,
                     port,
                     reason);

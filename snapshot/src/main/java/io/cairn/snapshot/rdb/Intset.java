@@ -4,8 +4,8 @@ package io.cairn.snapshot.rdb;
  * Decodes an intset, which is a set of integers stored as one blob.
  *
  * <pre>
- *   intset := width count number{count}     width: 4 bytes, 2, 4 or 8; count: 4 bytes; numbers of width bytes, ascending;
- *                                           all little endian
+ *   intset := width count number{count}     width: 4 bytes, 2, 4 or 8; count: 4 bytes;
+ *                                           numbers of width bytes, ascending; all little-endian
  * </pre>
  */
 final class Intset implements Elements {

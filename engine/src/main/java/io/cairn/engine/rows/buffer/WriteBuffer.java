@@ -28,15 +28,15 @@ import org.slf4j.LoggerFactory;
  * Holds rows that are committed but not yet in an SST file. It takes the place of RocksDB's own memtables.
  *
  * <ul>
- *   <li>Writes go to the <i>active</i> {@link Memtable}. When it is full it is <i>frozen</i>, and the {@code rows-flush}
- *       thread flushes it atomically while the next one fills. A crash therefore loses only complete batches, newest
- *       first.
+ *   <li>Writes go to the <i>active</i> {@link Memtable}. When it is full it is <i>frozen</i>, and the
+ *       {@code rows-flush} thread flushes it atomically while the next one fills. A crash therefore loses only complete
+ *       batches, newest first.
  *   <li>Readers check both memtables before RocksDB. A memtable is released only after RocksDB has its rows.
  *   <li>Every few megabytes, or after a quarter of a second, the {@code rows-journal} thread copies new records to the
  *       {@link Journal}.
  *   <li>{@link #add} never waits for the disk, because its caller holds locks. Instead, writers wait before they take
- *       any lock while {@link #isBehind} is true (see {@link WriteThrottle}). Batches that are already in progress are still
- *       added.
+ *       any lock while {@link #isBehind} is true (see {@link WriteThrottle}). Batches that are already in progress are
+ *       still added.
  *   <li>If a flush fails for lack of disk space or memory, the memtable is kept and the flush is retried. If the disk
  *       is full and the next memtable fills too, {@link #requireRoom} rejects writes. If a flush fails for any other
  *       reason, the memtable stays readable and all later writes fail.

@@ -87,8 +87,8 @@ final class RangeShard {
     }
 
     /**
-     * The end of the next range below a key, or {@code lowerBound} if that is higher. Returns the key itself if it has been
-     * cached in the meantime.
+     * The end of the next range below a key, or {@code lowerBound} if that is higher. Returns the key itself if it has
+     * been cached in the meantime.
      */
     synchronized byte[] endBelow(long id, byte[] key, byte[] lowerBound) {
         CollectionRanges ranges = collections.get(id);

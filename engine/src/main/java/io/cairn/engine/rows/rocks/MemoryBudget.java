@@ -68,10 +68,10 @@ public record MemoryBudget(
         long besideHeap = bytes - PROCESS_BYTES - heapBytes;
         long minBytes = PROCESS_BYTES + heapBytes + MIN_BLOCK_CACHE_BYTES + 2 * MIN_ROW_CACHE_BYTES;
         if (configured != 0 && configured < minBytes) {
-            throw new IllegalArgumentException(
-                    "memory-budget is " + (configured >> 20) + " MB; with a heap of "
-                            + (heapBytes >> 20) + " MB it must be " + ((minBytes + MIB - 1) >> 20)
-                            + " MB at least: raise it, or start with bin/cairn-server and without -Xmx, which fits the heap to it");
+            throw new IllegalArgumentException("memory-budget is " + (configured >> 20) + " MB; with a heap of "
+                    + (heapBytes >> 20) + " MB it must be " + ((minBytes + MIB - 1) >> 20)
+                    + " MB at least: raise it, or start with bin/cairn-server and without -Xmx,"
+                    + " which fits the heap to it");
         }
         long buffers = Math.min(maxDirectBytes, besideHeap / (100 - HEAP_PERCENT) * DIRECT_PERCENT);
         long direct = Math.max(2 * MIN_ROW_CACHE_BYTES, buffers);
