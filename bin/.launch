@@ -82,7 +82,7 @@ find_jdk() {
 # stale JAR: true if a source or a build file is newer than JAR. CAIRN_NO_BUILD=1 trusts the jar that is there.
 stale() {
     [ -n "${CAIRN_NO_BUILD:-}" ] && return 1
-    [ -n "$(find "$CAIRN_ROOT"/pom.xml "$CAIRN_ROOT"/*/pom.xml "$CAIRN_ROOT"/*/src/main -newer "$1" -print -quit 2>/dev/null)" ]
+    [ -n "$(find "$CAIRN_ROOT"/{.,*,*/*}/pom.xml "$CAIRN_ROOT"/{*,*/*}/src/main -newer "$1" -print -quit 2>/dev/null)" ]
 }
 
 # being_built MODULE: true while another launcher builds that module's jar, which is there before it is whole.

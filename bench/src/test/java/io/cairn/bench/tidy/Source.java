@@ -17,15 +17,23 @@ record Source(String path, List<String> lines) {
         return new Source(path, List.of(lines));
     }
 
-    /** Every Java file below {@code module/src} of every module. */
+    /** Every Java file below {@code module/src} of every module, nested modules included. */
     static List<Source> all(Path root) {
-        try (Stream<Path> modules = Files.list(root)) {
-            return modules.map(module -> module.resolve("src"))
-                    .filter(Files::isDirectory)
-                    .flatMap(Source::javaFiles)
-                    .sorted()
-                    .map(file -> read(root, file))
+        return modules(root)
+                .map(module -> module.resolve("src"))
+                .filter(Files::isDirectory)
+                .flatMap(Source::javaFiles)
+                .sorted()
+                .map(file -> read(root, file))
+                .toList();
+    }
+
+    /** The directory of a Maven project and those of the modules below it, at any depth. */
+    private static Stream<Path> modules(Path project) {
+        try (Stream<Path> children = Files.list(project)) {
+            List<Path> nested = children.filter(child -> Files.exists(child.resolve("pom.xml")))
                     .toList();
+            return Stream.concat(Stream.of(project), nested.stream().flatMap(Source::modules));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
