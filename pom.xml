@@ -36,7 +36,6 @@
 
     <archunit.version>1.5.0</archunit.version>
     <bouncycastle.version>1.87</bouncycastle.version>
-    <caffeine.version>3.3.1</caffeine.version>
     <chartjs.version>4.5.1</chartjs.version>
     <embedded-redis.version>1.4.4</embedded-redis.version>
     <errorprone.version>2.42.0</errorprone.version>
@@ -47,11 +46,9 @@
     <jspecify.version>1.0.1</jspecify.version>
     <junit.version>6.1.3</junit.version>
     <lettuce.version>7.7.0.RELEASE</lettuce.version>
-    <lincheck.version>3.7</lincheck.version>
     <logback.version>1.5.38</logback.version>
     <hash4j.version>0.31.0</hash4j.version>
     <lz4.version>1.12.1</lz4.version>
-    <micrometer.version>1.17.2</micrometer.version>
     <netty.version>4.2.21.Final</netty.version>
     <nullaway.version>0.14.3</nullaway.version>
     <palantir-java-format.version>2.103.0</palantir-java-format.version>
@@ -74,8 +71,10 @@
     <cairn.test.jdk/>
     <cairn.lint.jdk/>
     <cairn.test.heap>-Xmx1g</cairn.test.heap>
-    <!-- JVMs that run the classes of a module's integration tests side by side. -->
-    <cairn.test.forks>1</cairn.test.forks>
+    <!-- Test JVMs are short-lived and share few cores: the optimizing compiler costs them more than it gains. -->
+    <cairn.test.jit>-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=128m -XX:+UseSerialGC</cairn.test.jit>
+    <!-- Parallel JVMs for integration tests, which spend most of their time waiting for processes and timeouts. -->
+    <cairn.test.forks>4</cairn.test.forks>
     <!-- Who skips the tests skips both kinds. -->
     <skipTests>false</skipTests>
     <skipITs>${skipTests}</skipITs>
@@ -189,11 +188,6 @@
         <version>${lz4.version}</version>
       </dependency>
       <dependency>
-        <groupId>com.github.ben-manes.caffeine</groupId>
-        <artifactId>caffeine</artifactId>
-        <version>${caffeine.version}</version>
-      </dependency>
-      <dependency>
         <groupId>org.slf4j</groupId>
         <artifactId>slf4j-api</artifactId>
         <version>${slf4j.version}</version>
@@ -212,11 +206,6 @@
         <groupId>info.picocli</groupId>
         <artifactId>picocli</artifactId>
         <version>${picocli.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>io.micrometer</groupId>
-        <artifactId>micrometer-registry-prometheus</artifactId>
-        <version>${micrometer.version}</version>
       </dependency>
       <dependency>
         <groupId>org.hdrhistogram</groupId>
@@ -250,11 +239,6 @@
         <groupId>com.tngtech.archunit</groupId>
         <artifactId>archunit</artifactId>
         <version>${archunit.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>org.jetbrains.lincheck</groupId>
-        <artifactId>lincheck</artifactId>
-        <version>${lincheck.version}</version>
       </dependency>
       <dependency>
         <groupId>redis.clients</groupId>
@@ -371,8 +355,9 @@
           <artifactId>maven-failsafe-plugin</artifactId>
           <version>3.6.1</version>
           <configuration>
-            <argLine>@{argLine} ${cairn.test.jdk} ${cairn.test.heap} -Djava.library.path=${maven.multiModuleProjectDirectory}/engine/target/native -XX:+HeapDumpOnOutOfMemoryError -XX:HeapDumpPath=${project.build.directory} -Dfile.encoding=UTF-8</argLine>
+            <argLine>@{argLine} ${cairn.test.jdk} ${cairn.test.heap} ${cairn.test.jit} -Djava.library.path=${maven.multiModuleProjectDirectory}/engine/target/native -XX:+HeapDumpOnOutOfMemoryError -XX:HeapDumpPath=${project.build.directory} -Dfile.encoding=UTF-8</argLine>
             <systemPropertyVariables>
+              <cairn.fork>${surefire.forkNumber}</cairn.fork>
               <cairn.long>${cairn.long}</cairn.long>
               <cairn.root>${maven.multiModuleProjectDirectory}</cairn.root>
               <java.io.tmpdir>${project.build.directory}/tmp</java.io.tmpdir>
@@ -553,32 +538,6 @@ java.util.concurrent.ForkJoinPool#commonPool()
       </plugin>
 
       <plugin>
-        <groupId>org.jacoco</groupId>
-        <artifactId>jacoco-maven-plugin</artifactId>
-        <version>0.8.15</version>
-        <configuration>
-          <includes>
-            <include>io/cairn/**</include>
-            <include>io.cairn.*</include>
-          </includes>
-        </configuration>
-        <executions>
-          <execution>
-            <goals>
-              <goal>prepare-agent</goal>
-            </goals>
-          </execution>
-          <execution>
-            <id>report</id>
-            <phase>verify</phase>
-            <goals>
-              <goal>report</goal>
-            </goals>
-          </execution>
-        </executions>
-      </plugin>
-
-      <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-antrun-plugin</artifactId>
         <version>3.2.0</version>
@@ -604,7 +563,7 @@ java.util.concurrent.ForkJoinPool#commonPool()
         <artifactId>maven-surefire-plugin</artifactId>
         <version>3.6.1</version>
         <configuration>
-          <argLine>@{argLine} ${cairn.test.jdk} ${cairn.test.heap} -Djava.library.path=${maven.multiModuleProjectDirectory}/engine/target/native -XX:+HeapDumpOnOutOfMemoryError -XX:HeapDumpPath=${project.build.directory} -Dfile.encoding=UTF-8</argLine>
+          <argLine>@{argLine} ${cairn.test.jdk} ${cairn.test.heap} ${cairn.test.jit} -Djava.library.path=${maven.multiModuleProjectDirectory}/engine/target/native -XX:+HeapDumpOnOutOfMemoryError -XX:HeapDumpPath=${project.build.directory} -Dfile.encoding=UTF-8</argLine>
           <systemPropertyVariables>
             <cairn.long>${cairn.long}</cairn.long>
             <cairn.root>${maven.multiModuleProjectDirectory}</cairn.root>
@@ -613,6 +572,7 @@ java.util.concurrent.ForkJoinPool#commonPool()
           <properties>
             <configurationParameters>${cairn.junit}</configurationParameters>
           </properties>
+          <forkCount>2</forkCount>
           <forkedProcessTimeoutInSeconds>${cairn.test.seconds}</forkedProcessTimeoutInSeconds>
           <trimStackTrace>false</trimStackTrace>
           <redirectTestOutputToFile>true</redirectTestOutputToFile>
@@ -644,7 +604,6 @@ java.util.concurrent.ForkJoinPool#commonPool()
         <spotless.skip>true</spotless.skip>
         <spotless.check.skip>true</spotless.check.skip>
         <forbiddenapis.skip>true</forbiddenapis.skip>
-        <jacoco.skip>true</jacoco.skip>
         <enforcer.skip>true</enforcer.skip>
         <maven.javadoc.skip>true</maven.javadoc.skip>
       </properties>
@@ -688,6 +647,40 @@ java.util.concurrent.ForkJoinPool#commonPool()
                 <configuration>
                   <skip>true</skip>
                 </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+
+    <!-- Writes a coverage report to target/site/jacoco. The instrumentation slows the tests down. -->
+    <profile>
+      <id>coverage</id>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.jacoco</groupId>
+            <artifactId>jacoco-maven-plugin</artifactId>
+            <version>0.8.15</version>
+            <configuration>
+              <includes>
+                <include>io/cairn/**</include>
+                <include>io.cairn.*</include>
+              </includes>
+            </configuration>
+            <executions>
+              <execution>
+                <goals>
+                  <goal>prepare-agent</goal>
+                </goals>
+              </execution>
+              <execution>
+                <id>report</id>
+                <phase>verify</phase>
+                <goals>
+                  <goal>report</goal>
+                </goals>
               </execution>
             </executions>
           </plugin>

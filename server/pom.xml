@@ -14,11 +14,6 @@
   <name>Cairn :: server</name>
   <description>Sockets, commands, sessions and configuration.</description>
 
-  <properties>
-    <!-- Most of them wait most of the time: for a process that starts, for a node that others take for dead. -->
-    <cairn.test.forks>2</cairn.test.forks>
-  </properties>
-
   <dependencies>
     <dependency>
       <groupId>io.cairn</groupId>

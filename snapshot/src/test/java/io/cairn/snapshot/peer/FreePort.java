@@ -24,8 +24,8 @@ public final class FreePort {
     private static final int PORTS_PER_FORK = 4000;
 
     /** The parallel JVMs of a build start far apart, so none takes the port of a server that another is restarting. */
-    private static final AtomicInteger NEXT = new AtomicInteger(
-            Integer.getInteger("cairn.fork", new SplittableRandom().nextInt(1000)) * PORTS_PER_FORK
+    private static final AtomicInteger NEXT =
+            new AtomicInteger(Integer.getInteger("cairn.fork", new SplittableRandom().nextInt(1000)) * PORTS_PER_FORK
                     + new SplittableRandom().nextInt(PORTS_PER_FORK / 2));
 
     private FreePort() {}
