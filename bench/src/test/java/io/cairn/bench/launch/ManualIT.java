@@ -1,0 +1,210 @@
+package io.cairn.bench.launch;
+
+import static io.cairn.snapshot.peer.Await.awaitText;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.cairn.server.support.RunningServer;
+import io.cairn.server.tls.TestAuthority;
+import io.cairn.snapshot.peer.Await;
+import io.cairn.snapshot.peer.PeerProgram;
+import io.cairn.snapshot.peer.RespClient;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/**
+ * Executes the code blocks of the manual against the packaged jar; {@link ExampleRunner} has the rules. The commands come from the pages
+ * themselves. A test adds only what the text around them assumes, such as a running Redis server.
+ */
+class ManualIT {
+    private static final Set<String> WITH_OWN_TEST =
+            Set.of("backup.md", "cluster.md", "install.md", "migration.md", "monitoring.md", "security.md");
+    private static final Set<String> WITH_DIAGRAMS_ONLY = Set.of("architecture.md", "formats.md", "internals.md");
+    private static final String REDIS = "redis-server --dir /var/lib/redis";
+
+    @TempDir
+    Path directory;
+
+    private ExampleRunner examples;
+
+    @BeforeEach
+    void open() throws IOException {
+        examples = new ExampleRunner(directory);
+        Files.createDirectory(directory.resolve("var/lib/redis"));
+    }
+
+    @AfterEach
+    void close() throws IOException {
+        examples.close();
+    }
+
+    static List<String> otherPages() throws IOException {
+        try (Stream<Path> pages = Files.list(Shell.ROOT.resolve("docs"))) {
+            return pages.map(page -> page.getFileName().toString())
+                    .filter(name -> name.endsWith(".md"))
+                    .filter(name -> !WITH_OWN_TEST.contains(name) && !WITH_DIAGRAMS_ONLY.contains(name))
+                    .sorted()
+                    .toList();
+        }
+    }
+
+    @ParameterizedTest
+    @MethodSource
+    void otherPages(String page) throws IOException {
+        examples.runPage("docs/" + page);
+    }
+
+    @Test
+    void readme() throws IOException {
+        examples.runPage("README.md");
+        assertEquals("\"north ridge\"\n", examples.run("redis-cli -p 6380 get trail:1"));
+    }
+
+    @Test
+    void install() throws IOException {
+        Files.writeString(directory.resolve("primary.conf"), "dir var/lib\n");
+        examples.run("cairn-server primary.conf");
+        examples.run("cairn-server --port 6380 --dir /var/tmp/replica --replicaof 127.0.0.1 6379");
+        examples.substitute("-h PRIMARY", "-p 6379");
+        examples.substitute("-h REPLICA", "-p 6380");
+        examples.before("failover", () -> awaitOnlineReplica(6379));
+        examples.runPage("docs/install.md");
+        String rewritten = Files.readString(directory.resolve("primary.conf"));
+        assertTrue(rewritten.contains("replicaof"), rewritten);
+    }
+
+    private void awaitOnlineReplica(int port) throws IOException {
+        awaitText("state=online", () -> examples.run("redis-cli -p " + port + " info replication"));
+    }
+
+    @Test
+    void security() throws Exception {
+        TestAuthority authority = new TestAuthority("manual");
+        authority.write(directory, "server", authority.issue("server"));
+        authority.write(directory, "client", authority.issue("client"));
+        examples.runPage("docs/security.md");
+    }
+
+    @Test
+    void monitoring() throws IOException {
+        examples.runPage("docs/monitoring.md");
+        Files.createDirectories(directory.resolve("path/to"));
+        Path checkout = Files.createSymbolicLink(directory.resolve("path/to/cairn"), Shell.ROOT);
+        try (Shell shell = new Shell(Files.createDirectory(directory.resolve("prometheus")))) {
+            String checked = shell.run(new PeerProgram("promtool").path() + " check config ../prometheus.yml");
+            assertTrue(checked.contains("1 rule files found"), checked);
+        } finally {
+            Files.delete(checkout);
+        }
+    }
+
+    @Test
+    void migration() throws IOException {
+        examples.run(REDIS);
+        examples.run("redis-cli set trail:1 north");
+        examples.before("failover to 127.0.0.1 7000", () -> awaitOnlineReplica(6379));
+        examples.before("shutdown save", () -> removeCairn("replicated"));
+        examples.before("cairn-load", () -> removeCairn("copied"));
+        examples.before("-p 6379 replicaof", () -> examples.run(REDIS));
+        examples.before("failover to 127.0.0.1 6379", () -> awaitOnlineReplica(7000));
+        examples.before("-p 7000 save", () -> {
+            awaitText("master_failover_state:no-failover", () -> examples.run("redis-cli -p 7000 info"));
+            examples.stop(6379);
+            examples.run("redis-cli -p 7000 replicaof no one");
+        });
+        examples.runPage("docs/migration.md");
+        assertEquals("\"north\"\n", examples.run("redis-cli get trail:1"));
+    }
+
+    /** Each way to migrate must bring the data, and the next one starts without a data directory. */
+    private void removeCairn(String newName) throws IOException {
+        assertEquals("\"north\"\n", examples.run("redis-cli -p 7000 get trail:1"));
+        examples.stop(7000);
+        Files.move(directory.resolve("var/tmp/cairn"), directory.resolve(newName));
+    }
+
+    /** The page starts one node, and the other five run in this process. */
+    @Test
+    void cluster() throws IOException {
+        List<RunningServer> nodes = new ArrayList<>();
+        try {
+            for (int port = 7001; port <= 7005; port++) {
+                RunningServer node = RunningServer.clusterNode();
+                nodes.add(node);
+                examples.mapPort(port, node.port());
+            }
+            examples.substitute("NODE ID", "NODE " + nodes.get(0).cluster().topology().myself().id());
+            examples.before("--cluster check", this::awaitStableCluster);
+            try (RespClient target = examples.connect(7001)) {
+                // The migration must still be in progress when the page cancels it.
+                examples.before("MIGRATESLOTS", () -> target.succeed("CLIENT", "PAUSE", Await.PATIENCE_MILLIS, "WRITE"));
+                examples.before("--dry-run", () -> {
+                    target.succeed("CLIENT", "UNPAUSE");
+                    awaitStableCluster();
+                });
+                examples.runPage("docs/cluster.md");
+            }
+        } finally {
+            for (RunningServer node : nodes) {
+                node.close();
+            }
+        }
+    }
+
+    private void awaitStableCluster() throws IOException {
+        for (int port = 7000; port <= 7005; port++) {
+            try (RespClient node = examples.connect(port)) {
+                awaitText("cluster_state:ok", () -> node.text("CLUSTER", "INFO"));
+                Await.await("three replicas", () -> node.text("CLUSTER", "NODES").split("slave", -1).length == 4);
+                Await.await("no migration in progress", () -> node.list("CLUSTER", "GETSLOTMIGRATIONS").stream()
+                        .allMatch(migration -> ((List<?>) migration).stream()
+                                .anyMatch(field -> field instanceof byte[] text
+                                        && new String(text, StandardCharsets.UTF_8).matches("failed|cancelled"))));
+            }
+        }
+    }
+
+    @Test
+    void backup() throws IOException {
+        examples.before("cairn-backup list", () -> {
+            awaitArchived();
+            examples.run("redis-cli set cart:7 boots");
+            examples.run("redis-cli flushall");
+            examples.run("redis-cli config set archive-timeout 1");
+            awaitArchived();
+        });
+        examples.before("cairn-backup follow", () -> {
+            assertEquals("\"boots\"\n", examples.run("redis-cli -p 6380 get cart:7"));
+            examples.stop(6380);
+            examples.run(REDIS + " --requirepass secret");
+        });
+        examples.before("--to-server", () -> {
+            awaitText("state=online", () -> examples.run("redis-cli -a secret info replication"));
+            examples.run(REDIS);
+        });
+        examples.runPage("docs/backup.md");
+        assertEquals("\"boots\"\n", examples.run("redis-cli get cart:7"));
+    }
+
+    private void awaitArchived() throws IOException {
+        try (RespClient client = examples.connect(6379)) {
+            Await.await("a base backup and the whole WAL are archived", () -> {
+                String info = client.text("INFO", "persistence");
+                return Long.parseLong(Await.field(info, "backup_last_time")) > 0
+                        && Await.field(info, "archive_lag_bytes").equals("0");
+            });
+        }
+    }
+}
