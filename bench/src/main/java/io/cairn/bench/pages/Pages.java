@@ -34,7 +34,7 @@ final class Pages {
     }
 
     private static String metrics() {
-        StringBuilder table = new StringBuilder("| name | type | tells |\n|---|---|---|\n");
+        StringBuilder table = new StringBuilder("| name | type | description |\n|---|---|---|\n");
         for (Metric metric : Metrics.ofCairn()) {
             table.append("| `").append(metric.name()).append("` | ").append(metric.type());
             table.append(" | ").append(metric.help()).append(" |\n");

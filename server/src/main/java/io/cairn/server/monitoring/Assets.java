@@ -27,7 +27,7 @@ final class Assets {
     static Page page(String path) {
         Asset asset = ALL.get(path);
         if (asset == null) {
-            return Page.text(404, "there is nothing here: see /, /metrics, /ready and /live");
+            return Page.text(404, "not found: see /, /metrics, /ready and /live");
         }
         try (@Nullable InputStream file = Assets.class.getResourceAsStream(asset.file())) {
             return file == null

@@ -70,11 +70,11 @@ record Health(List<Problem> problems) {
     /** The worst problem, or that there is none, in a sentence. */
     String sentence() {
         if (problems.isEmpty()) {
-            return "All is well.";
+            return "No problems detected.";
         }
         int more = problems.size() - 1;
         return problems.get(0).what()
-                + (more == 0 ? "" : more == 1 ? " And one more thing." : " And " + more + " more things.");
+                + (more == 0 ? "" : more == 1 ? " There is 1 more problem." : " There are " + more + " more problems.");
     }
 
     static Health of(Figures figures) {
@@ -101,8 +101,8 @@ record Health(List<Problem> problems) {
             warning(
                     found,
                     "loading",
-                    "The server loads its data (" + figures.text("loading_loaded_perc") + " % done).",
-                    "Wait: clients that need data are told to come back.");
+                    "The server is loading its data (" + figures.text("loading_loaded_perc") + " % done).",
+                    "Wait. Commands that need data get a LOADING error.");
         }
         switch (figures.text("writes_refused_reason")) {
             case "" -> {}
@@ -110,37 +110,37 @@ record Health(List<Problem> problems) {
                 critical(
                         found,
                         figures.text("writes_refused_reason"),
-                        "Writes are refused, since the disk has only " + figures.number("disk_free_bytes") / MIB
-                                + " MB left.",
-                        "Make room on the disk, or delete keys. Writes are accepted again by themselves.");
+                        "Writes are rejected because the disk has only " + figures.number("disk_free_bytes") / MIB
+                                + " MB free.",
+                        "Free disk space or delete keys. Writes resume automatically.");
             case "storage_failure" ->
                 critical(
                         found,
                         "storage_failure",
-                        "Writes are refused after a failure of the disk.",
-                        "The log names the cause: end it. Rows and log are opened anew by themselves within half a minute. If the"
+                        "Writes are rejected after a disk failure.",
+                        "Fix the cause shown in the server log. Storage is reopened automatically within 30 seconds. If the"
                                 + " disk does not recover, promote a replica.");
             default ->
                 critical(
                         found,
                         figures.text("writes_refused_reason"),
-                        "The last write was refused: " + figures.text("writes_refused"),
-                        "End the cause that the text names; the next write is tried again.");
+                        "The last write was rejected: " + figures.text("writes_refused"),
+                        "Fix the cause of this error. The next write tries again.");
         }
         if (figures.text("rdb_last_bgsave_status").equals("err")) {
             critical(
                     found,
                     "save_failed",
-                    "The last dump file could not be written.",
-                    "The log names the cause: end it. It is tried again. Meanwhile writes may be refused; stop-writes-on-bgsave-error"
-                            + " says so.");
+                    "The last RDB save failed.",
+                    "Fix the cause shown in the server log. The save is retried. Until then writes may be rejected, depending on"
+                            + " stop-writes-on-bgsave-error.");
         }
         if (figures.text("cluster_state").equals("fail")) {
             critical(
                     found,
                     "cluster_down",
-                    "The cluster is down for this node: slots are not served, or most primaries cannot be reached.",
-                    "redis-cli --cluster check names the slots and nodes.");
+                    "The cluster is down for this node: some slots are not covered, or a majority of the primaries is unreachable.",
+                    "Run redis-cli --cluster check to find the affected slots and nodes.");
         }
     }
 
@@ -158,14 +158,14 @@ record Health(List<Problem> problems) {
                 warning(
                         found,
                         "replica_synchronizes",
-                        "This replica takes everything anew from " + primary + ".",
-                        "Wait; until then its data is that of before.");
+                        "This replica is performing a full resync from " + primary + ".",
+                        "Wait. It keeps its previous data until the resync completes.");
             } else {
                 critical(
                         found,
                         "link_down",
-                        "This replica has no link to its primary " + primary + ": its data is old.",
-                        "See whether the primary runs and can be reached, and what the log says of the link.");
+                        "This replica has no link to its primary " + primary + ", so its data may be stale.",
+                        "Check that the primary is running and reachable, and see the server log.");
             }
         }
         long old = figures.number("apply_lag_millis") / 1000;
@@ -173,22 +173,22 @@ record Health(List<Problem> problems) {
             warning(
                     found,
                     "replica_old",
-                    "This replica is " + old + " seconds behind with what it has received.",
-                    "Wait if much was written. If it stays so, this machine is slower than the primary's.");
+                    "This replica is " + old + " seconds behind in applying the replication stream.",
+                    "This is normal after a burst of writes. If it persists, this machine is slower than the primary's.");
         }
         if (!figures.text("apply_stopped_reason").isEmpty()) {
             critical(
                     found,
                     "apply_stopped",
-                    "This replica has met a command that it cannot run, and stopped there.",
-                    "REPLICAOF its primary again takes everything anew; or run a newer version.");
+                    "Replication has stopped at a command that this replica cannot execute.",
+                    "Upgrade this replica, or repeat REPLICAOF to force a full resync.");
         }
         if (!figures.text("diverged_command").isEmpty()) {
             critical(
                     found,
                     "diverged",
-                    "This node's data differs from that of its primary since a command failed here.",
-                    "REPLICAOF host port takes everything anew.");
+                    "This node has diverged from its primary because a replicated command failed.",
+                    "Run REPLICAOF host port to force a full resync.");
         }
     }
 
@@ -201,7 +201,7 @@ record Health(List<Problem> problems) {
                         "replica_lags",
                         "The replica " + replica.get("ip") + ":" + replica.get("port") + " is " + lag
                                 + " seconds behind.",
-                        "Look at its disk and its network. It costs this node log on disk; at repl-log-bytes-max it is dropped.");
+                        "Check its disk and network. This node retains WAL for it, and disconnects it at repl-log-bytes-max.");
             }
         });
     }
@@ -212,8 +212,8 @@ record Health(List<Problem> problems) {
             critical(
                     found,
                     "stands_still",
-                    "Clients have not been answered for " + silent + " seconds.",
-                    "See whether the disk answers, and whether the machine has processor time left.");
+                    "An event loop has been unresponsive for " + silent + " seconds.",
+                    "Check for a stalled disk and for CPU saturation.");
         }
         long free = figures.number("disk_free_bytes");
         long least = figures.number("disk_least_bytes");
@@ -221,29 +221,29 @@ record Health(List<Problem> problems) {
             warning(
                     found,
                     "disk_low",
-                    "The disk has " + free / MIB + " MB left; below " + least / MIB + " MB writes are refused.",
-                    "Make room, or lower wal-retention-bytes.");
+                    "The disk has " + free / MIB + " MB free. Writes are rejected below " + least / MIB + " MB.",
+                    "Free disk space, or lower wal-retention-bytes.");
         }
         if (figures.number("connected_clients") > MOST_CLIENTS * figures.number("maxclients")) {
             warning(
                     found,
                     "clients_many",
-                    "Nearly as many clients are connected as maxclients allows.",
-                    "See CLIENT LIST for some that are not closed; or raise maxclients and the limit of open files.");
+                    "The number of clients is close to maxclients.",
+                    "Check CLIENT LIST for leaked connections, or raise maxclients and the open file limit.");
         }
         if (figures.number("clients_waiting_for_heap") > 0) {
             warning(
                     found,
                     "heap_short",
-                    "Clients wait for each other, since there is little heap for large values.",
-                    "If it stays so, give the server more memory (memory-budget).");
+                    "Clients with large values are waiting for heap memory.",
+                    "If this persists, raise memory-budget.");
         }
         if (figures.number("rows_write_stopped") == 1) {
             warning(
                     found,
                     "disk_slow",
-                    "Writes wait, since the disk does not keep up with flushes and merges.",
-                    "Write less, or take a faster disk.");
+                    "Writes are stalled because flushes and compactions are falling behind.",
+                    "Reduce the write rate, or use a faster disk.");
         }
     }
 
@@ -252,15 +252,15 @@ record Health(List<Problem> problems) {
             warning(
                     found,
                     "log_not_archived",
-                    "The archive does not take the log.",
-                    "The log names the cause: end it. It is tried again; beyond archive-log-bytes-max the archive has a gap.");
+                    "WAL archiving is failing.",
+                    "Fix the cause shown in the server log. Archiving is retried, but a lag above archive-log-bytes-max leaves a gap.");
         }
         if (figures.text("backup_last_status").equals("err")) {
             warning(
                     found,
                     "base_failed",
-                    "The last base for backups could not be taken.",
-                    "The log names the cause: end it. One that was due is tried again; else call cairn-backup take.");
+                    "The last base backup failed.",
+                    "Fix the cause shown in the server log. A scheduled backup is retried; otherwise run cairn-backup take.");
         }
     }
 }

@@ -114,7 +114,7 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
         }
         within(
                 PAGE_SECONDS,
-                () -> send(request, Page.text(503, "the figures take too long: the server is busy"), false));
+                () -> send(request, Page.text(503, "timed out collecting metrics: the server is busy"), false));
         String path = request.uri().split("[?#]", 2)[0];
         site.page(path).thenAccept(page -> from.executor().execute(() -> send(request, page, true)));
     }
@@ -122,23 +122,23 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
     private @Nullable Page refusal(HttpRequest request) {
         Throwable cause = request.decoderResult().cause();
         if (cause instanceof TooLongHttpLineException) {
-            return Page.text(414, "the address is too long");
+            return Page.text(414, "URI too long");
         }
         if (cause instanceof TooLongHttpHeaderException) {
-            return Page.text(431, "the headers are too long");
+            return Page.text(431, "request headers too large");
         }
         if (cause != null) {
-            return Page.text(400, "this is no request of HTTP");
+            return Page.text(400, "malformed HTTP request");
         }
         if (!request.method().equals(HttpMethod.GET) && !request.method().equals(HttpMethod.HEAD)) {
-            return Page.text(405, "only GET and HEAD are answered");
+            return Page.text(405, "only GET and HEAD are supported");
         }
         if (isForThisMachine && !isAddress(request.headers().get(HttpHeaderNames.HOST, ""))) {
             return Page.text(
-                    421, "by this name nobody reaches a port of this machine alone: use localhost or 127.0.0.1");
+                    421, "Host header not allowed on a loopback address: use localhost or 127.0.0.1");
         }
         return HttpUtil.isTransferEncodingChunked(request) || HttpUtil.getContentLength(request, 0L) != 0
-                ? Page.text(413, "a request has no body here")
+                ? Page.text(413, "request bodies are not supported")
                 : null;
     }
 

@@ -50,7 +50,7 @@ public final class Metrics {
 
     private static Metric metric(String... columns) {
         String[] field = columns[2].split("/", 2);
-        String help = columns.length > 3 ? columns[3] : field[0] + " of INFO";
+        String help = columns.length > 3 ? columns[3] : "The INFO field " + field[0];
         return new Metric(columns[1], columns[0], field[0], field.length > 1 ? Double.parseDouble(field[1]) : 1, help);
     }
 }

@@ -90,8 +90,8 @@ public final class Monitoring implements Site, AutoCloseable {
         return new Asked(
                 System.nanoTime(),
                 CompletableFuture.supplyAsync(maker, figuresThread).exceptionally(e -> {
-                    LOG.error("figures could not be gathered", e);
-                    return Page.text(500, "the figures could not be gathered: the log has the cause");
+                    LOG.error("failed to collect metrics", e);
+                    return Page.text(500, "failed to collect metrics: see the server log");
                 }));
     }
 
@@ -102,7 +102,7 @@ public final class Monitoring implements Site, AutoCloseable {
         }
         lastMinute = CompletableFuture.runAsync(() -> history.note(System.currentTimeMillis()), figuresThread)
                 .exceptionally(e -> {
-                    LOG.error("a minute is missing in the figures of the last hour", e);
+                    LOG.error("failed to record a sample for the status page history", e);
                     return null;
                 });
     }

@@ -79,14 +79,14 @@ public final class MonitoringPort implements AutoCloseable {
             }
         } catch (UnknownHostException e) {
             close();
-            throw new ConfigException("metrics-bind: there is no address '" + e.getMessage() + "'");
+            throw new ConfigException("metrics-bind: cannot resolve address '" + e.getMessage() + "'");
         } catch (ConfigException e) {
             close();
             throw e;
         }
         present = wanted;
         loops.next().scheduleAtFixedRate(eachMinute, 1, 1, TimeUnit.MINUTES);
-        LOG.info("figures can be read bind={} port={}", configuration.text(Directives.METRICS_BIND), port);
+        LOG.info("metrics endpoint listening bind={} port={}", configuration.text(Directives.METRICS_BIND), port);
     }
 
     private Channel bind(EventLoopGroup loops, HttpConnections connections, InetSocketAddress address) {

@@ -51,8 +51,8 @@ final class StatusPage {
         problems();
         now();
         page.add("<h2>The last hour</h2>\n<div id=charts hidden><figure><canvas id=calls role=img"
-                + " aria-label='Commands a second, by minute'></canvas></figure><figure><canvas id=times role=img"
-                + " aria-label='How long commands took, by minute'></canvas></figure></div>\n");
+                + " aria-label='Commands per second, by minute'></canvas></figure><figure><canvas id=times role=img"
+                + " aria-label='Command latency, by minute'></canvas></figure></div>\n");
         lastHour();
         replication();
         memory();
@@ -60,7 +60,7 @@ final class StatusPage {
         slowest();
         page.add("<footer><p>")
                 .text("As of " + time(nowMillis) + " UTC. ")
-                .add("<a href=metrics>Figures for Prometheus</a>,"
+                .add("<a href=metrics>Prometheus metrics</a>,"
                         + " <a href=ready>ready</a>, <a href=live>live</a></p></footer></main></body></html>\n");
         return page.toString();
     }
@@ -80,7 +80,7 @@ final class StatusPage {
         String mode = figures.text("redis_mode").equals("cluster") ? " in a cluster" : "";
         page.element(
                 "p",
-                role + mode + ", rows " + (figures.text("engine").equals("memory") ? "in memory" : "on disk")
+                role + mode + ", data " + (figures.text("engine").equals("memory") ? "in memory" : "on disk")
                         + ", version " + figures.text("cairn_version") + ", up for "
                         + span(figures.number("uptime_in_seconds")));
     }
@@ -89,7 +89,7 @@ final class StatusPage {
         if (health.problems().isEmpty()) {
             return;
         }
-        page.add("<h2>What is wrong, and what to do</h2>\n<ul id=problems>");
+        page.add("<h2>Problems</h2>\n<ul id=problems>");
         for (Health.Problem problem : health.problems()) {
             page.add("<li class=" + problem.severity().code() + "><strong>")
                     .text(problem.severity().word())
@@ -106,10 +106,10 @@ final class StatusPage {
         long hits = figures.number("keyspace_hits");
         long asked = hits + figures.number("keyspace_misses");
         page.add("<dl id=now>");
-        tile("Commands a second", number(figures.number("instantaneous_ops_per_sec")));
+        tile("Commands per second", number(figures.number("instantaneous_ops_per_sec")));
         tile("Clients", number(figures.number("connected_clients")));
         tile("Keys", number(figures.keys()));
-        tile("Keys found", asked == 0 ? "\u2013" : percent(hits, asked));
+        tile("Hit rate", asked == 0 ? "\u2013" : percent(hits, asked));
         page.add("</dl>\n");
     }
 
@@ -120,7 +120,7 @@ final class StatusPage {
     // ---- the last hour
 
     private void lastHour() {
-        page.table("", "Commands", "A second", "Half took", "99 % took", "99.9 % took", "Longest");
+        page.table("", "Commands", "Per second", "p50", "p99", "p99.9", "Max");
         row("Last minute", history.last(1, nowMillis));
         row("Last 10 minutes", history.last(10, nowMillis));
         row("Last hour", history.last(60, nowMillis));
@@ -159,7 +159,7 @@ final class StatusPage {
     private void replication() {
         page.add("<h2>Replication</h2>\n");
         if (!figures.text("role").equals("master")) {
-            page.table("Primary", "Link", "Last heard", "Not applied yet");
+            page.table("Primary", "Link", "Last I/O", "Apply lag");
             page.row(
                     figures.text("master_host") + ":" + figures.text("master_port"),
                     figures.text("master_link_status"),
@@ -173,7 +173,7 @@ final class StatusPage {
         if (replicas.isEmpty()) {
             page.element("p", "No replica is connected.");
         } else {
-            page.table("Replica", "State", "Behind by", "Behind for");
+            page.table("Replica", "State", "Lag (bytes)", "Lag (time)");
             for (Map<String, String> replica : replicas) {
                 page.row(
                         replica.get("ip") + ":" + replica.get("port"),
@@ -187,21 +187,21 @@ final class StatusPage {
             long absence = figures.number("repl_absence_seconds");
             page.element(
                     "p",
-                    "A replica that leaves now may stay away for "
+                    "A replica can be disconnected for "
                             + (absence < 0 ? "as long as nothing is written" : span(absence))
-                            + ", and takes only what it has missed.");
+                            + " and still do a partial resync.");
         }
     }
 
     // ---- memory and disk
 
     private void memory() {
-        page.add("<h2>Memory</h2>\n").table("", "Has", "May have", "");
+        page.add("<h2>Memory</h2>\n").table("", "Used", "Limit", "");
         share("Process", figures.number("used_memory_rss"), figures.number("memory_budget"));
         share("Heap", figures.number("memory_heap_used"), figures.number("memory_heap_target"));
-        share("Cache of rows", figures.number("memory_row_cache_used"), figures.number("memory_row_cache_target"));
+        share("Row cache", figures.number("memory_row_cache_used"), figures.number("memory_row_cache_target"));
         share(
-                "Cache of blocks",
+                "Block cache",
                 figures.number("memory_block_cache_used"),
                 figures.number("memory_block_cache_target"));
         share("Write buffer", figures.number("memory_write_buffer_used"), figures.number("memory_write_buffer_target"));
@@ -226,15 +226,15 @@ final class StatusPage {
     private void disk() {
         page.add("<h2>Disk</h2>\n").table("", "");
         page.row("Free", bytes(figures.number("disk_free_bytes")));
-        page.row("Writes are refused below", bytes(figures.number("disk_least_bytes")));
+        page.row("Minimum free for writes", bytes(figures.number("disk_least_bytes")));
         if (figures.number("wal_enabled") == 1) {
-            page.row("Log", bytes(figures.number("aof_current_size")));
-            page.row("Its oldest record was written", span(figures.number("repl_backlog_seconds")) + " ago");
+            page.row("WAL", bytes(figures.number("aof_current_size")));
+            page.row("Oldest WAL record", span(figures.number("repl_backlog_seconds")) + " ago");
         }
         if (figures.number("rows_durable") == 1) {
-            page.row("Rows", bytes(figures.number("rows_sst_bytes")));
-            page.row("To be merged", bytes(figures.number("rows_pending_compaction_bytes")));
-            page.row("Clients that wait for it", number(figures.number("clients_waiting_for_thread")));
+            page.row("SST files", bytes(figures.number("rows_sst_bytes")));
+            page.row("Pending compaction", bytes(figures.number("rows_pending_compaction_bytes")));
+            page.row("Clients waiting for disk I/O", number(figures.number("clients_waiting_for_thread")));
         }
         page.endTable();
     }
@@ -249,10 +249,10 @@ final class StatusPage {
                 .limit(SLOWEST)
                 .toList();
         if (slowest.isEmpty()) {
-            page.element("p", "None took as long as slowlog-log-slower-than in the last hour.");
+            page.element("p", "No command exceeded slowlog-log-slower-than in the last hour.");
             return;
         }
-        page.table("Took", "Command", "At", "From");
+        page.table("Duration", "Command", "Time", "Client");
         for (CommandLog.Entry entry : slowest) {
             page.row(
                     duration(entry.taken() / 1000.0),
@@ -261,7 +261,7 @@ final class StatusPage {
                     entry.clientName().isEmpty() ? entry.address() : entry.clientName() + " " + entry.address());
         }
         page.endTable();
-        page.element("p", "Values are left out: SLOWLOG GET has them.");
+        page.element("p", "Values are omitted. SLOWLOG GET shows them.");
     }
 
     // ---- numbers as people read them

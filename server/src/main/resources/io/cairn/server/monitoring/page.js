@@ -1,4 +1,4 @@
-// Draws the last hour, and has the page follow the server while somebody looks at it.
+// Draws the charts of the last hour, and refreshes the page while it is visible.
 "use strict";
 const charts = [];
 const color = name => getComputedStyle(document.documentElement).getPropertyValue(name).trim();
@@ -29,9 +29,9 @@ function show() {
   const labels = minutes.map(([at]) => new Date(at).toISOString().slice(11, 16));
   const line = (label, index, ink, dash) =>
     ({ label, data: minutes.map(minute => minute[index]), borderColor: ink, backgroundColor: ink, borderDash: dash });
-  draw(document.getElementById("calls"), "Commands", "a second", [line("commands", 1, "#2f81f7", [])], labels);
-  draw(document.getElementById("times"), "Time of commands", "ms",
-    [line("half", 2, "#2f81f7", []), line("99 %", 3, "#db6d28", [6, 3])], labels);
+  draw(document.getElementById("calls"), "Commands", "per second", [line("commands", 1, "#2f81f7", [])], labels);
+  draw(document.getElementById("times"), "Command latency", "ms",
+    [line("p50", 2, "#2f81f7", []), line("p99", 3, "#db6d28", [6, 3])], labels);
 }
 
 async function follow() {
@@ -46,8 +46,8 @@ async function follow() {
   } catch (e) {
     const health = document.getElementById("health");
     health.className = "critical";
-    health.textContent = "The server does not answer. What is below is old.";
-    document.title = "No answer";
+    health.textContent = "The server is not responding. The values below are stale.";
+    document.title = "Not responding";
   }
 }
 

@@ -64,7 +64,7 @@ final class BrowserIT {
             browser.waitFor();
             String log = Files.readString(errors, StandardCharsets.ISO_8859_1);
             assertTrue(page.contains("<div id=\"charts\">"), "the script has shown the charts: " + page + log);
-            assertTrue(page.contains("<strong>OK</strong> All is well."), page);
+            assertTrue(page.contains("<strong>OK</strong> No problems detected."), page);
             assertFalse(page.contains("<title>taken over"), page);
             assertFalse(log.contains("Content Security Policy"), log);
             assertFalse(log.contains("CONSOLE"), log);

@@ -113,7 +113,7 @@ class FiguresTest {
         assertEquals(
                 List.of("disk_nearly_full", "heap_short"),
                 health.problems().stream().map(Health.Problem::code).toList());
-        assertEquals("Writes are refused, since the disk has only 100 MB left. And one more thing.", health.sentence());
+        assertEquals("Writes are rejected because the disk has only 100 MB free. There is 1 more problem.", health.sentence());
         assertTrue(health.reasonsAgainstReading().isEmpty(), "reads are answered");
     }
 
