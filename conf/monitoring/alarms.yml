@@ -47,8 +47,8 @@ groups:
 
       - alert: CairnDiskFullSoon
         expr: >
-          predict_linear(cairn_disk_free_bytes[1h], 4 * 3600) < cairn_disk_least_bytes
-          and cairn_disk_free_bytes < 20 * cairn_disk_least_bytes
+          predict_linear(cairn_disk_free_bytes[1h], 4 * 3600) < cairn_disk_min_free_bytes
+          and cairn_disk_free_bytes < 20 * cairn_disk_min_free_bytes
         for: 10m
         labels: {severity: warning}
         annotations:

@@ -26,7 +26,8 @@ record Example(String text) {
         int margin = 0; // of the text in the current list item
         boolean fenced = false;
         boolean afterBlank = true;
-        for (String line : (Files.readString(Shell.ROOT.resolve(page)) + "\nend").lines().toList()) {
+        for (String line :
+                (Files.readString(Shell.ROOT.resolve(page)) + "\nend").lines().toList()) {
             int indent = line.length() - line.stripLeading().length();
             boolean fence = line.stripLeading().startsWith("```");
             if (!fence && (fenced || indent >= margin + 4 && !line.isBlank() && (afterBlank || !block.isEmpty()))) {

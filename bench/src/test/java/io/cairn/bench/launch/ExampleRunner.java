@@ -124,7 +124,8 @@ final class ExampleRunner implements AutoCloseable {
             }
         }
         for (Example example : examples) {
-            if (new Configuration().find(example.firstWord()) != null && !example.fileName().endsWith(".acl")) {
+            if (new Configuration().find(example.firstWord()) != null
+                    && !example.fileName().endsWith(".acl")) {
                 Files.writeString(directory.resolve("example.conf"), localized(example.text()));
                 run("cairn-server example.conf");
             } else if (example.fileName().isEmpty() && !matches(EXCLUDED_BLOCKS, example.text())) {

@@ -145,11 +145,14 @@ class ManualIT {
                 nodes.add(node);
                 examples.mapPort(port, node.port());
             }
-            examples.substitute("NODE ID", "NODE " + nodes.get(0).cluster().topology().myself().id());
+            examples.substitute(
+                    "NODE ID",
+                    "NODE " + nodes.get(0).cluster().topology().myself().id());
             examples.before("--cluster check", this::awaitStableCluster);
             try (RespClient target = examples.connect(7001)) {
                 // The migration must still be in progress when the page cancels it.
-                examples.before("MIGRATESLOTS", () -> target.succeed("CLIENT", "PAUSE", Await.PATIENCE_MILLIS, "WRITE"));
+                examples.before(
+                        "MIGRATESLOTS", () -> target.succeed("CLIENT", "PAUSE", Await.PATIENCE_MILLIS, "WRITE"));
                 examples.before("--dry-run", () -> {
                     target.succeed("CLIENT", "UNPAUSE");
                     awaitStableCluster();
@@ -167,11 +170,16 @@ class ManualIT {
         for (int port = 7000; port <= 7005; port++) {
             try (RespClient node = examples.connect(port)) {
                 awaitText("cluster_state:ok", () -> node.text("CLUSTER", "INFO"));
-                Await.await("three replicas", () -> node.text("CLUSTER", "NODES").split("slave", -1).length == 4);
-                Await.await("no migration in progress", () -> node.list("CLUSTER", "GETSLOTMIGRATIONS").stream()
-                        .allMatch(migration -> ((List<?>) migration).stream()
-                                .anyMatch(field -> field instanceof byte[] text
-                                        && new String(text, StandardCharsets.UTF_8).matches("failed|cancelled"))));
+                Await.await(
+                        "three replicas", () -> node.text("CLUSTER", "NODES").split("slave", -1).length == 4);
+                Await.await(
+                        "no migration in progress",
+                        () -> node.list("CLUSTER", "GETSLOTMIGRATIONS").stream()
+                                .allMatch(migration -> ((List<?>) migration)
+                                        .stream()
+                                                .anyMatch(field -> field instanceof byte[] text
+                                                        && new String(text, StandardCharsets.UTF_8)
+                                                                .matches("failed|cancelled"))));
             }
         }
     }

@@ -164,7 +164,8 @@ class PackagedJarIT {
         Await.await("a base backup exists", () -> Long.parseLong(persistence("backup_last_time")) > 0);
         client.succeed("SET", "precious", "value");
         client.succeed("UNLINK", "precious");
-        Await.await("the WAL is archived", () -> persistence("archive_lag_bytes").equals("0"));
+        Await.await(
+                "the WAL is archived", () -> persistence("archive_lag_bytes").equals("0"));
         shell.run("cairn-backup verify archive");
         shell.run("cairn-backup restore archive restored --before 'UNLINK precious'");
         int restoredPort = FreePort.find();

@@ -134,8 +134,7 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
             return Page.text(405, "only GET and HEAD are supported");
         }
         if (isForThisMachine && !isAddress(request.headers().get(HttpHeaderNames.HOST, ""))) {
-            return Page.text(
-                    421, "Host header not allowed on a loopback address: use localhost or 127.0.0.1");
+            return Page.text(421, "Host header not allowed on a loopback address: use localhost or 127.0.0.1");
         }
         return HttpUtil.isTransferEncodingChunked(request) || HttpUtil.getContentLength(request, 0L) != 0
                 ? Page.text(413, "request bodies are not supported")

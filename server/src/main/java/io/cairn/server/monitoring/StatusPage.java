@@ -200,10 +200,7 @@ final class StatusPage {
         share("Process", figures.number("used_memory_rss"), figures.number("memory_budget"));
         share("Heap", figures.number("memory_heap_used"), figures.number("memory_heap_target"));
         share("Row cache", figures.number("memory_row_cache_used"), figures.number("memory_row_cache_target"));
-        share(
-                "Block cache",
-                figures.number("memory_block_cache_used"),
-                figures.number("memory_block_cache_target"));
+        share("Block cache", figures.number("memory_block_cache_used"), figures.number("memory_block_cache_target"));
         share("Write buffer", figures.number("memory_write_buffer_used"), figures.number("memory_write_buffer_target"));
         share("Network buffers", figures.number("memory_network_used"), figures.number("memory_network_target"));
         if (figures.number("used_memory_dataset") > 0) {

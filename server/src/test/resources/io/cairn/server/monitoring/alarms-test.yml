@@ -22,9 +22,9 @@ tests:
       - {series: 'cairn_writes_stalled_seconds_total{instance="b"}', values: '0+1x60'}
       # Fifty megabytes less each minute: within four hours nothing is left.
       - {series: 'cairn_disk_free_bytes{instance="a"}', values: '5000000000-50000000x60'}
-      - {series: 'cairn_disk_least_bytes{instance="a"}', values: '268435456x60'}
+      - {series: 'cairn_disk_min_free_bytes{instance="a"}', values: '268435456x60'}
       - {series: 'cairn_disk_free_bytes{instance="b"}', values: '5000000000x60'}
-      - {series: 'cairn_disk_least_bytes{instance="b"}', values: '268435456x60'}
+      - {series: 'cairn_disk_min_free_bytes{instance="b"}', values: '268435456x60'}
       # A tenth of the commands takes a second.
       - {series: 'cairn_command_duration_seconds_bucket{instance="a", le="0.016384"}', values: '0+90x60'}
       - {series: 'cairn_command_duration_seconds_bucket{instance="a", le="1.048576"}', values: '0+100x60'}
