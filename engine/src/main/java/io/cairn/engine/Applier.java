@@ -20,61 +20,67 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Follows the log of a replica from the applied offset: what its primary sends is logged as it comes, and run here.
+ * Applies a replica's WAL to the row store, starting at the applied offset. The replication link appends the primary's
+ * stream to the WAL as it arrives, and this class executes it.
  *
- * <p>What cannot be run is never passed over. The applier <em>stops</em> there: rows and applied offset stay as they are,
- * reads go on, and it goes on only after {@link #again} or with another keyspace.
+ * <p>A command that cannot be executed is never skipped. The applier <em>stops</em> at it: the rows and the applied
+ * offset stay unchanged and reads continue. It resumes only after {@link #again} or when the keyspace is replaced.
  *
- * <p>Life: {@link #start} runs it on a thread named {@code applier} until {@link #close}; a simulation calls {@link
- * #runOnce} instead, always from one thread. On a primary it rests.
+ * <p>{@link #start} runs it on the {@code applier} thread until {@link #close}. A simulation calls {@link #runOnce}
+ * instead, always from the same thread. On a primary the applier is idle.
  *
  * <p><i>Thread-safe.</i>
  */
 public final class Applier {
     /**
-     * Why and where it stopped.
+     * Where and why the applier stopped.
      *
-     * @param offset applied offset: the unit behind it is what cannot be run
-     * @param command the command that failed, empty if no command is to blame
-     * @param reason an error reply, or a failure
+     * @param offset the applied offset; the atomic unit that follows it cannot be executed
+     * @param command the command that failed, or an empty string if the failure is not due to a command
+     * @param reason the error reply or the exception text
      */
     public record Stop(long offset, String command, String reason) {}
 
-    /** Told of what happens, on the applier thread. */
+    /** Receives the applier's events on the applier thread. */
     public interface Listener {
-        /** Nobody listens. */
+        /** Ignores all events. */
         Listener NONE = new Listener() {
             @Override
             public void acknowledgementWanted(long offset, boolean isSynced) {
-                // nobody to send it to
+                // There is no primary to acknowledge to.
             }
 
             @Override
             public void applied() {
-                // nobody waits
+                // No thread is waiting.
             }
 
             @Override
             public void stopped(Stop stop) {
-                // the log tells
+                // The applier has already logged the failure.
             }
         };
 
-        /** The primary wants an acknowledgement of what was applied when its request was reached; {@code isSynced}: and is then on disk. */
+        /**
+         * Called when the stream contains an acknowledgement request from the primary.
+         *
+         * @param offset the applied offset at the time the request was reached
+         * @param isSynced whether the primary wants the acknowledgement only once that offset is on disk
+         */
         void acknowledgementWanted(long offset, boolean isSynced);
 
-        /** Some more was applied. */
+        /** Called after the applied offset has advanced. */
         void applied();
 
-        /** It stopped. */
+        /** Called when the applier stops at a failure. */
         void stopped(Stop stop);
     }
 
     private static final Logger LOG = LoggerFactory.getLogger(Applier.class);
     private static final long PERIOD_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
-    private static final long REST_NANOS = TimeUnit.SECONDS.toNanos(1); // while this node is a primary
-    private static final long PIECE_BYTES = 2 << 20;
-    private static final int SHORTAGES_MAX = 10;
+    private static final long IDLE_NANOS = TimeUnit.SECONDS.toNanos(1); // while this node is a primary
+    private static final long CHUNK_BYTES = 2 << 20;
+    private static final int MAX_MEMORY_FAILURES = 10;
 
     private final EngineContext handle;
     private final CommandBatch batch;
@@ -87,8 +93,8 @@ public final class Applier {
     private volatile boolean closed;
     private volatile @Nullable Thread thread;
     private @Nullable Replay replay;
-    private @Nullable String lastReason; // why the disk could not be read or written; confined to the thread
-    private int shortages; // of memory, one after another: others may take it only for a while
+    private @Nullable String lastReason; // last disk error logged; confined to the applier thread
+    private int memoryFailures; // consecutive OutOfMemoryErrors, which may be transient
 
     Applier(EngineContext handle, CommandBatch batch, CommandExecutor executor) {
         this.handle = handle;
@@ -96,27 +102,27 @@ public final class Applier {
         this.executor = executor;
     }
 
-    /** Tells {@code next} from now on, and nobody else. */
+    /** Replaces the listener. */
     public void listen(Listener next) {
         listener = next;
     }
 
-    /** Where and why it stopped, or null while it works. */
+    /** Returns where and why the applier stopped, or null if it has not stopped. */
     public @Nullable Stop stopped() {
         return stop;
     }
 
-    /** Stream bytes that are logged and not applied. */
+    /** Returns the number of stream bytes that are in the WAL but not yet applied. */
     public long lagBytes() {
         return handle.primary() ? 0 : handle.keyspace().lagBytes();
     }
 
-    /** Says that there is more to do. */
+    /** Signals that the WAL has new data. */
     void wake() {
         LockSupport.unpark(thread);
     }
 
-    /** Tries again what it stopped at, or goes on with another keyspace. */
+    /** Resumes after a stop: retries the failed unit, or continues with the new keyspace if it was replaced. */
     public void again() {
         synchronized (progress) {
             stop = null;
@@ -124,7 +130,7 @@ public final class Applier {
         wake();
     }
 
-    /** Stops at the applied offset: what comes next in the stream was found to be impossible to run. */
+    /** Stops at the applied offset because the next command in the stream cannot be executed. */
     public void stop(String command, String reason) {
         stop(handle.keyspace(), command, reason);
     }
@@ -133,15 +139,15 @@ public final class Applier {
         Stop found = new Stop(at.state().offset(), command, reason);
         synchronized (progress) {
             if (handle.keyspace() != at) {
-                return; // replaced meanwhile: the new one has no such fault
+                return; // the failure does not concern the replacement keyspace
             }
             stop = found;
             progress.notifyAll();
         }
         LOG.error(
-                "stream cannot be applied, replication stops here and reads go on: id={} offset={} command={}"
-                        + " reason=\"{}\"; REPLICAOF host port asks for everything anew, REPLICAOF NO ONE makes a primary"
-                        + " of what is applied, a restart tries again",
+                "cannot apply the replication stream; replication is stopped and reads continue: id={} offset={} command={}"
+                        + " reason=\"{}\"; REPLICAOF host port starts a full resync, REPLICAOF NO ONE promotes this node"
+                        + " with the data applied so far, and a restart retries",
                 at.state().identity().id(),
                 found.offset(),
                 found.command(),
@@ -149,12 +155,12 @@ public final class Applier {
         listener.stopped(found);
     }
 
-    // ---- the work
+    // ---- applying
 
-    /** Applies a piece of what is logged; returns whether there is more to do at once. */
-    public boolean runOnce(long bytesMost) {
+    /** Applies about {@code maxBytes} of the WAL and returns whether the caller should call again immediately. */
+    public boolean runOnce(long maxBytes) {
         if (closed || stop != null || handle.primary()) {
-            forget();
+            closeReplay();
             return false;
         }
         Keyspace keyspace = handle.keyspace();
@@ -163,52 +169,55 @@ public final class Applier {
         }
         try {
             handle.steps().at(Step.BEFORE_APPLY);
-            boolean more = replay(keyspace).piece(bytesMost);
-            shortages = 0;
+            boolean more = replay(keyspace).applyChunk(maxBytes);
+            memoryFailures = 0;
             lastReason = null;
-            told();
+            signalProgress();
             listener.applied();
             return more;
         } catch (StreamEndedException e) {
-            forget();
-            return true; // see what it is now
+            closeReplay();
+            return true; // the role or keyspace changed; check again
         } catch (UnitFailedException e) {
-            forget();
-            LOG.debug("unit failed", e);
+            closeReplay();
+            LOG.debug("failed to apply an atomic unit", e);
             stop(keyspace, e.command(), String.valueOf(e.getMessage()));
         } catch (OutOfMemoryError e) {
-            forget();
-            LOG.warn("no memory to apply the stream offset={}", keyspace.state().offset(), e);
-            if (++shortages == SHORTAGES_MAX) {
+            closeReplay();
+            LOG.warn("out of memory while applying the replication stream offset={}", keyspace.state().offset(), e);
+            if (++memoryFailures == MAX_MEMORY_FAILURES) {
                 stop(keyspace, "", e.toString());
             }
         } catch (StoreFullException e) {
-            forget();
-            LOG.debug("the rows' disk is full, the stream waits", e);
+            closeReplay();
+            LOG.debug("the data disk is full; waiting to apply the replication stream", e);
         } catch (IOException | RuntimeException | Error e) {
-            forget();
+            closeReplay();
             if (handle.keyspace() != keyspace || handle.primary()) {
-                return true; // the log was replaced, and its files deleted
+                return true; // the WAL was replaced and its files were deleted
             }
-            if (keyspace.failure() != null || isOfDisk(e)) {
-                await(e.toString());
+            if (keyspace.failure() != null || isDiskError(e)) {
+                logDiskError(e.toString());
             } else {
-                LOG.error("log cannot be applied", e);
+                LOG.error("failed to apply the WAL", e);
                 stop(keyspace, "", e.toString());
             }
         }
         return false;
     }
 
-    /** Whether the same may work later: a disk that does not answer is not damaged data, which is found rather than caused. */
-    private static boolean isOfDisk(Throwable e) {
+    /**
+     * Returns whether a retry may succeed. That is true of I/O errors but not of corruption, which is reported without
+     * an underlying cause or by its own exception type.
+     */
+    private static boolean isDiskError(Throwable e) {
         return e instanceof StorageException && e.getCause() != null && !(e instanceof CorruptStoreException)
                 || e instanceof IOException && !(e instanceof CorruptLogException);
     }
 
-    private void await(String reason) {
+    private void logDiskError(String reason) {
         if (!reason.equals(lastReason)) {
-            LOG.warn("stream waits for the disk, it is tried again reason=\"{}\"", reason);
+            LOG.warn("disk error while applying the replication stream; will retry reason=\"{}\"", reason);
         }
         lastReason = reason;
     }
@@ -216,26 +225,26 @@ public final class Applier {
     private Replay replay(Keyspace keyspace) throws IOException {
         Replay current = replay;
         if (current == null || !current.isOf(keyspace)) {
-            forget();
+            closeReplay();
             current = new Replay(keyspace, batch, executor, control);
             replay = current;
         }
         return current;
     }
 
-    private void forget() {
+    private void closeReplay() {
         Replay old = replay;
         replay = null;
         if (old != null) {
             try {
                 old.close();
             } catch (IOException e) {
-                LOG.warn("log reader of the applier could not be closed", e);
+                LOG.warn("failed to close the applier's WAL reader", e);
             }
         }
     }
 
-    private void told() {
+    private void signalProgress() {
         synchronized (progress) {
             progress.notifyAll();
         }
@@ -254,9 +263,9 @@ public final class Applier {
         }
     }
 
-    // ---- life
+    // ---- life cycle
 
-    /** Waits until everything logged is applied, or the applier stops or is closed, or was never started. */
+    /** Waits until the whole WAL is applied. Returns early if the applier stops, is closed, or was never started. */
     public void awaitApplied() {
         boolean interrupted = false;
         synchronized (progress) {
@@ -283,16 +292,16 @@ public final class Applier {
 
     private void run() {
         while (!closed) {
-            if (!runOnce(PIECE_BYTES)) {
-                LockSupport.parkNanos(this, handle.primary() ? REST_NANOS : PERIOD_NANOS);
+            if (!runOnce(CHUNK_BYTES)) {
+                LockSupport.parkNanos(this, handle.primary() ? IDLE_NANOS : PERIOD_NANOS);
             }
         }
     }
 
-    /** Ends the thread after the piece it is at; what it leaves is replayed at the next start. */
+    /** Stops the thread after its current chunk. The rest of the WAL is replayed at the next start. */
     synchronized void close() {
         closed = true;
-        told();
+        signalProgress();
         Thread running = thread;
         boolean interrupted = false;
         while (running != null && running.isAlive()) {
@@ -303,7 +312,7 @@ public final class Applier {
                 interrupted = true;
             }
         }
-        forget();
+        closeReplay();
         if (interrupted) {
             Thread.currentThread().interrupt();
         }

@@ -28,16 +28,16 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The whole keyspace, frozen at a known log position, while writes go on.
+ * A consistent, read-only view of the whole keyspace at a known WAL offset. Writes continue while it is open.
  *
- * <p>It pins the log from that position until it is closed: a replica that is sent its contents can go on with the log from
- * there. Close it only when its last consumer holds a pin of its own.
+ * <p>The checkpoint pins the WAL from that offset until it is closed, so a replica that receives its contents can
+ * continue with the WAL from there. Close it only after its last consumer holds a pin of its own.
  *
  * <p><i>Thread-safe.</i>
  */
 public final class Checkpoint implements Closeable {
-    /** What whoever has a row store open writes for himself. */
-    private static final Pattern OWN_FILES = Pattern.compile("LOG.*|LOCK|BOOT|[0-9]+\\.log");
+    /** Files that are private to the process that has the row store open. */
+    private static final Pattern PRIVATE_FILES = Pattern.compile("LOG.*|LOCK|BOOT|[0-9]+\\.log");
 
     private final Path path;
     private final RowView view;
@@ -52,7 +52,7 @@ public final class Checkpoint implements Closeable {
         this.pin = pin;
     }
 
-    /** Freezes a keyspace, with its rows linked at a path, and pins its log from there. */
+    /** Creates a checkpoint with the store's files hard-linked under {@code path}, and pins the WAL at its offset. */
     static Checkpoint of(Keyspace keyspace, Path path, int databases) throws IOException {
         Wal wal = keyspace.wal();
         @Nullable Pin pin = wal == null ? null : wal.pin(keyspace.state().offset());
@@ -61,7 +61,7 @@ public final class Checkpoint implements Closeable {
             AppliedState state = Keyspace.readState(view, databases);
             if (state == null) {
                 view.close();
-                throw new IllegalStateException("a checkpoint holds its applied state");
+                throw new IllegalStateException("checkpoint has no applied state");
             }
             if (pin != null) {
                 pin.advance(state.offset());
@@ -75,14 +75,14 @@ public final class Checkpoint implements Closeable {
         }
     }
 
-    /** Ids, offset, selected database and counts as of the checkpoint. */
+    /** Returns the replication IDs, offset, selected database and key counts at the time of the checkpoint. */
     public AppliedState state() {
         return state;
     }
 
     /**
-     * The rows as files that nobody changes, for a {@link DirectoryRestore} to take back. They last as long as the checkpoint; with rows
-     * in memory they are written now.
+     * Returns the immutable files that hold the rows, as input for a {@link DirectoryRestore}. They exist until the
+     * checkpoint is closed. With the memory engine, this call writes them.
      */
     public List<Path> files() throws IOException {
         if (!Files.exists(path)) {
@@ -91,13 +91,13 @@ public final class Checkpoint implements Closeable {
         }
         try (Stream<Path> files = Files.list(path)) {
             return files.filter(file ->
-                            !OWN_FILES.matcher(file.getFileName().toString()).matches())
+                            !PRIVATE_FILES.matcher(file.getFileName().toString()).matches())
                     .sorted()
                     .toList();
         }
     }
 
-    /** Says that nobody goes on with the log from here: it need not be kept. */
+    /** Releases the WAL pin early, because no consumer will continue from this checkpoint's offset. */
     public void giveUpLog() {
         Pin held = pin;
         if (held != null) {
@@ -114,17 +114,17 @@ public final class Checkpoint implements Closeable {
         return keys;
     }
 
-    /** Ends {@link #drain} with an exception, on whatever thread it is. */
+    /** Makes {@link #drain} fail with an exception, on whichever thread it is running. */
     public void abandon() {
         abandoned = true;
     }
 
-    /** Sends every library of functions to the sink. */
+    /** Sends every function library to the sink. */
     public void drainLibraries(EntrySink sink) throws IOException {
         Libraries.drain(view, sink);
     }
 
-    /** Sends which slots are on their way here, before any key. */
+    /** Sends the slot imports that are in progress. They must precede all keys. */
     public void drainImports(EntrySink sink) throws IOException {
         for (Map.Entry<String, BitSet> move : state.imports().arriving().entrySet()) {
             sink.arriving(move.getKey(), move.getValue());
@@ -132,8 +132,8 @@ public final class Checkpoint implements Closeable {
     }
 
     /**
-     * Sends every library, and then every key, to the sink, database by database in order of keys; those that are due but
-     * not deleted too.
+     * Sends the function libraries, the slot imports and then all keys to the sink, by database and in key order. Keys
+     * that have expired but are not yet deleted are included.
      */
     public void drain(EntrySink sink) throws IOException {
         drainLibraries(sink);
@@ -145,7 +145,7 @@ public final class Checkpoint implements Closeable {
         }
     }
 
-    /** Sends every key of a database to the sink, but for those that are being deleted since their slot was lost. */
+    /** Sends every key of a database to the sink, except keys that await deletion because their slot was lost. */
     public void drain(int db, EntrySink sink) throws IOException {
         if (state.hasSlots()) {
             BitSet kept = new BitSet();
@@ -157,7 +157,7 @@ public final class Checkpoint implements Closeable {
         }
     }
 
-    /** Sends every key of some slots to the sink, slot by slot; of a node of a cluster. */
+    /** Sends every key of the given slots to the sink, slot by slot. Requires cluster mode. */
     public void drain(BitSet slots, EntrySink sink) throws IOException {
         for (int slot = slots.nextSetBit(0); slot >= 0; slot = slots.nextSetBit(slot + 1)) {
             if (state.keysOf(slot) > 0) {
@@ -172,7 +172,7 @@ public final class Checkpoint implements Closeable {
         try (RowCursor cursor = view.cursor(Family.META, from, to, ReadOptions.DISK)) {
             for (cursor.seekToFirst(); cursor.valid(); cursor.next()) {
                 if (abandoned) {
-                    throw new InterruptedIOException("given up");
+                    throw new InterruptedIOException("checkpoint read was cancelled");
                 }
                 byte[] metaKey = cursor.key();
                 byte[] key = Arrays.copyOfRange(metaKey, from.length, metaKey.length);
@@ -185,7 +185,7 @@ public final class Checkpoint implements Closeable {
     public void close() {
         try {
             view.close();
-            DataDirectory.delete(path); // of rows in memory
+            DataDirectory.delete(path); // the image that files() writes for the memory engine
         } catch (IOException e) {
             throw new StorageException("checkpoint could not be removed: " + path, e);
         } finally {

@@ -21,10 +21,11 @@ import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Removes the rows of dropped versions and of flushed databases, which their commands only marked.
+ * Garbage-collects the rows of dropped collection versions and flushed databases. The commands that drop them only
+ * write a mark.
  *
- * <p>Small versions are deleted row by row, large ones as ranges: a range costs every later read a little until it is
- * compacted away. A crash in between repeats the work.
+ * <p>Small versions are deleted row by row and large ones with a range deletion, because a range tombstone slows every
+ * later read slightly until compaction removes it. After a crash the work is repeated.
  *
  * <p><i>Confined to the garbage thread.</i>
  */
@@ -39,26 +40,29 @@ final class Collector {
 
     private final EngineContext handle;
 
-    // Versions in a row that are deleted and may still take space: of which store, from where to before where, how
-    // much.
+    // A run of consecutive deleted versions that may still occupy disk space: its store, the range [first, end) and its
+    // size.
     private @Nullable RowStore collected;
     private long first;
-    private long behind;
+    private long end;
     private long collectedBytes;
 
-    private final LongAdder collections = new LongAdder(); // that were collected
-    private volatile int marksFound; // by the run under way, or by one that left some
+    private final LongAdder collections = new LongAdder(); // number collected so far
+    private volatile int marksFound; // by the current run, or by the last one if it left work
 
     Collector(EngineContext handle) {
         this.handle = handle;
     }
 
-    /** Collections of which the rows were collected. Any thread. */
+    /** Returns the number of collections whose rows have been deleted. May be called from any thread. */
     long collected() {
         return collections.sum();
     }
 
-    /** Collections and flushed databases that are still to be collected, of many only some. Any thread. */
+    /**
+     * Returns a lower bound on the collections and flushed databases that await deletion. May be called from any
+     * thread.
+     */
     int uncollected() {
         return marksFound;
     }
@@ -87,12 +91,12 @@ final class Collector {
         return isMore;
     }
 
-    private static List<byte[]> marks(Keyspace keyspace, byte kind, int most) {
+    private static List<byte[]> marks(Keyspace keyspace, byte kind, int max) {
         List<byte[]> marks = new ArrayList<>();
         byte[] from = {kind};
         byte[] to = {(byte) (kind + 1)};
         try (RowCursor cursor = keyspace.store().cursor(Family.SYSTEM, from, to, ReadOptions.DISK)) {
-            for (cursor.seekToFirst(); cursor.valid() && marks.size() < most; cursor.next()) {
+            for (cursor.seekToFirst(); cursor.valid() && marks.size() < max; cursor.next()) {
                 marks.add(cursor.key());
             }
         }
@@ -112,25 +116,25 @@ final class Collector {
                 batch.delete(Family.SYSTEM, marks.get(i));
             }
             if (!large.isEmpty()) {
-                keyspace.store().drop(large); // before the marks are gone
+                keyspace.store().drop(large); // must happen before the marks are deleted
             }
         });
         reclaim(keyspace.store(), marks, bytes);
     }
 
     /**
-     * Gives space back at once where there is much: of versions in a row as one, since their rows share files, and seldom,
-     * since each time all that is in memory is written to disk.
+     * Reclaims disk space immediately where much was deleted. Consecutive versions are reclaimed together because their
+     * rows share SST files, and infrequently because each call flushes the memtable.
      */
     private void reclaim(RowStore store, List<byte[]> marks, long[] bytes) {
         for (int i = 0; i < bytes.length; i++) {
             long version = version(marks.get(i));
-            if (store != collected || version != behind || collectedBytes >= BYTES_RECLAIMED) {
+            if (store != collected || version != end || collectedBytes >= BYTES_RECLAIMED) {
                 reclaimCollected();
                 collected = store;
                 first = version;
             }
-            behind = version + 1;
+            end = version + 1;
             collectedBytes += bytes[i];
         }
         if (bytes.length < MARKS_PER_RUN) {
@@ -142,7 +146,7 @@ final class Collector {
         RowStore store = collected;
         if (store != null && store == handle.keyspace().store()) {
             byte[] from = SystemRows.versionStart(first);
-            byte[] to = SystemRows.versionStart(behind);
+            byte[] to = SystemRows.versionStart(end);
             store.reclaim(Family.ROWS, from, to, collectedBytes);
             store.reclaim(Family.SCORES, from, to, 0);
         }
@@ -154,7 +158,9 @@ final class Collector {
         return ByteBuffer.wrap(mark).getLong(1);
     }
 
-    /** Deletes the rows of a version, or adds them to {@code large}; returns how many bytes they have at least. */
+    /**
+     * Deletes the rows of a version or adds its range to {@code large}. Returns a lower bound on their size in bytes.
+     */
     private static long deleteVersion(
             RowStore store, Family family, long version, RowBatch batch, List<RowRange> large) {
         byte[] from = SystemRows.versionStart(version);
@@ -162,7 +168,7 @@ final class Collector {
         List<byte[]> rows = new ArrayList<>();
         long bytes = 0;
         try (RowCursor cursor = store.cursor(family, from, to, ReadOptions.DISK)) {
-            // To see a row costs reading it, so those that are few and long are not walked through either.
+            // Visiting a row reads it, so the scan is also limited by bytes for versions with a few large rows.
             for (cursor.seekToFirst();
                     cursor.valid() && rows.size() < ROWS_SINGLY && bytes < BYTES_SINGLY;
                     cursor.next()) {
@@ -179,8 +185,8 @@ final class Collector {
     }
 
     /**
-     * Deletes the keys of the first of some flushed namespaces one by one, as long as there are few: there may be thousands, of the slots of a
-     * cluster. False if the first one has many.
+     * Deletes the keys of the leading flushed namespaces individually, as long as there are few keys. A cluster can
+     * have thousands of such namespaces, one per slot. Returns false if the first namespace has too many keys.
      */
     private static boolean collectSmall(Keyspace keyspace, List<byte[]> marks) {
         List<byte[]> collected = new ArrayList<>();
@@ -208,14 +214,14 @@ final class Collector {
         return true;
     }
 
-    /** The rows of a namespace, or null if there are more than {@code most}. */
-    private static @Nullable List<Key> few(Keyspace keyspace, int namespace, int most) {
+    /** Returns the meta rows of a namespace, or null if there are more than {@code max}. */
+    private static @Nullable List<Key> few(Keyspace keyspace, int namespace, int max) {
         List<Key> rows = new ArrayList<>();
         byte[] from = SystemRows.namespaceStart(namespace);
         byte[] to = SystemRows.namespaceStart(namespace + 1);
         try (RowCursor cursor = keyspace.store().cursor(Family.META, from, to, ReadOptions.DISK)) {
             for (cursor.seekToFirst(); cursor.valid(); cursor.next()) {
-                if (rows.size() == most) {
+                if (rows.size() == max) {
                     return null;
                 }
                 rows.add(new Key(cursor.key(), cursor.value()));
@@ -232,8 +238,9 @@ final class Collector {
     }
 
     /**
-     * Marks the versions of some of a flushed namespace's keys, deletes their entries among those that are due, and notes with
-     * the namespace's mark how far it came; after the last ones removes the namespace in one range.
+     * Processes the next batch of keys of a flushed namespace: marks their versions as garbage, deletes their expiry
+     * index entries and stores the resume position in the namespace's mark. After the last batch it removes the
+     * namespace with one range deletion.
      */
     private void collectNamespace(Keyspace keyspace, byte[] mark) {
         int namespace = ByteBuffer.wrap(mark).getInt(1);
@@ -254,15 +261,18 @@ final class Collector {
     }
 
     private static void collectKeys(RowCursor cursor, byte[] mark, RowBatch batch) {
-        byte[] behind = SystemRows.EMPTY;
+        byte[] resumeKey = SystemRows.EMPTY;
         for (int seen = 0; cursor.valid() && seen < KEYS_PER_BATCH; seen++, cursor.next()) {
             collectKey(cursor.key(), cursor.value(), batch);
-            behind = Arrays.copyOf(cursor.key(), cursor.key().length + 1);
+            resumeKey = Arrays.copyOf(cursor.key(), cursor.key().length + 1);
         }
-        batch.put(Family.SYSTEM, mark, behind);
+        batch.put(Family.SYSTEM, mark, resumeKey);
     }
 
-    /** Not left to the time when they are due: a replica deletes nothing then, and would keep them for ever. */
+    /**
+     * Deletes a key's expiry index entries. This cannot wait until they expire, because a replica does not expire keys
+     * and would keep the entries forever.
+     */
     static void deleteExpiries(byte[] metaKey, byte[] row, RowBatch batch) {
         long due = MetaRow.expireAtMillis(row);
         long fieldsDue = MetaRow.fieldsExpireAtMillis(row);

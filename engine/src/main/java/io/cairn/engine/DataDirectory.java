@@ -22,26 +22,26 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The directory that holds everything of one node.
+ * The directory that holds all data of one node.
  *
  * <pre>
  *   LOCK                 held by the running process
- *   CURRENT              one line: "cairn 1 gen-000007 primary" (format, generation in use, {@link Stage} when last changed)
- *   LOADING              says which generation is being filled from files, see {@link DirectoryLoad}
- *   gen-000007/store/    row store on disk
- *   gen-000007/image     or rows in memory as of a log position, see {@link Image}
- *   gen-000007/wal/      log
- *   gen-000007/rollback/ earlier rows, see {@link RollbackPoints}
- *   gen-000007/wal.new/  log that is about to take its place; wal.old/: the one that it replaced
- *   gen-000008/          a full resynchronization under way, or what a crash left of one
- *   cut-off/             writes that were given up, see {@link LostWrites}
- *   checkpoints/         hard-linked row stores while they are read
- *   temp-gen-000007.*    a file of that generation while it is written
+ *   CURRENT              one line: "cairn 1 gen-000007 primary" (format, current generation, its {@link Stage})
+ *   LOADING              names the generation that is being loaded from files, see {@link DirectoryLoad}
+ *   gen-000007/store/    the RocksDB row store
+ *   gen-000007/image     or the rows of the memory engine at a WAL offset, see {@link Image}
+ *   gen-000007/wal/      the WAL
+ *   gen-000007/rollback/ earlier checkpoints, see {@link RollbackPoints}
+ *   gen-000007/wal.new/  a WAL that is about to replace wal/; wal.old/ is the replaced one
+ *   gen-000008/          a full resync in progress, or the remains of one after a crash
+ *   cut-off/             writes discarded by a rollback, see {@link LostWrites}
+ *   checkpoints/         hard-linked copies of the row store that are being read
+ *   temp-gen-000007.*    a file of that generation that is being written
  * </pre>
  *
- * A generation becomes current by renaming a new CURRENT over the old one; everything else that a crash may leave is
- * deleted at the next open. The very first generation is announced in CURRENT before it is made: one without CURRENT is
- * therefore no crash's doing, and refused.
+ * <p>A generation becomes current when a new CURRENT is renamed over the old one. Anything else that a crash leaves
+ * behind is deleted at the next open. The first generation is recorded in CURRENT before it is created, so a crash
+ * cannot produce a generation without a CURRENT file, and such a directory is rejected.
  *
  * <p><i>Guarded by the engine.</i>
  */
@@ -52,9 +52,9 @@ final class DataDirectory implements Closeable {
     private static final String GENERATION = "gen-";
     private static final String TEMPORARY = "temp-";
 
-    /** What the current generation is, in the words of CURRENT. */
+    /** The state of the current generation, as recorded in CURRENT. */
     enum Stage {
-        /** Being made for the first time: holds nothing yet. */
+        /** The first generation is being created and holds no data yet. */
         MAKING,
         /** A primary's data. */
         PRIMARY,
@@ -75,7 +75,7 @@ final class DataDirectory implements Closeable {
         }
     }
 
-    /** What CURRENT says. */
+    /** The contents of CURRENT. */
     record Current(String generation, Stage stage) {
         boolean replica() {
             return stage == Stage.REPLICA;
@@ -84,7 +84,7 @@ final class DataDirectory implements Closeable {
 
     private final Path root;
     private final FileChannel lockChannel;
-    private volatile @Nullable FileStore fileSystem; // to find it means reading all that is mounted
+    private volatile @Nullable FileStore fileSystem; // cached, since the lookup reads the whole mount table
 
     private DataDirectory(Path root, FileChannel lockChannel) {
         this.root = root;
@@ -92,9 +92,10 @@ final class DataDirectory implements Closeable {
     }
 
     /**
-     * Locks the directory, making it if need be.
+     * Locks the directory, creating it if necessary.
      *
-     * @throws IOException if another process has it, named with its pid where that is known, or if the file system is unsuitable
+     * @throws IOException if the file system is unsuitable or another process holds the lock; the message includes that
+     *     process's PID if known
      */
     static DataDirectory open(EngineOptions options) throws IOException {
         Path root = options.directory();
@@ -124,8 +125,8 @@ final class DataDirectory implements Closeable {
     }
 
     /**
-     * RocksDB data needs hard links for every flush and checkpoint. Copying is no substitute, because a node that replicates takes a
-     * checkpoint of all its data every minute.
+     * RocksDB data needs hard links for every flush and checkpoint. Copying is no substitute, because a node that
+     * replicates takes a checkpoint of all its data every minute.
      */
     private static void requireHardLinks(Path root, Path existing) throws IOException {
         Path probe = root.resolve(TEMPORARY + "link");
@@ -158,7 +159,7 @@ final class DataDirectory implements Closeable {
         try {
             return channel.tryLock();
         } catch (OverlappingFileLockException e) {
-            return null; // this very process has it
+            return null; // this process already holds the lock
         }
     }
 
@@ -178,17 +179,17 @@ final class DataDirectory implements Closeable {
         return generation(generation).resolve(Image.FILE);
     }
 
-    /** Earlier rows of a generation, see {@link RollbackPoints}. */
+    /** Returns the directory of a generation's {@link RollbackPoints}. */
     Path rollbackPoints(String generation) {
         return generation(generation).resolve("rollback");
     }
 
-    /** Writes that were given up, see {@link LostWrites}. */
+    /** Returns the directory of the {@link LostWrites} files. */
     Path cutOffWrites() {
         return root.resolve("cut-off");
     }
 
-    /** Where a file is written before it gets its name; the next start deletes what a crash leaves. */
+    /** Returns the path at which a file is written before it is renamed. The next start deletes leftovers. */
     Path temporary(String name) {
         return root.resolve(TEMPORARY + name);
     }
@@ -197,12 +198,12 @@ final class DataDirectory implements Closeable {
         return root.resolve(generation).resolve("wal");
     }
 
-    /** A path for a checkpoint; its parent exists. */
+    /** Returns a path for a checkpoint and creates its parent directory. */
     Path checkpoint(String name) throws IOException {
         return Files.createDirectories(root.resolve("checkpoints")).resolve(name);
     }
 
-    /** What is current, or null in a directory that holds no data yet. */
+    /** Reads CURRENT, or returns null if the directory holds no data yet. */
     @Nullable
     Current current() throws IOException {
         Path file = root.resolve(CURRENT);
@@ -214,7 +215,7 @@ final class DataDirectory implements Closeable {
             }
             return null;
         }
-        String line = Files.readString(file, StandardCharsets.ISO_8859_1).strip(); // takes whatever damage made of it
+        String line = Files.readString(file, StandardCharsets.ISO_8859_1).strip(); // decodes any corrupt bytes
         String[] words = line.split(" ", -1);
         if (words.length > 1 && words[0].equals("cairn") && !words[1].equals("1")) {
             throw new IOException("file " + file + " has format " + words[1]
@@ -222,7 +223,7 @@ final class DataDirectory implements Closeable {
         }
         Stage stage = words.length == 4 ? Stage.of(words[3]) : null;
         if (stage == null || !words[0].equals("cairn") || !words[2].matches(GENERATION + "[0-9]+")) {
-            throw new IOException("file " + file + " is damaged, it says \"" + line.replaceAll("[^ -~]", "?") + "\": "
+            throw new IOException("file " + file + " is corrupt, it contains \"" + line.replaceAll("[^ -~]", "?") + "\": "
                     + howToRestoreCurrent());
         }
         if (stage != Stage.MAKING && !Files.isDirectory(root.resolve(words[2]))) {
@@ -232,17 +233,17 @@ final class DataDirectory implements Closeable {
         return new Current(words[2], stage);
     }
 
-    /** The oldest generation was in use, if there are several: the others are what was being received. */
+    /** If there are several generations, the oldest was in use and the others were still being received. */
     private String howToRestoreCurrent() throws IOException {
         List<Path> generations = generations();
         if (generations.isEmpty()) {
-            return "there is no data beside it, delete it";
+            return "the directory holds no data, so delete the file";
         }
         return "write the line \"" + FORMAT + generations.get(0).getFileName()
                 + " primary\" into it (replica, if the node was one), or move " + root + " away";
     }
 
-    /** Makes a generation, or what it is, current: durable when it returns. */
+    /** Durably records the current generation and its stage. */
     void current(String generation, Stage stage) throws IOException {
         if (stage != Stage.MAKING) {
             syncDirectory(root.resolve(generation));
@@ -250,7 +251,7 @@ final class DataDirectory implements Closeable {
         write(CURRENT, FORMAT + generation + " " + stage.word() + "\n");
     }
 
-    /** Puts a small file of text in place of the one that has its name: durable when it returns. */
+    /** Atomically and durably replaces a small text file. */
     void write(String name, String text) throws IOException {
         Path temporary = root.resolve(name + ".tmp");
         try (FileChannel channel = FileChannel.open(
@@ -265,7 +266,9 @@ final class DataDirectory implements Closeable {
         syncDirectory(root);
     }
 
-    /** Says that the first generation is being made: a crash from here on leaves nothing that is refused. */
+    /**
+     * Records that the first generation is being created, so that a later crash leaves a directory that can be opened.
+     */
     void announceFirst() throws IOException {
         current(name(1), Stage.MAKING);
     }
@@ -274,7 +277,7 @@ final class DataDirectory implements Closeable {
         return String.format(Locale.ROOT, "%s%06d", GENERATION, number);
     }
 
-    /** Makes the folders of a new generation; returns its name. */
+    /** Creates the directory of a new generation and returns its name. */
     String newGeneration() throws IOException {
         long highest = 0;
         for (Path generation : generations()) {
@@ -289,7 +292,7 @@ final class DataDirectory implements Closeable {
         try {
             return Long.parseLong(generation.getFileName().toString().substring(GENERATION.length()));
         } catch (NumberFormatException e) {
-            return 0; // not ours; it cannot clash with a name that we make
+            return 0; // a foreign name, which cannot clash with a generated one
         }
     }
 
@@ -305,11 +308,11 @@ final class DataDirectory implements Closeable {
         }
     }
 
-    /** Deletes what a crash left: generations that are not current, checkpoints, unfinished files. */
+    /** Deletes what a crash can leave behind: other generations, checkpoints and temporary files. */
     void deleteLeftovers(@Nullable String currentGeneration) throws IOException {
         for (Path generation : generations()) {
             if (!generation.getFileName().toString().equals(currentGeneration)) {
-                LOG.info("leftover deleted path={}", generation);
+                LOG.info("deleting leftover generation path={}", generation);
                 delete(generation);
             }
         }
@@ -325,7 +328,7 @@ final class DataDirectory implements Closeable {
         delete(root.resolve(generation));
     }
 
-    /** Bytes that the file system can still take. */
+    /** Returns the free space of the file system in bytes. */
     long usableBytes() throws IOException {
         FileStore found = fileSystem;
         if (found == null) {

@@ -3,7 +3,8 @@ package io.cairn.engine;
 import java.io.IOException;
 
 /**
- * A data directory holds something that would be lost: the caller has to say what is to become of it.
+ * Thrown when a data directory is in use or holds data that the operation would destroy. The caller must decide what
+ * happens to that data.
  *
  * <p><i>Immutable.</i>
  */

@@ -22,23 +22,24 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Fills a data directory that no server has open, and goes on where an earlier try was interrupted.
+ * Loads data into a data directory that no server has open, and resumes an interrupted load.
  *
- * <p>First whole keys are taken, as sorted files; then commands are run against them. The applied offset of the rows is the position in
- * the input: rows and position reach the disk as one, so whatever ends the process, nothing is lost and nothing is taken twice. At the end it
- * becomes the offset at which the log begins.
+ * <p>The load has two phases: complete keys are ingested as SST files, and then commands are executed against them. The
+ * applied offset of the rows serves as the position in the input. Rows and position therefore reach the disk
+ * atomically, and nothing is lost or loaded twice however the process exits. (A separate position file could get ahead
+ * of the rows.) The final position becomes the WAL's first offset.
  *
  * <pre>
  *   LOADING := 'cairn 1 ' generation ' ' begun ' ' taken ' ' commands LF input
- *       begun      Unix milliseconds of the first try: what was due then is due in the next, too
- *       taken      position up to which keys may be there, though the rows do not say so yet: these must come again as keys
- *       commands   position from which commands follow the keys; -1 while keys are taken
- *       input      what is loaded, in the caller's words
+ *       begun      Unix milliseconds of the first attempt, so that every attempt treats the same keys as expired
+ *       taken      position up to which keys may be stored although the applied offset does not cover them yet;
+ *                  they must be loaded as complete keys again
+ *       commands   position at which the command phase starts; -1 during the key phase
+ *       input      the caller's description of the input
  * </pre>
  *
- * The generation becomes current when it is whole. Until then the directory holds what it held before, and no engine opens it.
- *
- * <p>(Rejected: a file of its own for the position, which may be ahead of the rows.)
+ * <p>The generation becomes current when it is complete. Until then the directory keeps its previous data, and no
+ * engine opens it.
  *
  * <p><i>Confined to the loading thread.</i>
  */
@@ -47,7 +48,7 @@ public final class DirectoryLoad implements LoadSteps, Closeable {
     private static final String FORMAT = "cairn 1";
     private static final int STEPS_EACH = 1024;
 
-    /** What stands in LOADING. */
+    /** The contents of the LOADING file. */
     private record Note(String generation, long begunMillis, long takenTo, long commandsFrom, String input) {
         Note with(long taken, long commands) {
             return new Note(generation, begunMillis, taken, commands, input);
@@ -63,8 +64,8 @@ public final class DirectoryLoad implements LoadSteps, Closeable {
             if (parts.length < 2
                     || !parts[0].matches(FORMAT + " gen-[0-9]+ [0-9]{1,18} [0-9]{1,18} (-1|[0-9]{1,18})")) {
                 throw new IOException(
-                        "file " + file + " is damaged or of another version of Cairn: delete it to give up"
-                                + " the load that it is about");
+                        "file " + file + " is corrupt or was written by another version of Cairn: delete it to abandon"
+                                + " the interrupted load");
             }
             return new Note(
                     words[2], Long.parseLong(words[3]), Long.parseLong(words[4]), Long.parseLong(words[5]), parts[1]);
@@ -83,11 +84,11 @@ public final class DirectoryLoad implements LoadSteps, Closeable {
     private final EngineContext handle = new EngineContext();
     private final boolean goesOn;
     private Note note;
-    private @Nullable Loader loader; // while keys are taken
+    private @Nullable Loader loader; // set during the key phase
     private @Nullable BulkLoad bulk;
-    private @Nullable RowStore store; // while commands are run
-    private volatile AppliedState state; // its counts are shown by other threads
-    private boolean isWorthNothing;
+    private @Nullable RowStore store; // set during the command phase
+    private volatile AppliedState state; // other threads read its counts to report progress
+    private boolean discardOnClose;
     private long steps;
     private long reachedPosition;
     private int reachedDb = -1;
@@ -102,7 +103,7 @@ public final class DirectoryLoad implements LoadSteps, Closeable {
         this.note = note;
         AppliedState stored = goesOn ? stored(data, options, note.generation()) : null;
         this.goesOn = stored != null;
-        this.isWorthNothing = !this.goesOn;
+        this.discardOnClose = !this.goesOn;
         this.state = stored == null
                 ? AppliedState.empty(LogIdentity.of(options.newId().get()), options.databases(), options.slots(), 0, -1)
                 : stored;
@@ -110,12 +111,13 @@ public final class DirectoryLoad implements LoadSteps, Closeable {
     }
 
     /**
-     * Takes the data directory.
+     * Locks the data directory and starts or resumes a load.
      *
-     * @param input what is to be loaded, in words that are the same only if it is the same
-     * @param replaces whether data or an unfinished load of something else may be thrown away, the data once the new one is whole
-     * @param keepMillis how much work an interruption may cost
-     * @throws IOException if a server has the directory, or it holds something: then nothing in it was changed
+     * @param input a description that uniquely identifies the input
+     * @param replaces whether existing data, or an unfinished load of other input, may be discarded; existing data is
+     *     discarded only once the new data is complete
+     * @param keepMillis the maximum amount of work that an interruption may lose
+     * @throws IOException if a server is using the directory or it is not empty; nothing has been changed in that case
      */
     public static DirectoryLoad open(EngineOptions options, String input, boolean replaces, long keepMillis)
             throws IOException {
@@ -128,7 +130,7 @@ public final class DirectoryLoad implements LoadSteps, Closeable {
             }
             if (left != null && !replaces) {
                 throw new DirectoryInUseException("data directory " + data.root()
-                        + " holds a load that was interrupted, of other files or of files that have changed since:\n"
+                        + " holds an interrupted load of different or modified files:\n"
                         + left.input());
             }
             if (!replaces && current != null && holdsData(data, options, current)) {
@@ -149,7 +151,7 @@ public final class DirectoryLoad implements LoadSteps, Closeable {
         }
     }
 
-    /** The load that an earlier try left unfinished; what is left of one that was finished is deleted. */
+    /** Returns the record of an unfinished earlier load, or null. Deletes the record of a load that has finished. */
     private static @Nullable Note unfinished(DataDirectory data, DataDirectory.@Nullable Current current)
             throws IOException {
         Note note = Note.read(data);
@@ -166,19 +168,19 @@ public final class DirectoryLoad implements LoadSteps, Closeable {
         return note;
     }
 
-    /** Refuses to open what is not whole, or what is about to be replaced. */
+    /** Rejects a directory with an unfinished load or restore: its data is incomplete or about to be replaced. */
     static void requireNone(DataDirectory data, DataDirectory.@Nullable Current current) throws IOException {
         DirectoryRestore.requireNone(data.root());
         if (unfinished(data, current) != null) {
             throw new IOException(
                     "data directory " + data.root() + " is not loaded yet: cairn-load was interrupted; run it"
-                            + " again as before, and it goes on, or delete "
+                            + " again with the same arguments to resume, or delete "
                             + data.root().resolve(FILE)
-                            + " to start without what it has loaded");
+                            + " to start without the loaded data");
         }
     }
 
-    /** A keyspace stands at position 0 until something is written, whatever starts there have been. */
+    /** A keyspace stays at offset 0 until the first write, however often the server has been started. */
     private static boolean holdsData(DataDirectory data, EngineOptions options, DataDirectory.Current current)
             throws IOException {
         String name = current.generation();
@@ -202,14 +204,14 @@ public final class DirectoryLoad implements LoadSteps, Closeable {
         }
     }
 
-    // ---- where it stands
+    // ---- progress
 
-    /** Whether an earlier try has left something to go on with. */
+    /** Returns whether this load resumes an earlier attempt. */
     public boolean goesOn() {
         return goesOn;
     }
 
-    /** Position in the input up to which everything is there. */
+    /** Returns the input position up to which everything has been loaded. */
     @Override
     public long position() {
         return Math.max(state.offset(), note.commandsFrom());
@@ -220,7 +222,7 @@ public final class DirectoryLoad implements LoadSteps, Closeable {
         return state.offset() < note.commandsFrom() ? -1 : state.streamDb();
     }
 
-    /** Whether all whole keys are there, and commands follow. */
+    /** Returns whether the key phase is complete. */
     public boolean isAtCommands() {
         return note.commandsFrom() >= 0;
     }
@@ -235,28 +237,29 @@ public final class DirectoryLoad implements LoadSteps, Closeable {
         return note.begunMillis();
     }
 
-    /** Keys that are there. */
+    /** Returns the number of keys loaded so far. */
     public long keys() {
         return state.allKeys();
     }
 
-    /** What the commands are run with. */
+    /** Returns the context in which the commands are executed. */
     public EngineContext handle() {
         return handle;
     }
 
-    // ---- work
+    // ---- loading
 
     /**
-     * Takes everything from {@link #position()} on, and makes the directory whole. The load tells its steps.
+     * Loads everything from {@link #position()} onward and makes the new generation current. {@code load} must report
+     * its progress to this object.
      *
-     * @throws IOException if the load throws it: what is to be loaded is at fault then, and nothing of it stays
-     * @throws StorageException if the disk is: what is there stays for the next try
+     * @throws IOException if {@code load} throws it; the input is then invalid, and everything loaded is discarded
+     * @throws StorageException on a disk error; the loaded data is kept for the next attempt
      */
     public void load(Engine.Load load) throws IOException {
-        isWorthNothing = false;
+        discardOnClose = false;
         if (!isAtCommands()) {
-            takeKeys(load);
+            loadKeys(load);
         }
         runCommands(load);
         makeCurrent();
@@ -266,16 +269,16 @@ public final class DirectoryLoad implements LoadSteps, Closeable {
         void run() throws IOException;
     }
 
-    private void ofInput(Work work) throws IOException {
+    private void readInput(Work work) throws IOException {
         try {
             work.run();
         } catch (IOException e) {
-            isWorthNothing = true;
+            discardOnClose = true;
             throw e;
         }
     }
 
-    private void takeKeys(Engine.Load load) throws IOException {
+    private void loadKeys(Engine.Load load) throws IOException {
         Path rows = data.store(note.generation());
         reachedPosition = state.offset();
         reachedDb = state.streamDb();
@@ -290,9 +293,9 @@ public final class DirectoryLoad implements LoadSteps, Closeable {
             Loader sink = new Loader(taking, state, options.limits());
             bulk = taking;
             loader = sink;
-            ofInput(() -> load.into(sink));
-            // At the last key's end: a crash here leaves what follows it to be looked at again.
-            aboutToKeep(reachedPosition);
+            readInput(() -> load.into(sink));
+            // Record the end of the last key, so that the input after it is read again after a crash.
+            recordKeyPosition(reachedPosition);
             sink.finish(reachedPosition, reachedDb);
             taking.finish();
         } finally {
@@ -314,11 +317,11 @@ public final class DirectoryLoad implements LoadSteps, Closeable {
         BulkLoad rows = bulk;
         RowStore running = store;
         if (taking != null && rows != null) {
-            aboutToKeep(position);
+            recordKeyPosition(position);
             taking.finish(position, db);
             rows.keep();
         } else if (running != null) {
-            running.flush(); // rows know their position
+            running.flush(); // the rows include their position
         }
         keptNanos = System.nanoTime();
     }
@@ -327,12 +330,12 @@ public final class DirectoryLoad implements LoadSteps, Closeable {
     public void keysEnd(long position) {
         if (position < note.takenTo()) {
             throw new StorageException(
-                    "the load that was interrupted had more memory to know keys by: give the heap as much as then");
+                    "the interrupted load had more memory to track keys: resume it with the same heap size");
         }
         commandsFrom = position;
     }
 
-    private void aboutToKeep(long position) {
+    private void recordKeyPosition(long position) {
         try {
             note = note.with(position, -1);
             note.write(data);
@@ -342,25 +345,25 @@ public final class DirectoryLoad implements LoadSteps, Closeable {
     }
 
     private void runCommands(Engine.Load load) throws IOException {
-        // Commands that ran since the last flush run again: a start must not find what they did, as it would in the
-        // same boot.
+        // Commands since the last flush are executed again, so their effects must not be recovered from the journal, as
+        // they would be under the same boot ID.
         String noBoot = UUID.randomUUID().toString();
         try (RowStore rows = RocksRowStore.open(data.store(note.generation()), options.rocks(), noBoot)) {
             AppliedState stored = Keyspace.readState(rows, options.databases());
             if (stored == null) {
-                throw new IOException("in " + data.root() + " the load has lost its rows: begin anew");
+                throw new IOException("the partially loaded data in " + data.root() + " is missing: restart the load");
             }
             state = stored;
             store = rows;
             Keyspace keyspace = new Keyspace(rows, null, stored);
             handle.keyspace(keyspace);
             Collector collector = new Collector(handle);
-            ofInput(() -> load.run(new CommandBatch(handle, true), () -> {
+            readInput(() -> load.run(new CommandBatch(handle, true), () -> {
                 while (collector.runOnce()) {
-                    // some garbage after another
+                    // Repeat until no garbage is left.
                 }
             }));
-            keyspace.standsAt(Math.max(1, position()), -1); // position 0 is the empty keyspace, for everybody
+            keyspace.standsAt(Math.max(1, position()), -1); // offset 0 always denotes the empty keyspace
             rows.flush();
         } finally {
             store = null;
@@ -379,11 +382,11 @@ public final class DirectoryLoad implements LoadSteps, Closeable {
         data.deleteLeftovers(name);
     }
 
-    /** Gives the directory up, as it was before if nothing of the load is worth keeping. */
+    /** Releases the directory, and restores its previous state if the load produced nothing worth keeping. */
     @Override
     public void close() throws IOException {
         try {
-            if (isWorthNothing) {
+            if (discardOnClose) {
                 data.delete(note.generation());
                 Files.delete(data.root().resolve(FILE));
             }

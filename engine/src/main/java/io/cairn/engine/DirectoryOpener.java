@@ -19,21 +19,21 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Opens what a data directory holds and brings the rows up to the log's end.
+ * Opens a data directory and recovers the rows up to the end of the WAL.
  *
  * <ol>
- *   <li>open rows and log of the current generation; both verify themselves;
- *   <li>check that they fit together: the rows' applied offset lies within the log, under an id that the log knows;
- *   <li>verify the log's records behind the applied offset, then run them against the rows.
+ *   <li>Open the row store and the WAL of the current generation. Each verifies itself.
+ *   <li>Check that they match: the applied offset must lie within the WAL, under a replication ID that the WAL knows.
+ *   <li>Verify the WAL records after the applied offset, then replay them.
  * </ol>
  *
- * With rows in memory the row store is loaded from its {@link Image}.
+ * <p>With the memory engine, the row store is loaded from its {@link Image}.
  *
  * <p><i>Confined to the opening thread.</i>
  */
 final class DirectoryOpener {
     private static final Logger LOG = LoggerFactory.getLogger(DirectoryOpener.class);
-    private static final long PIECE_BYTES = 2 << 20;
+    private static final long CHUNK_BYTES = 2 << 20;
 
     private final DataDirectory data;
     private final EngineOptions options;
@@ -44,7 +44,9 @@ final class DirectoryOpener {
     private final SnapshotSource seed;
     private Applier.@Nullable Stop stop;
 
-    /** @param examined a generation of which rows and log were found to fit together, or null */
+    /**
+     * @param examined a generation whose rows and WAL are already known to match, or null
+     */
     DirectoryOpener(
             DataDirectory data,
             EngineOptions options,
@@ -62,7 +64,7 @@ final class DirectoryOpener {
         this.seed = seed;
     }
 
-    /** What stands in a replica's log that cannot be run, or null. */
+    /** Returns the failure at which the replay of a replica's WAL stopped, or null. */
     Applier.@Nullable Stop stop() {
         return stop;
     }
@@ -104,7 +106,7 @@ final class DirectoryOpener {
     private void requireMode(AppliedState state) throws IOException {
         if (state.hasSlots() && !options.slots()) {
             throw new IOException("data directory " + data.root()
-                    + " is that of a node of a cluster: start it with cluster-enabled yes");
+                    + " belongs to a cluster node: start it with cluster-enabled yes");
         }
     }
 
@@ -118,8 +120,8 @@ final class DirectoryOpener {
     }
 
     /**
-     * Brings the rows up to the log's end. A replica may have logged much more than it had applied: beyond {@code
-     * replay-bytes-max} that is left to its applier, as it was before.
+     * Replays the WAL after the applied offset. A replica's WAL may be far ahead of its rows, so anything beyond
+     * {@code replay-bytes-max} is left to the applier, as it was before the restart.
      */
     private long replay(Keyspace keyspace, boolean ofReplica) throws IOException {
         Wal wal = keyspace.wal();
@@ -128,22 +130,22 @@ final class DirectoryOpener {
             return 0;
         }
         wal.verify(from);
-        long most = ofReplica && !options.memory() ? options.replayBytesMax() : Long.MAX_VALUE;
+        long max = ofReplica && !options.memory() ? options.replayBytesMax() : Long.MAX_VALUE;
         RowsAhead ahead = RowsAhead.start(keyspace, executor);
         try (Replay replay = new Replay(keyspace, batch, executor, (offset, isSynced) -> {})) {
-            while (keyspace.state().offset() - from < most && replay.piece(PIECE_BYTES)) {
-                // one piece after another
+            while (keyspace.state().offset() - from < max && replay.applyChunk(CHUNK_BYTES)) {
+                // Each call applies one chunk.
             }
         } catch (UnitFailedException e) {
             if (!ofReplica) {
                 throw new IOException(
-                        "log position " + e.position() + ": command " + e.command() + " cannot be run: "
+                        "WAL position " + e.position() + ": command " + e.command() + " cannot be run: "
                                 + e.getMessage() + "; use the version of Cairn that wrote it",
                         e);
             }
             stop = new Applier.Stop(e.position(), e.command(), String.valueOf(e.getMessage()));
         } catch (ProtocolException e) {
-            throw new IOException("log position " + keyspace.state().offset() + ": " + e.getMessage(), e);
+            throw new IOException("WAL position " + keyspace.state().offset() + ": " + e.getMessage(), e);
         } finally {
             ahead.close();
         }
@@ -165,11 +167,11 @@ final class DirectoryOpener {
     }
 
     /**
-     * Makes the image that a generation lacks: from the rows if RocksDB has held them; else from the dump file if the log goes on
-     * from there. Versions before there were images also began from a log that had everything.
+     * Creates the missing image of a generation: from the RocksDB store if there is one, otherwise from the dump file
+     * if the WAL continues from it. Versions that predate images could also start from a WAL with the complete history.
      *
-     * @return false if a replica has nothing to begin from: its primary has all of it
-     * @throws IOException if data would be missing
+     * @return false if this is a replica with nothing to start from, which will get the data from its primary
+     * @throws IOException if data would be lost
      */
     private boolean makeImage(DataDirectory.Current current) throws IOException {
         String name = current.generation();
@@ -192,11 +194,11 @@ final class DirectoryOpener {
             Generation.firstImage(data, options, name, empty, 0);
         } else if (current.replica() && seed.hasPrimary()) {
             LOG.warn(
-                    "memory of a replica cannot be rebuilt, its primary will send all of it log_start={}", log.start());
+                    "cannot rebuild the replica's in-memory data; a full resync will follow log_start={}", log.start());
             return false;
         } else {
-            throw new IOException("memory cannot be rebuilt: image " + data.image(name)
-                    + " is missing and there is no dump file of the history of log " + data.wal(name)
+            throw new IOException("cannot rebuild the in-memory data: image " + data.image(name)
+                    + " is missing and no dump file matches the replication history of WAL " + data.wal(name)
                     + ", which begins at position " + log.start() + "; put one of them back, or move " + data.root()
                     + " away" + (current.replica() ? ", or start with replicaof: its primary has the data" : ""));
         }
@@ -216,14 +218,14 @@ final class DirectoryOpener {
             return seed.load(loader);
         } catch (IOException e) {
             String without = logHasAll
-                    ? "move it away: the log has everything"
-                    : "move " + data.root() + " away: without it the log, which begins at position " + log.start()
-                            + ", is of no use";
+                    ? "move it away: the WAL contains all data"
+                    : "move " + data.root() + " away: without it the WAL, which begins at position " + log.start()
+                            + ", is unusable";
             throw new IOException(e.getMessage() + "; put a good copy in its place, or " + without, e);
         }
     }
 
-    /** Database that the stream has selected at a dump's position; dumps of some versions do not say it. */
+    /** Returns the database that the stream has selected at a dump's offset. Dumps of some versions omit it. */
     private int streamDb(String name, ExaminedLog log, SnapshotSource.Position position) throws IOException {
         if (position.streamDb() >= 0 || position.offset() > log.end()) {
             return position.streamDb();
@@ -234,16 +236,18 @@ final class DirectoryOpener {
         }
     }
 
-    /** A dump may be ahead of the log's end, which a power cut took: then the log begins anew behind it. */
+    /**
+     * A dump may be ahead of a WAL that lost its tail in a power failure. The WAL then restarts at the dump's offset.
+     */
     private static boolean fits(ExaminedLog log, SnapshotSource.Position position) {
         return log.identity().isValid(position.id(), position.offset()) && position.offset() >= log.start();
     }
 
-    /** Memory without a log keeps no files, so it begins anew each time; files are of another way to run. */
+    /** The memory engine without a WAL starts empty every time. Existing files belong to a different configuration. */
     private void requireNothingToLose(String generation) throws IOException {
         if (Files.exists(data.store(generation)) || Files.exists(data.wal(generation))) {
-            throw new IOException("data directory " + data.root() + " holds data of a server with a log, which engine "
-                    + "memory with wal no would throw away: start it as before, or choose another directory");
+            throw new IOException("data directory " + data.root() + " holds data of a server with a WAL, which engine "
+                    + "memory with wal no would discard: start it as before, or choose another directory");
         }
     }
 

@@ -28,17 +28,19 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes a data directory of rows that a {@link Checkpoint} gave away as files, and of commands that were logged behind them.
+ * Builds a data directory from the files of a {@link Checkpoint} and the commands that were logged after it.
  *
  * <pre>
  *   RESTORING := 'cairn 1 ' generation ' ' stage LF what
- *       stage      copying: files are missing; running: all are there, and the rows say how far commands were run
- *       what       is restored, in the caller's words
+ *       stage      copying: files are still missing
+ *                  running: all files are present, and the applied offset shows how far the replay has got
+ *       what       the caller's description of what is being restored
  * </pre>
  *
- * <p>Life: {@link #open} takes an empty directory, or one in which this was begun before; files are put into {@link #folder}; {@link #rows}
- * opens them; commands are run through {@link #handle}; {@link #finish} makes a data directory of it. No server starts before that.
- * What ends the process meanwhile leaves something that the same call goes on with.
+ * <p>{@link #open} locks a directory that is empty or holds an interrupted restore. The caller copies the files into
+ * {@link #folder}, opens them with {@link #rows}, executes commands through {@link #handle} and calls {@link #finish}.
+ * No server can start on the directory before that. If the process exits earlier, the same sequence resumes the
+ * restore.
  *
  * <p><i>Confined to the restoring thread.</i>
  */
@@ -48,16 +50,16 @@ public final class DirectoryRestore implements Closeable {
     private static final String COPYING = " copying\n";
     private static final String RUNNING = " running\n";
 
-    /** What a new file system brings along. */
+    /** The directory that a newly created file system contains. */
     private static final String LOST_AND_FOUND = "lost+found";
 
-    /** What an earlier try has left. */
+    /** What an earlier attempt left behind. */
     public enum Left {
         /** Nothing: the directory was empty. */
         NOTHING,
-        /** Something that is of no use, and was deleted. */
+        /** Unusable files, which have been deleted. */
         USELESS,
-        /** The rows, and maybe what was run since. */
+        /** The rows, possibly with some commands already replayed. */
         ROWS
     }
 
@@ -76,20 +78,20 @@ public final class DirectoryRestore implements Closeable {
         this.generation = generation;
         this.left = left;
         handle.limits(options.limits());
-        handle.primary(false); // what failed where the log was written fails here, too
+        handle.primary(false); // commands that failed on the original node must fail here too
     }
 
     /**
-     * Looks whether a directory can be restored into, and changes nothing.
+     * Checks that a directory can be restored into, without changing it.
      *
-     * @throws DirectoryInUseException if it holds anything that is not of an earlier try
+     * @throws DirectoryInUseException if it holds anything other than the files of an earlier attempt
      */
     public static void requireFree(Path root) throws IOException {
         if (!Files.exists(root)) {
             return;
         }
         if (isLocked(root.resolve("LOCK"))) {
-            throw new DirectoryInUseException("folder " + root + " is in use by a running process");
+            throw new DirectoryInUseException("directory " + root + " is in use by a running process");
         }
         if (Files.exists(root.resolve(FILE))) {
             return;
@@ -100,7 +102,7 @@ public final class DirectoryRestore implements Closeable {
                     .sorted()
                     .toList();
             if (!names.isEmpty() && !names.equals(List.of("LOCK"))) {
-                throw new DirectoryInUseException("folder " + root + " is not empty: it holds " + names.get(0));
+                throw new DirectoryInUseException("directory " + root + " is not empty: it holds " + names.get(0));
             }
         }
     }
@@ -117,10 +119,10 @@ public final class DirectoryRestore implements Closeable {
     }
 
     /**
-     * Takes the directory.
+     * Locks the directory and starts or resumes a restore.
      *
-     * @param what is to be restored, in words that are the same only if it is the same
-     * @throws DirectoryInUseException if it holds anything else
+     * @param what a description that uniquely identifies what is being restored
+     * @throws DirectoryInUseException if the directory holds anything else
      */
     public static DirectoryRestore open(EngineOptions options, String what) throws IOException {
         requireFree(options.directory());
@@ -134,7 +136,7 @@ public final class DirectoryRestore implements Closeable {
                     && Files.isDirectory(data.store(generation))) {
                 return new DirectoryRestore(data, options, what, generation, Left.ROWS);
             }
-            data.write(FILE, FORMAT + "- copying\n"); // first, or a crash would leave something unknown
+            data.write(FILE, FORMAT + "- copying\n"); // first, so that the files a crash leaves are recognized
             data.announceFirst();
             data.deleteLeftovers(null);
             String made = data.newGeneration();
@@ -147,26 +149,32 @@ public final class DirectoryRestore implements Closeable {
         }
     }
 
-    /** Refuses to open what is not whole. */
+    /** Rejects a directory with an unfinished restore. */
     static void requireNone(Path root) throws IOException {
         if (Files.exists(root.resolve(FILE))) {
             throw new IOException(
                     "data directory " + root + " is not restored yet: cairn-backup restore was interrupted;"
-                            + " run it again as before, or empty the folder");
+                            + " run it again with the same arguments, or empty the directory");
         }
     }
 
-    /** What an earlier try has left. */
+    /** Returns what an earlier attempt left behind. */
     public Left left() {
         return left;
     }
 
-    /** Where the files of the rows belong, unless {@link Left#ROWS rows are there}; to be synced by whoever puts them there. */
+    /**
+     * Returns the directory into which the caller must copy and sync the checkpoint's files, unless they are
+     * {@link Left#ROWS already present}.
+     */
     public Path folder() {
         return data.store(generation);
     }
 
-    /** Bytes that there is room for in a directory, with what an earlier try has left there: that stays, or is deleted first. */
+    /**
+     * Returns the space available for a restore in bytes. It includes the files of an earlier attempt, since those are
+     * either reused or deleted first.
+     */
     public static long roomBytes(Path root) throws IOException {
         return usableBytes(root) + (Files.exists(root.resolve(FILE)) ? bytes(root) : 0);
     }
@@ -189,9 +197,9 @@ public final class DirectoryRestore implements Closeable {
                 : usableBytes(parent);
     }
 
-    /** Opens the rows; their state, which moves as commands are run. */
+    /** Opens the row store and returns its applied state, which advances as commands are executed. */
     public AppliedState rows() throws IOException {
-        // What was run since the last flush is run again: the rows must not have it already.
+        // Commands since the last flush are executed again, so their effects must not be recovered from the journal.
         String noBoot = UUID.randomUUID().toString();
         Path image = folder().resolve(Image.FILE);
         if (left != Left.ROWS && Files.exists(image)) {
@@ -208,46 +216,49 @@ public final class DirectoryRestore implements Closeable {
         store = opened;
         AppliedState state = Keyspace.readState(opened, options.databases());
         if (state == null) {
-            throw new IOException("the rows do not say where they stand: they are none of Cairn's");
+            throw new IOException("the restored files have no applied state: they are not a Cairn data store");
         }
         handle.keyspace(new Keyspace(opened, null, state));
         data.write(FILE, FORMAT + generation + RUNNING + what);
         return state;
     }
 
-    /** What commands are run with. */
+    /** Returns the context in which commands are executed. */
     public EngineContext handle() {
         return handle;
     }
 
-    /** Frees what commands have deleted; to be called now and then. */
+    /** Frees the rows that commands have deleted. Call it periodically. */
     public void collect() {
         Collector collector = new Collector(handle);
         while (collector.runOnce()) {
-            // some garbage after another
+            // Repeat until no garbage is left.
         }
     }
 
-    /** Makes durable what was run. */
+    /** Makes the commands executed so far durable. */
     public void keep() {
         handle.keyspace().store().flush();
     }
 
-    /** Says that the rows must not be gone on with from now on: after an interruption the restore begins again. */
+    /** Marks the rows as not resumable: after an interruption the restore starts from the beginning. */
     public void beginsAgain() throws IOException {
         data.write(FILE, FORMAT + generation + COPYING + what);
     }
 
-    /** Takes what expires. */
+    /** Receives keys and hash fields with their expiry times. */
     public interface Due {
-        /** A key. */
+        /** Receives a key. */
         void key(int db, byte[] key, long dueMillis) throws IOException;
 
-        /** A field of a hash. */
+        /** Receives a hash field. */
         void field(int db, byte[] key, byte[] field, long dueMillis) throws IOException;
     }
 
-    /** Tells what expires in a span of time, as the rows are now, whatever is done to them meanwhile. */
+    /**
+     * Reports the keys and hash fields that expire in {@code (afterMillis, toMillis]}. It reads from a checkpoint, so
+     * the callback may modify the data.
+     */
     public void eachDue(long afterMillis, long toMillis, Due due) throws IOException {
         AppliedState state = handle.keyspace().state();
         byte[] to = SystemRows.expiry(toMillis == Long.MAX_VALUE ? toMillis : toMillis + 1, 0, SystemRows.EMPTY);
@@ -263,23 +274,23 @@ public final class DirectoryRestore implements Closeable {
                 int db = state.database(ofKey, key);
                 if (db >= 0 && namespace == ofKey && atMillis > afterMillis) {
                     due.key(db, key, atMillis);
-                } else if (db >= 0 && namespace != ofKey) { // which is due first: others may be later
+                } else if (db >= 0 && namespace != ofKey) { // the entry has only the earliest field's time
                     byte[] row = frozen.get(Family.META, SystemRows.meta(ofKey, key), ReadOptions.DISK);
                     if (row != null) {
-                        StoredValues.drain(db, key, row, frozen, new DueFields(due, afterMillis, toMillis));
+                        StoredValues.drain(db, key, row, frozen, new ExpiringFieldFilter(due, afterMillis, toMillis));
                     }
                 }
             }
         }
     }
 
-    /** Makes a data directory of it, with a history of its own; returns the number of keys. */
+    /** Completes the data directory under a new replication ID and returns the number of keys. */
     public long finish() throws IOException {
         collect();
         Keyspace keyspace = handle.keyspace();
         AppliedState state = keyspace.state();
         LogIdentity own = LogIdentity.of(options.newId().get());
-        keyspace.standsAt(Math.max(1, state.offset()), -1); // position 0 is the empty keyspace, for everybody
+        keyspace.standsAt(Math.max(1, state.offset()), -1); // offset 0 always denotes the empty keyspace
         keyspace.identity(own);
         keyspace.flush();
         closeRows();
@@ -294,7 +305,7 @@ public final class DirectoryRestore implements Closeable {
         return state.allKeys();
     }
 
-    /** Leaves the directory as empty as it was. */
+    /** Deletes everything that the restore has written. */
     public void discard() throws IOException {
         closeRows();
         data.delete(generation);
@@ -312,7 +323,7 @@ public final class DirectoryRestore implements Closeable {
         }
     }
 
-    /** Gives the directory up; what is not finished stays for the next try. */
+    /** Releases the directory. An unfinished restore is kept for the next attempt. */
     @Override
     public void close() throws IOException {
         try {

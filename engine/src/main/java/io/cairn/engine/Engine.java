@@ -29,26 +29,29 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A node's data: opened, recovered, checkpointed, replaced, and the node's place in a history of replication ids.
+ * The storage engine of a node. It opens, recovers, checkpoints and replaces the data, and tracks the node's
+ * replication IDs.
  *
- * <p>Life: {@link #take} has the data directory, {@link #recover} its data (rows at some applied offset, then the log's tail), {@link
- * #open} both; {@link #start} begins the background work, batches come and go through {@link #handle()}, {@link #close()}. Until the
- * data is recovered, batches find an empty keyspace, which must stay so.
+ * <p>{@link #take} locks the data directory and {@link #recover} loads its data: the rows at some applied offset, then
+ * the tail of the WAL. {@link #open} does both. {@link #start} starts the background work, batches run through
+ * {@link #handle()}, and {@link #close()} shuts down. Until recovery completes, batches see an empty keyspace, which
+ * they must not modify.
  *
- * <p>Roles: a primary writes its own history; a replica holds its primary's bytes under its primary's id. {@link
- * #promote} begins a new history that continues the old one; {@link #adopt} follows a primary that did so.
+ * <p>A primary writes its own replication history. A replica stores its primary's stream under the primary's ID.
+ * {@link #promote} starts a new history that continues the old one, and {@link #adopt} follows a primary that has done
+ * so.
  *
- * <p>Changes of role and of keyspace exclude each other and every batch.
+ * <p>Role changes and keyspace replacements are mutually exclusive with each other and with all batches.
  *
  * <p><i>Thread-safe.</i>
  */
 public final class Engine implements Closeable {
     private static final Logger LOG = LoggerFactory.getLogger(Engine.class);
-    private static final long PIECE_BYTES = 2 << 20;
+    private static final long CHUNK_BYTES = 2 << 20;
     private static final String NO_ID = "0".repeat(40);
 
     private final DataDirectory data;
-    private final EarlyLook look;
+    private final StartupCheck startupCheck;
     private final EngineOptions options;
     private final EngineContext handle;
     private final CommandExecutor executor;
@@ -57,7 +60,7 @@ public final class Engine implements Closeable {
     private final Janitor janitor;
     private final Evictor evictor;
     private final Applier applier;
-    private final Renewal renewal;
+    private final StorageReopener reopener;
     private volatile @Nullable Generation generation;
     private volatile boolean replica;
     private volatile long loadedKeys;
@@ -67,26 +70,26 @@ public final class Engine implements Closeable {
         this.executor = executor;
         this.applier = new Applier(handle, new CommandBatch(handle, true), executor);
         this.data = data;
-        this.look = EarlyLook.start(data, options);
+        this.startupCheck = StartupCheck.start(data, options);
         this.options = options;
         this.handle = handle;
         this.control = new CommandBatch(handle, true);
         this.janitor = new Janitor(this, handle, options);
         this.evictor = new Evictor(handle);
-        this.renewal = new Renewal(this);
+        this.reopener = new StorageReopener(this);
     }
 
     /**
-     * Opens the data directory and recovers it; writes a new one if it holds nothing.
+     * Opens and recovers the data directory, initializing it if it is empty.
      *
-     * @param seed rows for a log in memory mode that has none beside it, as earlier versions left it
-     * @throws IOException if it is in use, damaged or from a later version: then nothing in it was changed
+     * @param seed the initial data for a memory-engine WAL that has no image, as written by earlier versions
+     * @throws IOException if the directory is in use, corrupt or from a later version; nothing has been changed then
      */
     public static Engine open(EngineOptions options, CommandExecutor executor, SnapshotSource seed) throws IOException {
         return open(options, executor, seed, StepObserver.NONE);
     }
 
-    /** The same, with an observer of the steps in which durable data changes. */
+    /** Opens the data directory with an observer of the steps that change durable data. */
     public static Engine open(EngineOptions options, CommandExecutor executor, SnapshotSource seed, StepObserver steps)
             throws IOException {
         Engine engine = take(options, executor, steps);
@@ -99,7 +102,10 @@ public final class Engine implements Closeable {
         }
     }
 
-    /** Takes the data directory, and looks at it aside: {@link #recover} opens what it holds, or {@link #close} gives it up. */
+    /**
+     * Locks the data directory and starts validating it in the background. Follow with {@link #recover} or
+     * {@link #close}.
+     */
     public static Engine take(EngineOptions options, CommandExecutor executor, StepObserver steps) throws IOException {
         DataDirectory data = DataDirectory.open(options);
         EngineContext handle = new EngineContext(steps);
@@ -109,16 +115,16 @@ public final class Engine implements Closeable {
         return new Engine(data, options, handle, executor);
     }
 
-    /** Recovers the data, as {@link #open} does, beside the batches that are under way. */
+    /** Recovers the data as {@link #open} does. Batches may run concurrently. */
     public void recover(SnapshotSource seed) throws IOException {
-        String examined = look.whole();
-        EngineContext beside = new EngineContext(handle.steps());
-        beside.limits(options.limits());
-        CommandBatch replaying = new CommandBatch(beside, true);
-        DirectoryOpener opening = new DirectoryOpener(data, options, examined, beside, replaying, executor, seed);
+        String examined = startupCheck.await();
+        EngineContext detached = new EngineContext(handle.steps());
+        detached.limits(options.limits());
+        CommandBatch replaying = new CommandBatch(detached, true);
+        DirectoryOpener opening = new DirectoryOpener(data, options, examined, detached, replaying, executor, seed);
         DataDirectory.@Nullable Current current = data.current();
         DirectoryLoad.requireNone(data, current);
-        beside.primary(current == null || !current.replica());
+        detached.primary(current == null || !current.replica());
         Generation recovered = opening.open(current);
         handle.alone(() -> {
             handle.keyspace().close();
@@ -135,11 +141,11 @@ public final class Engine implements Closeable {
         }
     }
 
-    /** Starts the background work: expiry, garbage collection, retention, watch over free space, a replica's applier. */
+    /** Starts the background work: expiry, garbage collection, WAL retention, free-space monitoring and the applier. */
     public void start() {
         janitor.start();
         applier.start();
-        renewal.start();
+        reopener.start();
         keyspace().refillCaches();
     }
 
@@ -151,37 +157,37 @@ public final class Engine implements Closeable {
         return current;
     }
 
-    // ---- parts
+    // ---- components
 
-    /** What batches are made with. */
+    /** Returns the context from which batches are created. */
     public EngineContext handle() {
         return handle;
     }
 
-    /** What keeps rows in memory below a limit. */
+    /** Returns the evictor, which enforces the memory limit of the memory engine. */
     public Evictor evictor() {
         return evictor;
     }
 
-    /** The keyspace in use. */
+    /** Returns the current keyspace. */
     public Keyspace keyspace() {
         return handle.keyspace();
     }
 
-    /** The log in use, or null in memory mode without one. */
+    /** Returns the current WAL, or null if the memory engine runs without one. */
     public @Nullable Wal wal() {
         return handle.keyspace().wal();
     }
 
-    /** Syncs the log in use, or null in memory mode without one. */
+    /** Returns the group sync of the current WAL, or null if the memory engine runs without one. */
     public @Nullable GroupSync sync() {
         Generation current = generation;
         return current == null ? null : current.sync();
     }
 
     /**
-     * Says that something was logged for which no client of this node waits. Under {@code appendfsync always} replicas do: they
-     * are sent, and acknowledge, what is on disk.
+     * Signals a WAL append that no local client is waiting for. Under {@code appendfsync always} replicas do wait for
+     * it, because only synced data is sent to them and acknowledged by them.
      */
     public void logged() {
         GroupSync running = sync();
@@ -190,64 +196,65 @@ public final class Engine implements Closeable {
         }
     }
 
-    /** Background work, for figures and for switching active expiry off. */
+    /** Returns the background tasks, for their metrics and to disable active expiry. */
     public Janitor janitor() {
         return janitor;
     }
 
-    /** Runs what is logged, while this node is a replica. */
+    /** Returns the applier, which executes the WAL while this node is a replica. */
     public Applier applier() {
         return applier;
     }
 
     /**
-     * Where what a primary sends is put.
+     * Returns a writer that appends a primary's stream to the WAL.
      *
-     * @param isCurrent whether the caller is still the one to do so; asked while no role and no keyspace changes
+     * @param isCurrent whether the caller is still the active link; evaluated while role and keyspace cannot change
      */
     public ReplicaLogWriter intake(BooleanSupplier isCurrent) {
         return new ReplicaLogWriter(handle, applier, this::logged, isCurrent, options.wallMillis());
     }
 
-    /** What the engine was opened with. */
+    /** Returns the options that the engine was opened with. */
     public EngineOptions options() {
         return options;
     }
 
     /**
-     * Whether nothing was ever written here or received from elsewhere: the keyspace stands at position 0, also after
-     * starts that failed before they put anything in.
+     * Returns whether no data has ever been written or received, so that the keyspace is at offset 0. This remains true
+     * after starts that failed before storing anything.
      */
     public boolean isNew() {
         return !replica && offset() == 0 && identity().formers().isEmpty();
     }
 
-    // ---- history
+    // ---- replication history
 
     /** Replication ids. */
     public LogIdentity identity() {
         return handle.keyspace().state().identity();
     }
 
-    /** Replication offset: position of the stream, which on a replica may be ahead of what is applied. */
+    /** Returns the replication offset, which on a replica may be ahead of the applied offset. */
     public long offset() {
         return handle.keyspace().end();
     }
 
-    /** Position up to which the stream is applied. */
+    /** Returns the offset up to which the stream has been applied. */
     public long applied() {
         return handle.keyspace().state().offset();
     }
 
-    /** Whether the data is a primary's that this node follows, or followed when it was last running. */
+    /** Returns whether this node is a replica, or was one when it last ran. */
     public boolean isReplica() {
         return replica;
     }
 
     /**
-     * Begins a history of this node's own. To be called at each start as a primary, before anything is written: where
-     * the data directory was copied or restored, the ids tell from now on which node wrote what, and where the log lost its
-     * end, what others have seen of it is not taken for what follows. Data that was a replica's is {@link #promote promoted}.
+     * Starts a new replication history. Call it at every start as a primary, before the first write. If the data
+     * directory was copied or restored, the new ID distinguishes the writes of each copy. If the WAL lost its tail, it
+     * keeps the lost bytes that replicas have seen from being confused with new writes. A former replica's data is
+     * {@link #promote promoted} instead.
      */
     public void beginHistory() {
         if (!replica) {
@@ -255,7 +262,7 @@ public final class Engine implements Closeable {
         }
         Wal log = wal();
         if (replica || log == null || log.recovery().created()) {
-            return; // nobody else can have what was made by this process
+            return; // no other node can have a WAL that this process created
         }
         exclusively(() -> {
             String next = options.newId().get();
@@ -264,7 +271,10 @@ public final class Engine implements Closeable {
         });
     }
 
-    /** From now on the data is a primary's: no own writes, no expiry of its own. Ids stay until the primary says. */
+    /**
+     * Makes this node a replica: it accepts no writes and expires no keys itself. The replication IDs stay unchanged
+     * until the primary provides new ones.
+     */
     public void follow() {
         exclusively(() -> {
             if (!replica) {
@@ -276,19 +286,21 @@ public final class Engine implements Closeable {
     }
 
     /**
-     * Ends being a replica: a new id, the old one valid up to here as the second; the next write selects its db.
+     * Makes this node a primary under a new replication ID. The old ID remains valid up to the current offset as the
+     * secondary ID, and the next write emits a SELECT.
      *
-     * <p>Whatever is logged is applied before. Where the log holds what cannot be run, it is cut off there: the history
-     * of this node ends at what is applied, and a replica that follows it with more must take everything anew.
+     * <p>The rest of the WAL is applied first. If it contains a command that cannot be executed, the WAL is truncated
+     * there. The node's history then ends at the applied offset, and replicas that are further ahead need a full
+     * resync.
      */
     public void promote() {
         exclusively(() -> {
             if (!replica) {
                 return;
             }
-            boolean whole = applyRest(handle.keyspace());
+            boolean isFullyApplied = applyRest(handle.keyspace());
             LogIdentity next = identity().continuedAs(options.newId().get(), applied());
-            if (whole) {
+            if (isFullyApplied) {
                 handle.keyspace().identity(next, handle.steps());
             } else {
                 cutLog(() -> generation().cutAtApplied(data, options, next, handle.steps()));
@@ -303,37 +315,40 @@ public final class Engine implements Closeable {
         });
     }
 
-    /** What has come of slots is of no use without the rest. In a cluster the node may have them by now: there whoever knows their owner decides. */
+    /**
+     * Aborts the slot imports in progress, since a partial import is useless. In cluster mode the node may own the
+     * slots by now, so the decision is left to the cluster layer.
+     */
     private void giveUpImports() {
         SlotImports imports = handle.keyspace().state().imports();
         if (!imports.isEmpty() && !handle.keyspace().state().hasSlots()) {
             control.commit();
-            control.begin(options.wallMillis().getAsLong()); // in the keyspace of today
+            control.begin(options.wallMillis().getAsLong()); // restart the batch on the current keyspace
             control.whole().giveUpImports();
-            LOG.warn("slots that were on their way here are given up moves={}", imports.arriving());
+            LOG.warn("aborted slot imports in progress moves={}", imports.arriving());
         }
     }
 
-    /** Applies on the calling thread what the applier has left; false if there is something that cannot be run. */
+    /** Applies the rest of the WAL on the calling thread. Returns false if a command cannot be executed. */
     private boolean applyRest(Keyspace keyspace) {
         if (keyspace.lagBytes() == 0) {
             return true;
         }
         try (Replay rest = new Replay(keyspace, control, executor, (offset, isSynced) -> {})) {
-            while (rest.piece(PIECE_BYTES)) {
-                // one piece after another
+            while (rest.applyChunk(CHUNK_BYTES)) {
+                // Each call applies one chunk.
             }
             return true;
         } catch (UnitFailedException e) {
             LOG.warn(
-                    "log is cut off where it cannot be applied offset={} command={} reason=\"{}\" bytes_given_up={}",
+                    "truncating the WAL at a command that cannot be applied offset={} command={} reason=\"{}\" discarded_bytes={}",
                     e.position(),
                     e.command(),
                     e.getMessage(),
                     keyspace.lagBytes());
             return false;
         } catch (IOException | ProtocolException e) {
-            throw new StorageException("MISCONF the log cannot be applied to its end: " + e.getMessage(), e);
+            throw new StorageException("MISCONF the WAL cannot be applied to its end: " + e.getMessage(), e);
         }
     }
 
@@ -347,16 +362,16 @@ public final class Engine implements Closeable {
             handle.keyspace(cut.keyspace());
             generation = cut;
         } catch (IOException e) {
-            throw new StorageException("MISCONF the log could not be cut off: " + e.getMessage(), e);
+            throw new StorageException("MISCONF the WAL could not be truncated: " + e.getMessage(), e);
         }
     }
 
     /**
-     * Follows the primary into the history that it continues this one with ({@code +CONTINUE id}).
+     * Adopts the replication ID under which the primary continues this node's history ({@code +CONTINUE id}).
      *
-     * @param primary its id, and the former ones that it told
-     * @param isWanted asked while nothing else is under way: the role, or the primary, may have changed since it spoke
-     * @return false if it is not wanted any more; nothing was changed then
+     * @param primary the primary's current ID and the former IDs that it reported
+     * @param isWanted evaluated under the exclusive lock, since the role or the primary may have changed meanwhile
+     * @return false if {@code isWanted} returned false; nothing has been changed in that case
      */
     public boolean adopt(LogIdentity primary, BooleanSupplier isWanted) {
         boolean[] adopted = new boolean[1];
@@ -369,17 +384,18 @@ public final class Engine implements Closeable {
             LogIdentity own = keyspace.state().identity();
             if (!own.id().equals(primary.id())) {
                 keyspace.identity(own.followedBy(primary, keyspace.end()), handle.steps());
-                LOG.info("followed primary id={} previous={} offset={}", primary.id(), own.id(), keyspace.end());
+                LOG.info("adopted the primary's replication ID id={} previous={} offset={}", primary.id(), own.id(), keyspace.end());
             }
         });
         return adopted[0];
     }
 
-    /** Takes a new id of its own, without a second one: nobody can continue from before. */
+    /** Switches to a new replication ID without a secondary ID, so that no replica can partially resync. */
     public void renewIdentity() {
         exclusively(() -> {
             String next = options.newId().get();
-            // In two steps: a crash may leave the rows one change behind the log, and must find them of one history.
+            // Two steps are needed because a crash may leave the rows one ID change behind the WAL, and recovery must
+            // still find that they share a history.
             handle.keyspace().identity(identity().continuedAs(next, offset()), handle.steps());
             handle.keyspace().identity(LogIdentity.of(next), handle.steps());
         });
@@ -401,15 +417,15 @@ public final class Engine implements Closeable {
 
     // ---- checkpoint and replacement
 
-    /** Freezes the keyspace at a log position and pins the log from there. */
+    /** Creates a checkpoint of the keyspace and pins the WAL at its offset. */
     public Checkpoint checkpoint() throws IOException {
         Path path = data.checkpoint("checkpoint-" + checkpoints.incrementAndGet());
         return Checkpoint.of(handle.keyspace(), path, options.databases());
     }
 
     /**
-     * Makes the rows durable as they are now, so that a restart has less log to run: with rows in memory all are written, while
-     * changes go on.
+     * Persists the current rows so that a restart has less WAL to replay. The memory engine writes a complete image
+     * while writes continue.
      */
     public void keepRows() throws IOException {
         if (kept() < applied()) {
@@ -419,18 +435,18 @@ public final class Engine implements Closeable {
         }
     }
 
-    /** Log position from which a restart would begin now, or -1. */
+    /** Returns the WAL offset from which a restart would replay, or -1. */
     long kept() {
         Image image = generation().image();
         return image == null ? handle.keyspace().durableOffset() : image.offset();
     }
 
     /**
-     * Keeps earlier rows at hand, to which this node can {@link #rewind}, as long as it has a part in replication.
+     * Maintains the rollback points that {@link #rewind} needs, as long as this node takes part in replication.
      *
-     * @param isShort whether the disk is: then there are none
+     * @param isShort whether disk space is low, in which case all rollback points are deleted
      */
-    void keepEarlierRows(boolean isShort) throws IOException {
+    void maintainRollbackPoints(boolean isShort) throws IOException {
         RollbackPoints points = generation().rollbackPoints();
         Wal wal = wal();
         if (points != null && wal != null) {
@@ -438,7 +454,9 @@ public final class Engine implements Closeable {
         }
     }
 
-    /** Position that all replicas that could take this node's place have reached; -1 if there are none. */
+    /**
+     * Returns the offset reached by every replica that could be promoted in place of this node, or -1 if there is none.
+     */
     private long reached(Wal wal) {
         if (replica) {
             return applied();
@@ -446,24 +464,24 @@ public final class Engine implements Closeable {
         return handle.isFollowed() ? Pin.lastReplica(wal.pins()) : -1;
     }
 
-    /** Begins to receive a keyspace that stands at an offset of the history {@code id}. */
+    /** Starts receiving a keyspace that corresponds to {@code offset} in the replication history {@code id}. */
     public Staging stage(String id, long offset) throws IOException {
         return new Staging(data, options, id, offset, handle.limits());
     }
 
     /**
-     * Puts what was received in place of the keyspace in use: durable, and seen by the next batch. Readers of the old log
-     * and of its checkpoints must have been told to stop. Local writes that the primary lacks are saved first, see {@link LostWrites}.
+     * Durably replaces the current keyspace with the received one, which the next batch will see. Readers of the old
+     * WAL and its checkpoints must already have been asked to stop. Local writes that the primary lacks are saved
+     * first, see {@link LostWrites}.
      *
      * @param primary the primary's replication ids, or null if it did not report them
-     * @param isWanted asked while nothing else is under way: the role, or the primary, may have changed since the
-     *     keyspace was received
-     * @return false if it is not wanted any more; what was received is thrown away then
+     * @param isWanted evaluated under the exclusive lock, since the role or the primary may have changed meanwhile
+     * @return false if {@code isWanted} returned false; the received data is discarded in that case
      */
     public boolean install(Staging staging, @Nullable LogIdentity primary, BooleanSupplier isWanted)
             throws IOException {
-        return install(loaded(staging), isWanted, (next, beside) -> {
-            Replay.all(beside, executor);
+        return install(loaded(staging), isWanted, (next, detached) -> {
+            Replay.all(detached, executor);
             if (isWanted.getAsBoolean()) {
                 String snapshotId = next.keyspace().state().identity().id();
                 LostWrites.keepBeforeFullResync(data, keyspace(), identity(), primary, snapshotId);
@@ -477,24 +495,24 @@ public final class Engine implements Closeable {
         return next;
     }
 
-    /** Keys of the last snapshot or file that was loaded since the start. */
+    /** Returns the number of keys in the last snapshot or file loaded since the start. */
     public long loadedKeys() {
         return loadedKeys;
     }
 
-    /** What is done with a keyspace before it is put in place. */
+    /** Work to do on a keyspace before it is installed. */
     private interface Preparation {
-        void of(Generation next, EngineContext beside) throws IOException;
+        void of(Generation next, EngineContext detached) throws IOException;
     }
 
     private boolean install(Generation next, BooleanSupplier isWanted, Preparation preparation) throws IOException {
         Generation[] old = new Generation[1];
         try {
             handle.staged();
-            EngineContext beside = new EngineContext();
-            beside.keyspace(next.keyspace());
-            beside.limits(handle.limits());
-            preparation.of(next, beside);
+            EngineContext detached = new EngineContext();
+            detached.keyspace(next.keyspace());
+            detached.limits(handle.limits());
+            preparation.of(next, detached);
             Wal log = next.keyspace().wal();
             Wal before = wal();
             if (log != null && before != null) {
@@ -511,12 +529,12 @@ public final class Engine implements Closeable {
                 }
             });
         } catch (IOException | RuntimeException e) {
-            throwAway(next, e);
+            discard(next, e);
             throw e;
         }
         if (handle.keyspace() != next.keyspace()) {
             LOG.info(
-                    "keyspace received in vain generation={} id={}",
+                    "discarding received keyspace: the role or primary changed generation={} id={}",
                     next.name(),
                     next.keyspace().state().identity().id());
             next.close();
@@ -540,13 +558,16 @@ public final class Engine implements Closeable {
     }
 
     /**
-     * Goes back to where this node's history parts from that of its new primary, and gives up what the log holds behind. If that
-     * is within a unit, the unit is given up, too. Writes among that are kept in a file ({@link LostWrites}). Where nothing behind
-     * the position changed data, only the log is cut off; else the rows become those of an earlier checkpoint, and the log up to the
-     * position is run again. A crash leaves the one state or the other. Nothing may be appended to the log meanwhile.
+     * Rolls back to the offset at which this node's history diverges from its new primary's, and discards the WAL after
+     * it. If that offset is inside an atomic unit, the whole unit is discarded. The discarded writes are saved to a
+     * file (see {@link LostWrites}).
      *
-     * @param isWanted asked while nothing else is under way: the role, or the primary, may have changed
-     * @return false if it is not wanted any more, or there are no rows that old; the data stays as it was then
+     * <p>If nothing after the offset changed data, only the WAL is truncated. Otherwise the rows are restored from an
+     * earlier checkpoint and the WAL is replayed up to the offset. A crash leaves either the old or the new state.
+     * Nothing may be appended to the WAL during the call.
+     *
+     * @param isWanted evaluated under the exclusive lock, since the role or the primary may have changed meanwhile
+     * @return false if {@code isWanted} returned false or no checkpoint is old enough; the data is unchanged then
      */
     public synchronized boolean rewind(long parting, BooleanSupplier isWanted) throws IOException {
         Wal wal = wal();
@@ -556,20 +577,20 @@ public final class Engine implements Closeable {
         long end = wal.end();
         LogTail tail = LostWrites.keep(data, wal, parting, identity());
         LogIdentity next = identity().cutAt(tail.position());
-        boolean isBack = cutUnchanged(tail, next, isWanted);
-        if (!isBack) {
+        boolean isRolledBack = cutUnchanged(tail, next, isWanted);
+        if (!isRolledBack) {
             Generation earlier = generation().earlier(data, options, tail.position(), tail.db(), next);
-            isBack = earlier != null && install(earlier, isWanted, (rows, beside) -> Replay.all(beside, executor));
+            isRolledBack = earlier != null && install(earlier, isWanted, (rows, detached) -> Replay.all(detached, executor));
         }
-        if (isBack) {
-            LOG.info("went back id={} from={} to={}", identity().id(), end, offset());
+        if (isRolledBack) {
+            LOG.info("rolled back id={} from={} to={}", identity().id(), end, offset());
         } else {
-            LOG.info("cannot go back id={} from={} to={}", identity().id(), end, tail.position());
+            LOG.info("cannot roll back id={} from={} to={}", identity().id(), end, tail.position());
         }
-        return isBack;
+        return isRolledBack;
     }
 
-    /** Cuts the log off, if that is enough: what is applied of the rest has changed nothing. */
+    /** Truncates the WAL if that is sufficient, which is when the applied part of the tail changed no data. */
     private boolean cutUnchanged(LogTail tail, LogIdentity next, BooleanSupplier isWanted) {
         long position = tail.position();
         boolean[] isCut = new boolean[1];
@@ -587,8 +608,9 @@ public final class Engine implements Closeable {
     }
 
     /**
-     * Opens rows and log anew after a failure of the disk, as a restart would, while clients read: then writes are accepted again. Where
-     * the rows are sound, only the log is made anew. If it fails, or returns false, the data stays as it was.
+     * Reopens the row store and the WAL after a disk failure, as a restart would, so that writes are accepted again.
+     * Reads continue meanwhile. If the rows are intact, only the WAL is recreated. If the call throws or returns false,
+     * the data is unchanged.
      */
     public synchronized boolean renew() throws IOException {
         Keyspace stopped = keyspace();
@@ -606,7 +628,7 @@ public final class Engine implements Closeable {
             Generation next = generation().again(data, options);
             BooleanSupplier isSame =
                     () -> keyspace() == stopped && offset() == next.keyspace().end();
-            if (!install(next, isSame, (rows, beside) -> Replay.all(beside, executor))) {
+            if (!install(next, isSame, (rows, detached) -> Replay.all(detached, executor))) {
                 return false;
             }
         }
@@ -614,13 +636,13 @@ public final class Engine implements Closeable {
         return true;
     }
 
-    /** Has {@code task} run when {@link #renew} has put another log in the place of the one that was read from. */
+    /** Registers a task to run after {@link #renew} has replaced the WAL that readers were using. */
     public void onRenewal(Runnable task) {
         onRenewal = task;
     }
 
-    /** The files stay if CURRENT names them: it was renamed, but not known to be durable. */
-    private void throwAway(Generation next, Exception cause) {
+    /** Keeps the files if CURRENT names them, which happens when the rename succeeded but the sync failed. */
+    private void discard(Generation next, Exception cause) {
         try {
             next.close();
             DataDirectory.Current current = data.current();
@@ -632,17 +654,17 @@ public final class Engine implements Closeable {
         }
     }
 
-    /** Fills an empty keyspace that is this node's own (from files found in an empty directory), wholly or not at all. */
+    /** Atomically loads this node's empty keyspace, for example from files found in a new data directory. */
     public void load(Load load) throws IOException {
-        long offset = offset() + 1; // position 0 is the empty keyspace, for everybody
+        long offset = offset() + 1; // offset 0 always denotes the empty keyspace
         String own = options.newId().get(); // the empty directory may have been copied
         try (Staging staging = stage(own, offset)) {
             load.into(staging.sink());
-            install(loaded(staging), () -> true, (next, beside) -> {
-                Collector collector = new Collector(beside);
-                load.run(new CommandBatch(beside, true), () -> {
+            install(loaded(staging), () -> true, (next, detached) -> {
+                Collector collector = new Collector(detached);
+                load.run(new CommandBatch(detached, true), () -> {
                     while (collector.runOnce()) {
-                        // some garbage after another
+                        // Repeat until no garbage is left.
                     }
                 });
                 if (next.keyspace().state().offset() != offset) {
@@ -653,21 +675,22 @@ public final class Engine implements Closeable {
         }
     }
 
-    /** What an empty keyspace is filled with. */
+    /** The source of data for an empty keyspace. */
     @FunctionalInterface
     public interface Load {
-        /** Sends whole keys. */
+        /** Sends complete keys to the sink. */
         void into(EntrySink sink) throws IOException;
 
         /**
-         * Runs commands against these keys, as a stream that is logged already; the positions it states are its own.
+         * Executes commands against the loaded keys as an already logged stream. The offsets that it reports are
+         * positions in its own input.
          *
-         * @param collect frees what they have deleted; to be called now and then
+         * @param collect frees the rows that the commands have deleted; call it periodically
          */
         default void run(CommandBatch batch, Runnable collect) throws IOException {}
     }
 
-    /** Bytes that the data directory's file system can still take. */
+    /** Returns the free space of the data directory's file system in bytes. */
     long usableBytes() {
         try {
             return data.usableBytes();
@@ -676,15 +699,15 @@ public final class Engine implements Closeable {
         }
     }
 
-    /** The keyspace lock comes first: it guards the control batch too. */
+    /** Takes the keyspace lock first, because it also guards the control batch. */
     private void exclusively(Runnable work) {
         handle.alone(() -> control.exclusively(options.wallMillis().getAsLong(), work));
     }
 
-    /** Stops background work, flushes the rows, closes everything and gives the directory up. */
+    /** Stops the background work, flushes the rows, closes all files and releases the directory. */
     @Override
     public void close() throws IOException {
-        renewal.close();
+        reopener.close();
         janitor.close();
         applier.close();
         try {
@@ -692,7 +715,7 @@ public final class Engine implements Closeable {
                 handle.keyspace().store().flush();
             }
         } catch (StoreFullException e) {
-            LOG.warn("rows not flushed, the next start runs more of the log", e);
+            LOG.warn("could not flush at shutdown; the next start will replay more of the WAL", e);
         } finally {
             try {
                 Generation last = generation;
@@ -700,7 +723,7 @@ public final class Engine implements Closeable {
                     last.close();
                 }
             } finally {
-                look.whole();
+                startupCheck.await();
                 data.close();
             }
         }

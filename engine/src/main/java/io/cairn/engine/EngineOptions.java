@@ -11,22 +11,22 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
- * What an engine is opened with.
+ * The settings that an engine is opened with.
  *
  * <p><i>Immutable.</i>
  *
  * @param directory the node's data directory
- * @param memory keep rows in memory rather than in RocksDB
- * @param log whether there is a log; only in memory mode it may be false
- * @param databases number of databases, 1 to 255
- * @param slots whether keys stand in the slots of a cluster: then there is only database 0
- * @param wal how the log is kept
- * @param rocks how RocksDB is set up
- * @param replayBytesMax log bytes that a start after a power cut may have to run again: beyond, the rows are flushed
- * @param minFreeBytes writes are refused while the file system has less left
- * @param wallMillis wall clock, Unix milliseconds
- * @param newId makes replication ids: 40 hex digits
- * @param limits thresholds of encodings, from the first command on that recovery runs
+ * @param memory whether rows are kept in memory rather than in RocksDB
+ * @param log whether there is a WAL; may be false only in memory mode
+ * @param databases the number of databases, 1 to 255
+ * @param slots whether keys are stored by cluster hash slot, in which case only database 0 exists
+ * @param wal the WAL settings
+ * @param rocks the RocksDB settings
+ * @param replayBytesMax the most WAL bytes to replay after a power failure; beyond this the rows are flushed
+ * @param minFreeBytes writes are refused while the file system has less free space than this
+ * @param wallMillis the wall clock in Unix milliseconds
+ * @param newId generates replication IDs of 40 hex digits
+ * @param limits the encoding thresholds, which apply from the first command that recovery replays
  */
 public record EngineOptions(
         Path directory,
@@ -43,10 +43,10 @@ public record EngineOptions(
         Limits limits) {
     private static final SecureRandom RANDOM = new SecureRandom();
 
-    /** Checks what cannot be. */
+    /** Rejects invalid combinations. */
     public EngineOptions {
         if (!memory && !log) {
-            throw new IllegalArgumentException("RocksDB rows need the log: wal no goes with engine memory only");
+            throw new IllegalArgumentException("RocksDB needs the WAL: wal no is valid only with engine memory");
         }
         if (databases < 1 || databases > AppliedState.DATABASES_MOST) {
             throw new IllegalArgumentException(
@@ -54,7 +54,7 @@ public record EngineOptions(
         }
     }
 
-    /** Of a node that is in no cluster. */
+    /** Creates options for a node that is not in cluster mode. */
     public EngineOptions(
             Path directory,
             boolean memory,
@@ -99,7 +99,7 @@ public record EngineOptions(
                 Limits.DEFAULT);
     }
 
-    /** The same, in memory, with or without a log. */
+    /** Returns a copy for memory mode, with or without a WAL. */
     public EngineOptions inMemory(boolean withLog) {
         return new EngineOptions(
                 directory,
@@ -116,7 +116,7 @@ public record EngineOptions(
                 limits);
     }
 
-    /** The same, of a node of a cluster. */
+    /** Returns a copy for cluster mode. */
     public EngineOptions inSlots() {
         return new EngineOptions(
                 directory,
@@ -133,7 +133,7 @@ public record EngineOptions(
                 limits);
     }
 
-    /** A fresh replication id. */
+    /** Returns a random replication ID. */
     public static String randomId() {
         byte[] bytes = new byte[20];
         RANDOM.nextBytes(bytes);

@@ -21,16 +21,16 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps the rows of a store in memory below a limit: a primary deletes keys, and logs each deletion.
+ * Enforces the memory limit of the memory engine: a primary evicts keys and logs each deletion.
  *
- * <p>The work is done in batches that write, and by the janitor where there are none or they do not suffice: a bounded piece at a
- * time, of keys whose stripes are free. A replica deletes nothing by itself. What a deleted collection held is freed in the background; until then it counts
- * as free already.
+ * <p>Eviction runs in write batches, and in the janitor when there are no writes or they do not free enough. Each call
+ * does a bounded amount of work and evicts only keys whose lock stripes are free. A replica never evicts on its own.
+ * The rows of an evicted collection are freed in the background but count as free immediately.
  *
  * <p><i>Thread-safe.</i>
  */
 public final class Evictor {
-    /** Which keys go first. */
+    /** The order in which keys are evicted. */
     public enum Order {
         NONE,
         LAST_USED,
@@ -40,36 +40,36 @@ public final class Evictor {
     }
 
     /**
-     * What is configured.
+     * The eviction settings.
      *
-     * @param maxBytes 0 for no limit
-     * @param onlyExpiring only keys that expire go
+     * @param maxBytes the memory limit, or 0 for none
+     * @param onlyExpiring whether only keys with a TTL are evicted
      * @param unlink whether deletions are logged as UNLINK rather than DEL
      */
     public record Settings(long maxBytes, Order order, boolean onlyExpiring, int samples, boolean unlink) {}
 
     private record Candidate(int db, byte[] key) {}
 
-    private record Owed(long version, long bytes) {}
+    private record PendingFree(long version, long bytes) {}
 
     private static final byte[] DEL = "DEL".getBytes(StandardCharsets.US_ASCII);
     private static final byte[] UNLINK = "UNLINK".getBytes(StandardCharsets.US_ASCII);
     private static final int KEYS_MAX = 256;
     private static final int MISSES_MAX = 64;
 
-    /** Keys that are drawn for one that expires, where only those go. */
+    /** Random draws allpending per sample when only keys with a TTL are evicted. */
     private static final int DRAWS_PER_SAMPLE = 32;
 
-    /** Of more databases that have keys some are looked at, others for the next key. */
+    /** The most non-empty databases sampled for one eviction. The next eviction samples others. */
     private static final int DATABASES_DRAWN = 64;
 
-    private static final long PIECE_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
+    private static final long SLICE_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
     private static final int KEY_BYTES = 112;
 
     private final EngineContext handle;
     private final LongAdder evicted = new LongAdder();
-    private final List<Owed> owed = new ArrayList<>(); // guarded by itself
-    private volatile long owedBytes;
+    private final List<PendingFree> pending = new ArrayList<>(); // guarded by itself
+    private volatile long pendingBytes;
     private volatile Settings settings = new Settings(0, Order.NONE, false, 5, false);
     private volatile boolean failing;
     private final AtomicLong currentExceededMillis = new AtomicLong();
@@ -80,25 +80,25 @@ public final class Evictor {
         this.handle = handle;
     }
 
-    /** Changes what is configured. */
+    /** Replaces the settings. */
     public void settings(Settings next) {
         failing = false;
         settings = next;
     }
 
-    /** What is configured. */
+    /** Returns the current settings. */
     public Settings settings() {
         return settings;
     }
 
-    /** Keys deleted. */
+    /** Returns the number of evicted keys. */
     public long evicted() {
         return evicted.sum();
     }
 
-    /** Whether the rows take more memory than they may. */
+    /** Returns whether memory use exceeds the limit. */
     public boolean isExceeded() {
-        return settings.maxBytes() > 0 && over() > 0;
+        return settings.maxBytes() > 0 && excessBytes() > 0;
     }
 
     /** For how long the limit has been exceeded without interruption, as of the last {@link #runOnce}. */
@@ -111,21 +111,23 @@ public final class Evictor {
         return totalExceededMillis.get();
     }
 
-    /** Whether commands that need memory are refused: there is not enough, and nothing that could go. */
+    /**
+     * Returns whether commands that need memory are refused, because the limit is exceeded and nothing can be evicted.
+     */
     public boolean isRefusing() {
         Settings now = settings;
         return now.maxBytes() > 0
                 && (now.order() == Order.NONE || failing || handle.importMode())
                 && handle.primary()
-                && over() > 0;
+                && excessBytes() > 0;
     }
 
-    private long over() {
+    private long excessBytes() {
         KeyUsage usage = handle.keyspace().store().usage();
-        return usage == null ? 0 : usage.bytes() - owedBytes - settings.maxBytes();
+        return usage == null ? 0 : usage.bytes() - pendingBytes - settings.maxBytes();
     }
 
-    /** Does so in a batch of the caller's that nobody else uses; returns whether there may be more. */
+    /** Runs one round of eviction in the caller's private batch and returns whether more may be needed. */
     boolean runOnce(CommandBatch batch, long nowMillis) {
         if (!isExceeded()) {
             lastExceededAtMillis = -1;
@@ -147,7 +149,7 @@ public final class Evictor {
         return evicted() > before;
     }
 
-    /** Deletes a piece of what is too much, in a batch that has begun and done nothing; the caller commits it. */
+    /** Evicts a bounded number of keys. The batch must be begun and still empty, and the caller commits it. */
     public void relieve(CommandBatch batch) {
         Settings now = settings;
         KeyUsage usage = handle.keyspace().store().usage();
@@ -155,8 +157,8 @@ public final class Evictor {
             return;
         }
         settle(usage);
-        long wanted = over();
-        long deadline = System.nanoTime() + PIECE_NANOS;
+        long wanted = excessBytes();
+        long deadline = System.nanoTime() + SLICE_NANOS;
         int keys = 0;
         for (int misses = 0; wanted > 0 && keys < KEYS_MAX && misses < MISSES_MAX; ) {
             List<Candidate> candidates = candidates(batch, now, usage);
@@ -176,7 +178,7 @@ public final class Evictor {
         failing = keys == 0 && wanted > 0 && !isAnythingLeft(now);
     }
 
-    /** Whether any key may go, if not now: it may be in use, or on its way out in somebody else's batch. */
+    /** Returns whether any key is eligible, even if it is locked now or is being evicted by another batch. */
     private boolean isAnythingLeft(Settings now) {
         AppliedState state = handle.keyspace().state();
         return IntStream.range(0, state.databases()).anyMatch(db -> eligible(state, db, now) > 0);
@@ -186,11 +188,11 @@ public final class Evictor {
         return now.onlyExpiring() ? state.expires(db) : state.keys(db);
     }
 
-    /** Forgets what the collector has freed by now. */
+    /** Stops tracking the collections that the garbage collector has freed. */
     private void settle(KeyUsage usage) {
-        synchronized (owed) {
-            owed.removeIf(each -> usage.bytesOf(each.version()) == 0);
-            owedBytes = owed.stream().mapToLong(Owed::bytes).sum();
+        synchronized (pending) {
+            pending.removeIf(each -> usage.bytesOf(each.version()) == 0);
+            pendingBytes = pending.stream().mapToLong(PendingFree::bytes).sum();
         }
     }
 
@@ -200,7 +202,7 @@ public final class Evictor {
         if (handle.keyspace().state().isArriving(key) || !batch.tryLock(db, key)) {
             return 0;
         }
-        byte[] row = batch.write(db, key); // deletes it if it is due
+        byte[] row = batch.write(db, key); // deletes the key if it has expired
         batch.endUnit();
         if (row == null || now.onlyExpiring() && MetaRow.expireAtMillis(row) == MetaRow.NO_EXPIRY) {
             return 0;
@@ -213,9 +215,9 @@ public final class Evictor {
         handle.changedAside(db, key);
         long elements = MetaRow.inRows(row) ? usage.bytesOf(MetaRow.version(row)) : 0;
         if (elements > 0) {
-            synchronized (owed) {
-                owed.add(new Owed(MetaRow.version(row), elements));
-                owedBytes += elements;
+            synchronized (pending) {
+                pending.add(new PendingFree(MetaRow.version(row), elements));
+                pendingBytes += elements;
             }
         }
         return KEY_BYTES + key.length + row.length + elements;
@@ -255,7 +257,7 @@ public final class Evictor {
         }
         if (best == null && now.onlyExpiring()) {
             return expiring(
-                    batch, ByteBuffer.allocate(8).putLong(someTime(batch)).array(), now.samples());
+                    batch, ByteBuffer.allocate(8).putLong(randomExpiryTime(batch)).array(), now.samples());
         }
         return best == null ? List.of() : List.of(best);
     }
@@ -272,8 +274,8 @@ public final class Evictor {
         };
     }
 
-    /** Few of the keys expire: a point in time between the first that does and the last. */
-    private static long someTime(CommandBatch batch) {
+    /** Picks a random time between the earliest and the latest expiry. Used when few keys have a TTL. */
+    private static long randomExpiryTime(CommandBatch batch) {
         try (RowCursor cursor = batch.cursor(Family.EXPIRES, SystemRows.EMPTY, null)) {
             cursor.seekToFirst();
             if (!cursor.valid()) {
@@ -286,11 +288,11 @@ public final class Evictor {
         }
     }
 
-    private List<Candidate> expiring(CommandBatch batch, byte[] from, int most) {
+    private List<Candidate> expiring(CommandBatch batch, byte[] from, int max) {
         List<Candidate> found = new ArrayList<>();
         AppliedState state = handle.keyspace().state();
         try (RowCursor cursor = batch.cursor(Family.EXPIRES, from, null)) {
-            for (cursor.seekToFirst(); cursor.valid() && found.size() < most; cursor.next()) {
+            for (cursor.seekToFirst(); cursor.valid() && found.size() < max; cursor.next()) {
                 Candidate candidate = candidate(state, cursor.key());
                 if (candidate != null && !batch.isGone(candidate.db(), candidate.key())) {
                     found.add(candidate);

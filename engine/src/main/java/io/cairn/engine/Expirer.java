@@ -28,23 +28,23 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Deletes keys when they are due, about in the order of their time, and logs each as a deletion; on a primary only.
+ * Active expiry: on a primary, deletes expired keys in roughly the order of their expiry times and logs each deletion.
  *
- * <p>The janitor looks up what is due, many thousands of keys at a time, and puts them in the order of their names: where millions are due at
- * once, those whose rows share a block on disk then go together. It deletes them in turns that are short, because others want these keys or their
- * neighbours. Where keys are written faster than one thread deletes them it falls behind; from then
- * on a batch that adds keys that expire deletes twice as many first ({@link #help}), so there are never many more than are alive.
+ * <p>The janitor reads expired entries from the expiry index, many thousands at a time, and sorts them by key. When
+ * millions expire at once, keys that share a disk block are therefore deleted together. Deletion runs in short batches
+ * because clients need these keys or their lock stripes. If keys are written faster than one thread can delete them,
+ * expiry falls behind. A batch that adds keys with a TTL then first deletes twice as many expired keys ({@link #help}),
+ * so expired keys never greatly outnumber live ones.
  *
- * <p>What was looked up is only a hint: a key is looked at again under its stripe, and one that is in use is left for the
- * next pass. The index may name keys that are gone or due later (a flushed database, a row of an older state): such entries
- * are dropped.
+ * <p>An index entry is only a hint. The key is checked again under its stripe, and a locked key is left for the next
+ * pass. Entries for keys that no longer exist or expire later (after a flush, or from an older row) are dropped.
  *
  * <p><i>Thread-safe.</i> Only the janitor calls {@link #runOnce()}.
  */
 final class Expirer {
     private static final int LOOKED_UP_PER_TURN = 1 << 14;
 
-    /** Of the heap they take a thirtieth at most. */
+    /** Limits the queued entries to about a thirtieth of the heap. */
     private static final int LOOKED_UP_MAX =
             (int) Math.min(1 << 18, Runtime.getRuntime().maxMemory() >> 12);
 
@@ -53,10 +53,13 @@ final class Expirer {
 
     private static final byte[] HDEL = "HDEL".getBytes(StandardCharsets.US_ASCII);
 
-    /** Fields that are deleted in one batch, of one hash in one command: as many as take about that long. */
-    private static final int FIELDS_LEAST = 256;
+    /**
+     * Bounds on the hash fields deleted per batch. The actual number adapts so that a batch takes about
+     * {@code TURN_NANOS}.
+     */
+    private static final int MIN_FIELDS = 256;
 
-    private static final int FIELDS_MOST = 16_384;
+    private static final int MAX_FIELDS = 16_384;
     private static final long TURN_NANOS = TimeUnit.MILLISECONDS.toNanos(8);
 
     private record Due(long atMillis, int namespace, boolean ofFields, byte[] key) {}
@@ -74,17 +77,17 @@ final class Expirer {
     private final LongAdder expiredKeys = new LongAdder();
     private final LongAdder expiredFields = new LongAdder();
 
-    // ---- of the janitor
+    // ---- confined to the janitor thread
 
-    private final List<Due> found = new ArrayList<>(); // keys that are still to be put in order
-    private long dueSinceMillis; // the first that was put in order since none was left
+    private final List<Due> found = new ArrayList<>(); // expired keys that are not yet sorted and queued
+    private long dueSinceMillis; // expiry time of the first key queued since the queue was last empty
     private final Deque<Due> hashes = new ArrayDeque<>();
-    private byte[] from = SystemRows.EMPTY; // where the pass goes on
+    private byte[] from = SystemRows.EMPTY; // where the index scan resumes
     private boolean isAllLookedUp = true;
     private int fieldsPerBatch = 2048;
     private int fieldsLeft;
-    private long version; // of the hash that the batch before was at work on
-    private byte @Nullable [] upTo; // and how far it came
+    private long version; // version of the hash that the previous batch worked on
+    private byte @Nullable [] upTo; // the position that it reached in that hash
 
     Expirer(EngineContext handle, LongSupplier wallMillis) {
         this.handle = handle;
@@ -97,30 +100,33 @@ final class Expirer {
         return expiredKeys.sum();
     }
 
-    /** Fields of hashes deleted because they were due. */
+    /** Returns the number of hash fields deleted by expiry. */
     long expiredFields() {
         return expiredFields.sum();
     }
 
-    /** Whether keys are due for so long that a batch that adds some has to help. */
+    /** Returns whether expiry lags so far that batches which add keys with a TTL must help. */
     boolean isBehind() {
         return behind;
     }
 
-    /** When {@link #runOnce} has something to do next, if nothing is written by then. */
+    /** Returns the time at which {@link #runOnce} next has work, assuming no further writes. */
     long nextMillis() {
         return nextMillis;
     }
 
-    /** Deletes keys that are due in a batch that has begun and done nothing: twice as many as it added the last time. */
+    /**
+     * Deletes up to twice as many expired keys as the batch's previous run added keys with a TTL. The batch must be
+     * begun and still empty.
+     */
     void help(CommandBatch helping) {
-        int most = 2 * helping.events().takeAddedExpires();
+        int max = 2 * helping.events().takeAddedExpires();
         if (handle.expiresAndEvicts() && handle.failure() == null) {
-            deleteKeys(helping, most, null);
+            deleteKeys(helping, max, null);
         }
     }
 
-    /** Deletes some keys, and fields, that are due; returns whether there may be more. */
+    /** Deletes some expired keys and hash fields, and returns whether there may be more. */
     boolean runOnce() {
         if (!handle.expiresAndEvicts() || handle.failure() != null) {
             behind = false;
@@ -135,12 +141,12 @@ final class Expirer {
                 lookUp(now);
                 batch.commit();
                 if (isAllLookedUp || found.size() >= LOOKED_UP_MAX / 2) {
-                    release();
+                    enqueueFound();
                 }
             }
             batch.begin(now);
             if (!handle.expiresAndEvicts()) {
-                return false; // the node became a replica, or is held still, since the batch before
+                return false; // the node became a replica or was paused after the previous batch
             }
             List<Due> stale = new ArrayList<>();
             deleteKeys(batch, KEYS_PER_TURN, stale);
@@ -156,7 +162,10 @@ final class Expirer {
         }
     }
 
-    /** Looks up what is due behind what was looked up before. When all of that is done, a new pass begins: some was left. */
+    /**
+     * Continues the scan for expired index entries. Once everything found has been processed, a new pass starts from
+     * the beginning to pick up skipped keys.
+     */
     private void lookUp(long now) {
         byte[] end = ByteBuffer.allocate(8).putLong(now + 1).array();
         if (isAllLookedUp && keysLeft.get() == 0 && hashes.isEmpty()) {
@@ -180,11 +189,11 @@ final class Expirer {
         from = end;
         isAllLookedUp = true;
         if (seen == 0) {
-            nextMillis = firstBehind(end);
+            nextMillis = firstExpiryFrom(end);
         }
     }
 
-    private long firstBehind(byte[] end) {
+    private long firstExpiryFrom(byte[] end) {
         try (RowCursor cursor = batch.cursor(Family.EXPIRES, end, null)) {
             cursor.seekToFirst();
             return cursor.valid() ? ByteBuffer.wrap(cursor.key()).getLong() : Long.MAX_VALUE;
@@ -197,15 +206,15 @@ final class Expirer {
         byte[] key = new byte[entry.remaining()];
         entry.get(key);
         if (handle.keyspace().state().isArriving(key)) {
-            return; // its owner decides, and may still write to it
+            return; // the slot's current owner decides on expiry and may still write the key
         }
         boolean ofFields = (namespace & SystemRows.OF_FIELDS) != 0;
         Due due = new Due(atMillis, namespace & ~SystemRows.OF_FIELDS, ofFields, key);
         (ofFields ? hashes : found).add(due);
     }
 
-    /** Has the keys that were found go. */
-    private void release() {
+    /** Queues the keys found so far for deletion. */
+    private void enqueueFound() {
         if (found.isEmpty()) {
             return;
         }
@@ -222,10 +231,10 @@ final class Expirer {
 
     // ---- keys
 
-    /** Deletes at most so many of the keys that were looked up; {@code stale} takes entries of others, if anybody cares. */
-    private void deleteKeys(CommandBatch deleting, int most, @Nullable List<Due> stale) {
+    /** Deletes up to {@code max} queued keys. Outdated index entries are added to {@code stale} if it is not null. */
+    private void deleteKeys(CommandBatch deleting, int max, @Nullable List<Due> stale) {
         AppliedState state = handle.keyspace().state();
-        for (int i = 0; i < most; i++) {
+        for (int i = 0; i < max; i++) {
             Due entry = keys.poll();
             if (entry == null) {
                 return;
@@ -247,13 +256,13 @@ final class Expirer {
                 }
             } catch (WouldBlockException e) {
                 keysLeft.incrementAndGet();
-                keys.add(entry); // for the janitor's thread, which may read from disk
+                keys.add(entry); // leave it to the janitor thread, which may read from disk
                 return;
             }
         }
     }
 
-    // ---- fields of hashes
+    // ---- hash fields
 
     private void deleteFields(long now, List<Due> stale) {
         fieldsLeft = fieldsPerBatch;
@@ -265,14 +274,14 @@ final class Expirer {
             if (db >= 0 && !batch.tryLock(db, entry.key())) {
                 continue;
             }
-            byte[] row = db < 0 ? null : batch.write(db, entry.key()); // deletes it if it is due as a whole
+            byte[] row = db < 0 ? null : batch.write(db, entry.key()); // deletes the key if it has expired itself
             batch.endUnit();
             if (row == null || MetaRow.fieldsExpireAtMillis(row) != entry.atMillis()) {
                 stale.add(entry);
             }
             if (row != null && areFieldsDue(row, now)) {
                 deleteFields(new DbKey(db, entry.key()), row, now);
-                goOnLater(entry, batch.readStored(db, entry.key()), now);
+                requeue(entry, batch.readStored(db, entry.key()), now);
             }
         }
         if (fieldsLeft <= 0) {
@@ -282,41 +291,41 @@ final class Expirer {
         }
     }
 
-    /** If more fields are due than could be deleted, the hash comes first the next time. */
-    private void goOnLater(Due entry, byte @Nullable [] left, long now) {
+    /** Puts the hash at the head of the queue if it still has expired fields. */
+    private void requeue(Due entry, byte @Nullable [] left, long now) {
         if (left != null && areFieldsDue(left, now)) {
             hashes.addFirst(new Due(MetaRow.fieldsExpireAtMillis(left), entry.namespace(), true, entry.key()));
         }
     }
 
-    /** Has the next batch take about as long as one should. */
+    /** Sizes the next batch so that it takes about the target time. */
     private void adapt(long nanos) {
         long fitting = fieldsPerBatch * TURN_NANOS / Math.max(1, nanos);
-        fieldsPerBatch = (int) Math.max(FIELDS_LEAST, Math.min(FIELDS_MOST, fitting));
+        fieldsPerBatch = (int) Math.max(MIN_FIELDS, Math.min(MAX_FIELDS, fitting));
     }
 
     private void deleteFields(DbKey key, byte[] row, long now) {
         boolean inRows = MetaRow.inRows(row);
-        boolean goesOn = inRows && upTo != null && MetaRow.version(row) == version;
+        boolean resumes = inRows && upTo != null && MetaRow.version(row) == version;
         long count = Hashes.count(row);
-        if (inRows && !goesOn && count > fieldsLeft && Hashes.areAllDue(batch, row, now)) {
-            batch.set(key.db(), key.key(), null); // its rows go all at once, in the background
+        if (inRows && !resumes && count > fieldsLeft && Hashes.areAllDue(batch, row, now)) {
+            batch.set(key.db(), key.key(), null); // its rows are garbage-collected in the background
             batch.effect(key.db(), handle.expireCommand(), key.key());
-            told(key, count);
+            notifyExpired(key, count);
             return;
         }
         Hashes.Removed removed =
-                Hashes.removeDue(batch, key.db(), key.key(), row, now, fieldsLeft, goesOn ? upTo : null);
+                Hashes.removeDue(batch, key.db(), key.key(), row, now, fieldsLeft, resumes ? upTo : null);
         version = inRows ? MetaRow.version(row) : 0;
         upTo = removed.upTo();
         List<byte[]> effect = new ArrayList<>(List.of(HDEL, key.key()));
         effect.addAll(removed.fields());
         batch.effect(key.db(), effect.toArray(new byte[0][]));
         fieldsLeft -= removed.fields().size();
-        told(key, removed.fields().size());
+        notifyExpired(key, removed.fields().size());
     }
 
-    private void told(DbKey key, long fields) {
+    private void notifyExpired(DbKey key, long fields) {
         batch.events().notify(Event.HASH, "hexpired", key.db(), key.key());
         if (batch.readStored(key.db(), key.key()) == null) {
             batch.events().notify(Event.GENERIC, "del", key.db(), key.key());
@@ -331,8 +340,8 @@ final class Expirer {
     }
 
     /**
-     * Removes index entries whose key is gone or has another expiry. The batch holds the keys' stripes, so nobody adds them again
-     * meanwhile.
+     * Removes index entries whose key no longer exists or has a different expiry time. The batch holds the keys'
+     * stripes, so the entries cannot be added again concurrently.
      */
     private void drop(List<Due> stale) {
         handle.keyspace().maintain(rowBatch -> {

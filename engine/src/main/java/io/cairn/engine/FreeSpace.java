@@ -8,12 +8,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Watches what the disk has left. When it is nearly full, writes are refused that need room; those that take away go on, and what they
- * delete is given back at once.
+ * Monitors free disk space. When the disk is nearly full, writes that need space are refused. Deletions are still
+ * accepted, and their space is reclaimed immediately.
  *
- * <p>It asks the file system and nobody else, so that whatever lasts does not keep it from looking.
+ * <p>The check calls only the file system, so no long-running operation can delay it.
  *
- * <p><i>Thread-safe.</i> One thread calls {@link #look}.
+ * <p><i>Thread-safe.</i> Only one thread calls {@link #check}.
  */
 final class FreeSpace {
     private static final Logger LOG = LoggerFactory.getLogger(FreeSpace.class);
@@ -22,68 +22,74 @@ final class FreeSpace {
     private final EngineOptions options;
     private final LongSupplier usableBytes;
     private final Reclaimer reclaimer = new Reclaimer();
-    private volatile long leastBytes;
+    private volatile long minFreeBytes;
     private volatile long seenBytes = -1;
-    private boolean isRefusing; // confined to the thread that looks
+    private boolean isRefusing; // confined to the thread that calls check()
 
     FreeSpace(EngineContext handle, EngineOptions options, LongSupplier usableBytes) {
         this.handle = handle;
         this.options = options;
         this.usableBytes = usableBytes;
-        this.leastBytes = options.minFreeBytes();
+        this.minFreeBytes = options.minFreeBytes();
     }
 
-    /** Writes are refused while the file system has less left. */
-    void leastBytes(long bytes) {
-        leastBytes = bytes;
+    /** Sets the free space below which writes are refused. */
+    void minFreeBytes(long bytes) {
+        minFreeBytes = bytes;
     }
 
-    /** What the file system had left when it was last looked at; -1 before. */
+    /** Returns the free space at the last check, or -1 before the first. */
     long usableBytes() {
         return seenBytes;
     }
 
-    /** Primaries stop first, so that a replica with as large a disk still has room to be told what they delete. */
-    long leastBytes() {
-        return handle.primary() ? leastBytes : leastBytes / 2;
+    /**
+     * Returns the effective minimum. A primary stops first, so that a replica with a disk of the same size still has
+     * space to receive its deletions.
+     */
+    long minFreeBytes() {
+        return handle.primary() ? minFreeBytes : minFreeBytes / 2;
     }
 
-    /** What the disk takes before it counts as nearly full; negative if it is. */
+    /** Returns the bytes that can be written before the disk is nearly full, or a negative number if it already is. */
     long spareBytes() {
-        return options.memory() && !options.log() ? Long.MAX_VALUE : usableBytes.getAsLong() - leastBytes();
+        return options.memory() && !options.log() ? Long.MAX_VALUE : usableBytes.getAsLong() - minFreeBytes();
     }
 
-    /** What has to be given back for the disk to have some more than it must, so that the log gives way before writes are refused. */
+    /**
+     * Returns the bytes to free in order to have a margin above the minimum, so that the WAL is trimmed before writes
+     * are refused.
+     */
     long missingBytes() {
-        return Math.max(0, enough(leastBytes()) - usableBytes.getAsLong());
+        return Math.max(0, enough(minFreeBytes()) - usableBytes.getAsLong());
     }
 
-    private static long enough(long least) {
-        return least + least / 8;
+    private static long enough(long min) {
+        return min + min / 8;
     }
 
-    /** Whether the disk has less than so many times what it must. */
+    /** Returns whether the free space is less than {@code times} the minimum. */
     boolean isBelow(int times) {
-        return usableBytes.getAsLong() < times * leastBytes();
+        return usableBytes.getAsLong() < times * minFreeBytes();
     }
 
-    /** Refuses writes if too little is left, and accepts them again when there is more. */
-    void look() {
+    /** Refuses writes if free space is too low, and accepts them again once there is enough. */
+    void check() {
         long usable = usableBytes.getAsLong();
         seenBytes = usable;
-        long least = leastBytes();
-        long enough = enough(least);
-        if (usable < least || isRefusing && usable < enough) {
+        long min = minFreeBytes();
+        long enough = enough(min);
+        if (usable < min || isRefusing && usable < enough) {
             handle.writeError(Refusal.DISK_NEARLY_FULL.text() + ": " + (usable >> 20)
                     + " MB are left in " + options.directory() + ", " + (enough >> 20)
-                    + " MB are needed, as min-free-disk-bytes says. Deletions are accepted; the rest comes back by itself"
-                    + " when there is space.");
+                    + " MB are needed, as set by min-free-disk-bytes. Deletions are accepted; other writes resume"
+                    + " automatically when there is space.");
             if (!isRefusing) {
                 LOG.warn(
-                        "writes refused, make room on the disk reason={} usable_bytes={} least_bytes={}",
+                        "writes refused, free up disk space reason={} usable_bytes={} min_free_bytes={}",
                         Refusal.DISK_NEARLY_FULL.code(),
                         usable,
-                        least);
+                        min);
             }
             isRefusing = true;
         } else if (isRefusing) {
@@ -93,7 +99,7 @@ final class FreeSpace {
         }
         Keyspace keyspace = handle.keyspace();
         if (isRefusing && !options.memory() && keyspace.failure() == null) {
-            reclaimer.look(keyspace);
+            reclaimer.check(keyspace);
         }
     }
 }

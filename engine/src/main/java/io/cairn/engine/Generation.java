@@ -27,8 +27,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A row store and a log that belong together, open, with the thread that syncs the log; for rows in memory also the
- * {@link Image} that the log leads on from.
+ * An open row store and its WAL, together with the thread that syncs the WAL. For the memory engine it also has the
+ * {@link Image} from which the WAL continues.
  *
  * <p><i>Guarded by the engine.</i>
  */
@@ -67,33 +67,33 @@ final class Generation implements Closeable {
         return sync;
     }
 
-    /** What the rows begin from after a restart; null for rows on disk, and for memory without a log. */
+    /** Returns the image that a restart loads, or null with RocksDB or without a WAL. */
     @Nullable
     Image image() {
         return image;
     }
 
-    /** Earlier rows to which this generation can go back; null with rows in memory, where the image serves. */
+    /** Returns the checkpoints available for a rollback, or null with the memory engine, which uses its image. */
     @Nullable
     RollbackPoints rollbackPoints() {
         return rollbackPoints;
     }
 
-    /** The same with another keyspace over its rows and its log. */
+    /** Returns a copy that has another keyspace over the same rows and WAL. */
     Generation with(Keyspace other) {
         return new Generation(name, other, sync, image, rollbackPoints);
     }
 
-    /** Has nobody find the rows as they were before: what is kept of them is replaced. */
+    /** Makes earlier states of the rows unreachable: drops the rollback points and persists the current rows. */
     void forgetEarlierRows(int databases) throws IOException {
         RollbackPoints points = rollbackPoints;
         if (points != null) {
-            points.dropBehind(-1);
+            points.dropAfter(-1);
         }
         keepRows(databases);
     }
 
-    /** Makes an empty generation whose log begins at {@code base}. */
+    /** Creates an empty generation whose WAL starts at {@code base}. */
     static Generation create(DataDirectory data, EngineOptions options, LogIdentity identity, long base)
             throws IOException {
         String name = data.newGeneration();
@@ -120,18 +120,18 @@ final class Generation implements Closeable {
     }
 
     /**
-     * Opens a generation that is there. Rows may be behind the log: the caller replays from the applied offset.
+     * Opens an existing generation. The rows may be behind the WAL, so the caller replays from the applied offset.
      *
-     * @throws IOException if log and rows do not fit together: nothing was changed then
+     * @throws IOException if the WAL and the rows do not match; nothing has been changed in that case
      */
     static Generation open(DataDirectory data, EngineOptions options, String name) throws IOException {
         return open(data, options, name, false);
     }
 
     /**
-     * The same.
+     * Opens an existing generation, optionally skipping validation.
      *
-     * @param examined whether {@link #examine} has found nothing wrong since the directory was taken
+     * @param examined whether {@link #examine} has succeeded since the directory was locked
      */
     static Generation open(DataDirectory data, EngineOptions options, String name, boolean examined)
             throws IOException {
@@ -181,7 +181,7 @@ final class Generation implements Closeable {
         keyspace.divergence(new Divergence(data.generation(name).resolve(Divergence.FILE)));
         RollbackPoints points = keyspace.store().durable() ? new RollbackPoints(data.rollbackPoints(name)) : null;
         if (points != null) {
-            points.dropBefore(wal.start()); // somebody may have deleted the log that led on from them
+            points.dropBefore(wal.start()); // the WAL that follows them may have been deleted
         }
         GroupSync sync = new GroupSync(wal, System::nanoTime);
         sync.start();
@@ -192,7 +192,7 @@ final class Generation implements Closeable {
         return new Image(data.generation(name), data.temporary(name + ".image"), offset);
     }
 
-    /** Stores the rows that a generation begins with, if they are in memory and there is a log that leads on from them. */
+    /** Writes a generation's initial image if it uses the memory engine with a WAL. Returns null otherwise. */
     static @Nullable Image firstImage(DataDirectory data, EngineOptions options, String name, RowView rows, long offset)
             throws IOException {
         if (!options.memory() || !options.log()) {
@@ -204,8 +204,8 @@ final class Generation implements Closeable {
     }
 
     /**
-     * Makes the rows durable as they are now, so that a restart has less log to run, and lets go of the log before. Writes
-     * go on meanwhile.
+     * Persists the current rows so that a restart has less WAL to replay, and releases the WAL before them. Writes
+     * continue meanwhile.
      */
     void keepRows(int databases) throws IOException {
         Wal wal = keyspace.wal();
@@ -217,7 +217,7 @@ final class Generation implements Closeable {
         try (RowView frozen = keyspace.store().checkpoint(Path.of(""))) {
             AppliedState state = Keyspace.readState(frozen, databases);
             if (state == null) {
-                throw new IllegalStateException("a checkpoint holds its applied state");
+                throw new IllegalStateException("checkpoint has no applied state");
             }
             kept.write(frozen, state.offset(), wal::sync);
         }
@@ -249,9 +249,9 @@ final class Generation implements Closeable {
         return Wal.open(FsDirectory.open(path), options.wal(), options.wallMillis(), base, baseDb, newLogId);
     }
 
-    /** Opening changes files of both log and RocksDB, so each is looked at before the other is opened. */
+    /** Validates the store and the WAL read-only. Opening either modifies its files, so both are checked first. */
     static void examine(DataDirectory data, EngineOptions options, String name) throws IOException {
-        requirePart(data, data.store(name)); // RocksDB would make it
+        requirePart(data, data.store(name)); // RocksDB would create a missing store
         try (RowView rows = RocksRowStore.look(data.store(name), options.rocks())) {
             AppliedState state = Keyspace.readState(rows, options.databases());
             if (state != null) {
@@ -260,7 +260,7 @@ final class Generation implements Closeable {
         }
     }
 
-    /** Makes the image of a generation whose rows RocksDB has held. */
+    /** Creates the image of a generation that was previously stored in RocksDB. */
     static void takeRowsIntoMemory(DataDirectory data, EngineOptions options, String name) throws IOException {
         requirePart(data, data.wal(name));
         examine(data, options, name);
@@ -281,26 +281,26 @@ final class Generation implements Closeable {
     }
 
     /**
-     * An image is as old as it may be, and the log may have had any number of ids since. An empty keyspace gets another id at
-     * each start, without a former one.
+     * Checks that the rows belong to the WAL. The ID comparison is skipped for an image, which can be older than any
+     * number of ID changes, and for an empty keyspace, which gets an unrelated ID at every start.
      */
     private static void requireFit(
             DataDirectory data, EngineOptions options, String name, Path rows, AppliedState state) throws IOException {
         ExaminedLog wal = examineLog(data, options, name, state.offset());
         LogIdentity log = wal.identity();
         String rowsId = state.identity().id();
-        boolean ofOneHistory = rows.equals(data.image(name))
+        boolean isSameHistory = rows.equals(data.image(name))
                 || state.offset() == 0
                 || log.isValid(rowsId, Math.min(state.offset(), wal.end()));
-        if (!ofOneHistory || state.offset() < wal.start()) {
-            throw new IOException("log " + data.wal(name) + " (id " + log.id() + ", positions " + wal.start() + " to "
-                    + wal.end() + ") does not fit rows " + rows + " (id " + rowsId + ", applied " + state.offset()
-                    + "): put the log that belongs to it back, or move " + data.root()
+        if (!isSameHistory || state.offset() < wal.start()) {
+            throw new IOException("WAL " + data.wal(name) + " (id " + log.id() + ", positions " + wal.start() + " to "
+                    + wal.end() + ") does not match row store " + rows + " (id " + rowsId + ", applied " + state.offset()
+                    + "): restore the matching WAL, or move " + data.root()
                     + " away and resynchronize from another node");
         }
     }
 
-    /** Looks at the log, of which all behind a position is needed, and changes nothing. */
+    /** Validates the WAL read-only. Everything after {@code neededFrom} must be intact. */
     static ExaminedLog examineLog(DataDirectory data, EngineOptions options, String name, long neededFrom)
             throws IOException {
         requirePart(data, data.wal(name));
@@ -311,7 +311,7 @@ final class Generation implements Closeable {
         }
     }
 
-    /** What is missing must not be made anew: it would be empty. */
+    /** A missing store or WAL must not be recreated, because it would be empty. */
     private static void requireParts(DataDirectory data, EngineOptions options, String name) throws IOException {
         takeRenewedLog(data, name);
         requirePart(data, options.memory() ? data.image(name) : data.store(name));
@@ -325,7 +325,7 @@ final class Generation implements Closeable {
         }
     }
 
-    /** Ends what a crash may have left of {@link #renewLog}. */
+    /** Completes a {@link #renewLog} that a crash interrupted. */
     static void takeRenewedLog(DataDirectory data, String name) throws IOException {
         Path wal = data.wal(name);
         Path renewed = renewed(data, name);
@@ -349,11 +349,11 @@ final class Generation implements Closeable {
         return data.wal(name).resolveSibling("wal.old");
     }
 
-    /** Rows reached the disk that the log lost (a power cut): the log begins anew behind them. */
+    /** Handles rows that are ahead of the WAL after a power failure by restarting the WAL at their offset. */
     private static Wal continueLostLog(
             DataDirectory data, EngineOptions options, String name, Wal wal, AppliedState state) throws IOException {
         LOG.warn(
-                "log lost its end, rows are ahead of it applied={} log_end={} id={}",
+                "the WAL lost its tail and the row store is ahead of it applied={} log_end={} id={}",
                 state.offset(),
                 wal.end(),
                 state.identity().id());
@@ -361,7 +361,7 @@ final class Generation implements Closeable {
         return renewLog(data, options, name, state.offset(), state.streamDb(), wal.identity());
     }
 
-    /** Puts a log in place of the one that is there and closed: it begins anew at a position. */
+    /** Replaces the existing WAL, which must be closed, with an empty one that starts at {@code base}. */
     private static Wal renewLog(
             DataDirectory data, EngineOptions options, String name, long base, int baseDb, LogIdentity next)
             throws IOException {
@@ -381,14 +381,14 @@ final class Generation implements Closeable {
     private static Wal exchangeLog(DataDirectory data, EngineOptions options, String name) throws IOException {
         Path wal = data.wal(name);
         DataDirectory.delete(retired(data, name));
-        Files.move(wal, retired(data, name)); // a crash from here on leaves only the new one, which is taken then
+        Files.move(wal, retired(data, name)); // after a crash from here on, recovery uses the new WAL
         takeRenewedLog(data, name);
         return openWal(wal, options, 0, -1, options.newId());
     }
 
     /**
-     * Gives up what the log holds behind the applied offset: the same rows with a log that ends there, under other ids. This
-     * generation must not be used any more.
+     * Discards the WAL after the applied offset. Returns a generation with the same rows, the truncated WAL and the
+     * given replication IDs. This generation must no longer be used.
      */
     Generation cutAtApplied(DataDirectory data, EngineOptions options, LogIdentity next, StepObserver steps)
             throws IOException {
@@ -396,10 +396,10 @@ final class Generation implements Closeable {
     }
 
     /**
-     * The same rows with a log that ends at a position. They stand there or before, or else nothing behind the position has
-     * changed them. This generation must not be used any more.
+     * Returns a generation with the same rows and the WAL truncated at {@code position}. The rows must be at or before
+     * that position, or unchanged by everything after it. This generation must no longer be used.
      *
-     * @param streamDb database that the stream has selected there, -1 for none
+     * @param streamDb the database that the stream has selected at that position, or -1 for none
      */
     Generation cutLog(
             DataDirectory data,
@@ -416,18 +416,18 @@ final class Generation implements Closeable {
         RollbackPoints points = rollbackPoints;
         if (points != null) {
             points.close();
-            points.dropBehind(position);
+            points.dropAfter(position);
         }
         if (keyspace.state().offset() > position) {
             keyspace.standsAt(position, streamDb);
-            keyspace.store().flush(); // or a crash would leave rows ahead of the new log
+            keyspace.store().flush(); // otherwise a crash would leave the rows ahead of the new WAL
         }
         steps.at(Step.BEFORE_CUT);
         wal.copyTo(FsDirectory.open(emptyLog(data, name)), position, streamDb, next);
         return withRenewedLog(wal, data, options, steps);
     }
 
-    /** Copies a log that has failed, and looks whether the copy is whole. Nothing else is changed: others go on reading. */
+    /** Copies a failed WAL and verifies the copy. Nothing else changes, so readers can continue. */
     void copyFailedLog(DataDirectory data, EngineOptions options) throws IOException {
         Wal wal = keyspace.wal();
         if (wal != null) {
@@ -444,7 +444,10 @@ final class Generation implements Closeable {
         }
     }
 
-    /** The same rows with the {@link #copyFailedLog copy} of the log. This generation must not be used any more. */
+    /**
+     * Returns a generation with the same rows and the {@link #copyFailedLog copy} of the WAL. This generation must no
+     * longer be used.
+     */
     Generation withCopiedLog(DataDirectory data, EngineOptions options, StepObserver steps) throws IOException {
         Wal wal = keyspace.wal();
         if (wal == null) {
@@ -467,7 +470,7 @@ final class Generation implements Closeable {
             if (wal.failure() == null) {
                 throw e;
             }
-            LOG.info("failed log not closed cleanly, another takes its place reason={}", e.toString());
+            LOG.info("the failed WAL did not close cleanly and is being replaced reason={}", e.toString());
         }
         Wal cut = exchangeLog(data, options, name);
         cut.behaveAs(wal);
@@ -479,10 +482,10 @@ final class Generation implements Closeable {
     }
 
     /**
-     * Makes another generation of rows that stood at or before a position, and the log up to there; null if there are none that
-     * old. The caller replays from the applied offset.
+     * Creates a new generation from rows at or before {@code position} and the WAL up to that position. Returns null if
+     * no rows are old enough. The caller replays from the applied offset.
      *
-     * @param streamDb database that the stream has selected there, -1 for none
+     * @param streamDb the database that the stream has selected at that position, or -1 for none
      */
     @Nullable
     Generation earlier(DataDirectory data, EngineOptions options, long position, int streamDb, LogIdentity next)
@@ -499,18 +502,21 @@ final class Generation implements Closeable {
                         || points != null && points.link(data.store(made), position));
     }
 
-    /** Makes another generation of what a restart would find: of the rows on disk and the whole log. The caller replays from the applied offset. */
+    /**
+     * Creates a new generation from what a restart would find: the persisted rows and the whole WAL. The caller replays
+     * from the applied offset.
+     */
     Generation again(DataDirectory data, EngineOptions options) throws IOException {
-        Wal wal = Objects.requireNonNull(keyspace.wal(), "there is a log");
+        Wal wal = Objects.requireNonNull(keyspace.wal(), "WAL is required");
         long end = wal.end();
         Generation made = another(data, options, end, wal.streamDbAt(end), wal.identity(), name -> {
             keyspace.store().linkPersisted(data.store(name));
             return true;
         });
-        return Objects.requireNonNull(made, "there are rows");
+        return Objects.requireNonNull(made, "persisted rows are required");
     }
 
-    /** Puts the rows of a generation into its directory; false if there are none. */
+    /** Links rows into a generation's directory and returns false if there are none. */
     private interface Rows {
         boolean link(String generation) throws IOException;
     }
@@ -524,7 +530,7 @@ final class Generation implements Closeable {
             if (wal != null && rows.link(made)) {
                 wal.copyTo(FsDirectory.open(data.wal(made)), position, streamDb, next);
                 Divergence.First differs = keyspace.divergence().first();
-                if (differs != null && differs.offset() < position) { // the log is run with the same decisions
+                if (differs != null && differs.offset() < position) { // the replay must make the same decisions
                     Files.copy(
                             data.generation(name).resolve(Divergence.FILE),
                             data.generation(made).resolve(Divergence.FILE));

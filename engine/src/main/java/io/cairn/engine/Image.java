@@ -28,7 +28,7 @@ import java.util.zip.CheckedInputStream;
 import java.util.zip.CheckedOutputStream;
 
 /**
- * The file that a keyspace in memory begins from after a restart: all its rows as of one position of its log.
+ * The file from which the memory engine restarts: all rows of the keyspace at one WAL offset.
  *
  * <pre>
  *   image = magic:u32=43524E52 version:u32=1 row* end
@@ -36,12 +36,12 @@ import java.util.zip.CheckedOutputStream;
  *   end   = FF rows:u64 crc:u32                    ; crc32c of all before it
  * </pre>
  *
- * The applied state is among the rows, so an image says itself where it stands. These hold at any time:
+ * <p>The applied state is one of the rows, so an image records its own offset. Invariants:
  *
  * <ul>
- *   <li>A generation has exactly one, from before it becomes current; a newer one takes its place by renaming.
- *   <li>The log is durable up to an image before that has its name.
- *   <li>The log goes back to the image: only what lies before it may be deleted.
+ *   <li>A generation has exactly one image, written before the generation becomes current and replaced by renaming.
+ *   <li>The WAL is durable up to an image's offset before the image is renamed into place.
+ *   <li>The WAL reaches back to the image: only the part before its offset may be deleted.
  * </ul>
  *
  * <p><i>Thread-safe.</i>
@@ -56,7 +56,7 @@ final class Image implements Closeable {
     private static final int BUFFER_BYTES = 1 << 20;
     private static final int BATCH_ROWS = 2048;
 
-    /** Written bytes are pushed to the disk in steps, so that the sync at the end does not hold up everything else. */
+    /** The file is synced at this interval, so that one large final sync does not stall other I/O. */
     private static final long SYNC_STEP_BYTES = 32L << 20;
 
     private final Path directory;
@@ -65,9 +65,9 @@ final class Image implements Closeable {
     private volatile boolean closed;
 
     /**
-     * @param directory that of the generation
-     * @param temporary where a new one is written, in the same file system
-     * @param offset position at which the file stands; -1 if there is none yet
+     * @param directory the generation's directory
+     * @param temporary the path at which a new image is written, on the same file system
+     * @param offset the offset of the existing image, or -1 if there is none
      */
     Image(Path directory, Path temporary, long offset) {
         this.directory = directory;
@@ -75,22 +75,22 @@ final class Image implements Closeable {
         this.offset = offset;
     }
 
-    /** Log position that a restart begins from. */
+    /** Returns the WAL offset from which a restart replays. */
     long offset() {
         return offset;
     }
 
-    /** What must be durable before a new image counts. */
+    /** Persists whatever must be durable before a new image takes effect. */
     @FunctionalInterface
     interface Before {
         void run() throws IOException;
     }
 
     /**
-     * Puts rows that nobody changes in the place of those that are there, unless these stand further on or the image is closed
-     * meanwhile; durable when it returns.
+     * Durably replaces the image with an immutable view of the rows. Does nothing if the existing image is newer or
+     * this object is closed meanwhile.
      *
-     * @throws IOException if they could not be written: the old ones stay
+     * @throws IOException if the write fails; the old image remains
      */
     synchronized void write(RowView rows, long atOffset, Before before) throws IOException {
         if (atOffset < offset) {
@@ -108,7 +108,7 @@ final class Image implements Closeable {
         }
     }
 
-    /** Gives the file a name in another generation's directory, if it stands at or before a position. */
+    /** Hard-links the image into another generation's directory if it is at or before {@code position}. */
     synchronized boolean link(Path other, long position) throws IOException {
         if (offset > position) {
             return false;
@@ -159,16 +159,16 @@ final class Image implements Closeable {
     }
 
     /**
-     * Loads a file into an empty store.
+     * Loads an image into an empty store.
      *
-     * @throws CorruptStoreException if it is damaged, or of a later version
+     * @throws CorruptStoreException if the file is corrupt or from a later version
      */
     static void load(Path file, RowSink store) throws IOException {
         CRC32C crc = new CRC32C();
         long size = Files.size(file);
         try (DataInputStream in = new DataInputStream(
                 new CheckedInputStream(new BufferedInputStream(Files.newInputStream(file), BUFFER_BYTES), crc))) {
-            require(in.readInt() == MAGIC, file, "it is none");
+            require(in.readInt() == MAGIC, file, "bad magic number");
             int version = in.readInt();
             if (version != VERSION) {
                 throw new CorruptStoreException("image " + file + " has version " + version + ", this one reads "
@@ -177,7 +177,7 @@ final class Image implements Closeable {
             RowBatch batch = store.newBatch();
             long count = 0;
             for (int family = in.readUnsignedByte(); family != END; family = in.readUnsignedByte()) {
-                require(family < FAMILIES.length, file, "family " + family);
+                require(family < FAMILIES.length, file, "unknown column family " + family);
                 put(batch, FAMILIES[family], bytes(in, file, size), bytes(in, file, size));
                 count++;
                 if (batch.size() == BATCH_ROWS) {
@@ -188,9 +188,9 @@ final class Image implements Closeable {
             store.write(batch);
             require(in.readLong() == count, file, "rows are missing");
             int expected = (int) crc.getValue();
-            require(in.readInt() == expected, file, "its checksum is wrong");
+            require(in.readInt() == expected, file, "checksum mismatch");
         } catch (EOFException e) {
-            throw new CorruptStoreException(damaged(file, "it ends too early"), e);
+            throw new CorruptStoreException(corruptionMessage(file, "unexpected end of file"), e);
         }
     }
 
@@ -206,7 +206,7 @@ final class Image implements Closeable {
 
     private static byte[] bytes(DataInputStream in, Path file, long size) throws IOException {
         int length = in.readInt();
-        require(length >= 0 && length < size, file, "a length of " + length);
+        require(length >= 0 && length < size, file, "invalid length " + length);
         byte[] bytes = new byte[length];
         in.readFully(bytes);
         return bytes;
@@ -214,21 +214,21 @@ final class Image implements Closeable {
 
     private static void require(boolean holds, Path file, String found) {
         if (!holds) {
-            throw new CorruptStoreException(damaged(file, found));
+            throw new CorruptStoreException(corruptionMessage(file, found));
         }
     }
 
-    private static String damaged(Path file, String found) {
-        return "image " + file + " of the rows in memory is damaged (" + found + "): restore it from a backup, or move "
+    private static String corruptionMessage(Path file, String found) {
+        return "image " + file + " of the in-memory data is corrupt (" + found + "): restore it from a backup, or move "
                 + "the data directory away and resynchronize from another node";
     }
 
-    /** Gives up what is being written, and waits for that. */
+    /** Cancels a write in progress and waits for it to stop. */
     @Override
     public void close() {
         closed = true;
         synchronized (this) {
-            // the thread that was writing has left
+            // Acquiring the monitor means that the writer has finished.
         }
     }
 }

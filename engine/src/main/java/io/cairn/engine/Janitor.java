@@ -15,14 +15,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The background work of an engine. What must happen every moment waits for nothing that lasts, so each kind has a thread of its own:
+ * The background tasks of an engine. Each has its own thread, so that time-critical work never waits for long-running
+ * work.
  *
  * <ul>
- *   <li>{@code free-space} watches what the disk has left, and refuses writes when that is too little. It wakes ten times a second, and then
- *       the others, if anything was written or a key is due; where nobody asks for anything, once a second, or when a key is due;
- *   <li>{@code janitor} deletes keys that are due, or too many for the memory;
- *   <li>{@code log-retention} flushes rows and deletes old log;
- *   <li>{@code garbage} deletes the rows of what was dropped, has files merged, and keeps earlier rows to go back to.
+ *   <li>{@code free-space} monitors free disk space and refuses writes when it is too low. It runs ten times per second
+ *       and wakes the other tasks if anything was written or a key has expired. On an idle server it runs once per
+ *       second, or when a key expires.
+ *   <li>{@code janitor} expires and evicts keys.
+ *   <li>{@code log-retention} flushes rows and deletes old WAL segments.
+ *   <li>{@code garbage} deletes the rows of dropped values, triggers compaction and maintains rollback points.
  * </ul>
  *
  * <p><i>Thread-safe.</i>
@@ -30,25 +32,25 @@ import org.slf4j.LoggerFactory;
 public final class Janitor {
     private static final Logger LOG = LoggerFactory.getLogger(Janitor.class);
     private static final long SLICE_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
-    private static final int PIECES_LEAST = 8;
+    private static final int MIN_STEPS = 8;
     private static final long BEHIND_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
-    private static final long BEAT_MILLIS = 100;
-    private static final long REST_MILLIS = 1000;
-    private static final int ROOMY = 4; // times what must be free for writes: then there is room for earlier rows
+    private static final long TICK_MILLIS = 100;
+    private static final long IDLE_MILLIS = 1000;
+    private static final int ROLLBACK_SPACE_FACTOR = 4; // rollback points need this multiple of the minimum free space
 
     private final Engine engine;
     private final EngineContext handle;
     private final LongSupplier wallMillis;
     private final FreeSpace space;
     private final Expirer expirer;
-    private final TimesToLive timesToLive;
+    private final TtlStatistics ttlStatistics;
     private final CommandBatch evicting;
     private final Collector collector;
-    private final Rounds deletions;
-    private final List<Rounds> others;
-    private final Rounds watch;
-    private final List<Rounds> all;
-    private volatile LongSupplier period = () -> BEAT_MILLIS;
+    private final PeriodicTask deletions;
+    private final List<PeriodicTask> others;
+    private final PeriodicTask watch;
+    private final List<PeriodicTask> all;
+    private volatile LongSupplier period = () -> TICK_MILLIS;
     private volatile boolean expires = true;
     private volatile boolean closed;
 
@@ -58,35 +60,38 @@ public final class Janitor {
         this.wallMillis = options.wallMillis();
         space = new FreeSpace(handle, options, engine::usableBytes);
         expirer = new Expirer(handle, options.wallMillis());
-        timesToLive = new TimesToLive(handle);
+        ttlStatistics = new TtlStatistics(handle);
         evicting = new CommandBatch(handle, true);
         collector = new Collector(handle);
         LogRetentionTask retention = new LogRetentionTask(engine, handle, options, space);
-        deletions = new Rounds("janitor", REST_MILLIS, handle, this::deleteKeys);
+        deletions = new PeriodicTask("janitor", IDLE_MILLIS, handle, this::deleteKeys);
         others = List.of(
-                new Rounds("log-retention", REST_MILLIS, handle, () -> retain(retention)),
+                new PeriodicTask("log-retention", IDLE_MILLIS, handle, () -> retain(retention)),
                 deletions,
-                new Rounds("garbage", REST_MILLIS, handle, this::collect));
-        watch = new Rounds("free-space", this::restMillis, handle, this::beat);
+                new PeriodicTask("garbage", IDLE_MILLIS, handle, this::collect));
+        watch = new PeriodicTask("free-space", this::delayMillis, handle, this::checkAndWake);
         all = Stream.concat(Stream.of(watch), others.stream()).toList();
     }
 
-    /** Switches the active deletion of due keys on or off (DEBUG SET-ACTIVE-EXPIRE). */
+    /** Enables or disables active expiry (DEBUG SET-ACTIVE-EXPIRE). */
     public void expires(boolean active) {
         expires = active;
     }
 
-    /** Whether keys are due for so long that a batch that adds some has to {@link #help}. */
+    /** Returns whether expiry lags so far that batches which add keys with a TTL must {@link #help}. */
     public boolean isExpiryBehind() {
         return expires && expirer.isBehind();
     }
 
-    /** Deletes keys that are due, by how many the batch added the last time. It has begun and done nothing; the caller commits it. */
+    /**
+     * Deletes expired keys in proportion to the keys with a TTL that the batch last added. The batch must be begun and
+     * still empty, and the caller commits it.
+     */
     public void help(CommandBatch batch) {
         expirer.help(batch);
     }
 
-    /** Keys deleted because they were due, since the start. */
+    /** Returns the number of keys deleted by expiry since the start. */
     public long expiredKeys() {
         return handle.expiredKeys();
     }
@@ -96,85 +101,88 @@ public final class Janitor {
         return expirer.expiredKeys();
     }
 
-    /** Fields of hashes deleted because they were due, since the start. */
+    /** Returns the number of hash fields deleted by expiry since the start. */
     public long expiredFields() {
         return expirer.expiredFields();
     }
 
-    /** Milliseconds that the keys of a database which expire have left on average, about; 0 if there are none. */
+    /** Returns the approximate average TTL in milliseconds of a database's expiring keys, or 0 if there are none. */
     public long averageTimeToLive(int db) {
-        return timesToLive.average(db, wallMillis.getAsLong());
+        return ttlStatistics.average(db, wallMillis.getAsLong());
     }
 
-    /** How many hashes of a database have fields that expire; as of a moment ago. */
+    /** Returns a recent count of a database's hashes that have expiring fields. */
     public long expiringHashes(int db) {
-        return timesToLive.hashes(db);
+        return ttlStatistics.hashes(db);
     }
 
-    /** Collections of which the rows were deleted in the background, since the start. */
+    /** Returns the number of collections garbage-collected since the start. */
     public long collected() {
         return collector.collected();
     }
 
-    /** Collections and flushed databases of which rows are still to be deleted; of many only some are counted. */
+    /** Returns a lower bound on the collections and flushed databases that await garbage collection. */
     public long uncollected() {
         return collector.uncollected();
     }
 
-    /** Changes how much space the file system must have left for writes to be accepted; acted on in the next round. */
+    /** Sets the free space required to accept writes. It takes effect at the next check. */
     public void minFreeBytes(long bytes) {
-        space.leastBytes(bytes);
+        space.minFreeBytes(bytes);
     }
 
-    /** What can be written before the disk counts as nearly full; negative if it does. Any thread. */
+    /**
+     * Returns the bytes that can be written before the disk is nearly full, or a negative number if it already is. May
+     * be called from any thread.
+     */
     public long spareBytes() {
         return space.spareBytes();
     }
 
-    /** What the disk had left a moment ago; -1 if nobody has looked. */
+    /** Returns the free disk space at the last check, or -1 before the first. */
     public long usableBytes() {
         return space.usableBytes();
     }
 
-    /** What the disk must have left for writes to be accepted. */
+    /** Returns the free disk space required to accept writes. */
     public long leastBytes() {
-        return space.leastBytes();
+        return space.minFreeBytes();
     }
 
     void start() {
-        all.forEach(Rounds::start);
+        all.forEach(PeriodicTask::start);
     }
 
-    /** All that there is to do now, one kind after another on the calling thread, where the threads are not started. */
+    /** Runs all pending work on the calling thread, task by task. For use when the threads are not started. */
     void tick() throws IOException {
-        for (Rounds each : all) {
+        for (PeriodicTask each : all) {
             while (each.runOnce()) {
-                // one round after another
+                // Repeat until the task has no more work.
             }
         }
     }
 
-    /** Says how often a primary has to look what was written; {@link #wake} is called when that changes. */
+    /** Sets how often a primary checks for new writes. Call {@link #wake} when the supplied value changes. */
     public void period(LongSupplier millis) {
         period = millis;
     }
 
-    /** Something is about to be written. */
+    /** Signals that a write is imminent. */
     public void wake() {
         watch.wake();
     }
 
-    private long restMillis() {
+    private long delayMillis() {
         boolean isWritten =
-                !handle.primary() || !handle.keyspace().state().imports().isEmpty() || timesToLive.isWalking();
+                !handle.primary() || !handle.keyspace().state().imports().isEmpty() || ttlStatistics.isScanning();
         long untilDue = expirer.nextMillis() - wallMillis.getAsLong();
-        return isWritten ? BEAT_MILLIS : Math.max(BEAT_MILLIS, Math.min(period.getAsLong(), untilDue));
+        return isWritten ? TICK_MILLIS : Math.max(TICK_MILLIS, Math.min(period.getAsLong(), untilDue));
     }
 
-    private boolean beat() {
-        space.look();
-        others.forEach(Rounds::wakeIfWritten);
-        if (wallMillis.getAsLong() >= expirer.nextMillis() || timesToLive.isWalking()) {
+    private boolean checkAndWake() {
+        space.check();
+        others.forEach(PeriodicTask::wakeIfWritten);
+        if (wallMillis.getAsLong() >= expirer.nextMillis() || ttlStatistics.isScanning()) {
             deletions.wake();
         }
         return false;
@@ -192,20 +200,23 @@ public final class Janitor {
         if (usage != null) {
             usage.clock().at(wallMillis.getAsLong(), handle.usageForm());
         }
-        boolean isMoreDue = goOn(() -> expires && expirer.runOnce());
-        boolean isMoreTooMuch = goOn(() -> engine.evictor().runOnce(evicting, wallMillis.getAsLong()));
-        timesToLive.runOnce(wallMillis.getAsLong());
-        return isMoreDue || isMoreTooMuch;
+        boolean hasMoreToExpire = runSlice(() -> expires && expirer.runOnce());
+        boolean hasMoreToEvict = runSlice(() -> engine.evictor().runOnce(evicting, wallMillis.getAsLong()));
+        ttlStatistics.runOnce(wallMillis.getAsLong());
+        return hasMoreToExpire || hasMoreToEvict;
     }
 
-    /** Deletes piece after piece, but comes back in time for the other kind; returns whether there is more. */
-    private boolean goOn(BooleanSupplier piece) {
+    /**
+     * Runs {@code step} repeatedly for one time slice, so that expiry and eviction do not starve each other. Returns
+     * whether work remains.
+     */
+    private boolean runSlice(BooleanSupplier step) {
         long until = System.nanoTime() + SLICE_NANOS;
-        for (int done = 1; piece.getAsBoolean(); done++) {
+        for (int done = 1; step.getAsBoolean(); done++) {
             while (!closed && handle.keyspace().isBehind() && System.nanoTime() - until < 0) {
-                LockSupport.parkNanos(this, BEHIND_NANOS); // as clients that write do, and no longer
+                LockSupport.parkNanos(this, BEHIND_NANOS); // throttled like client writes, and no longer
             }
-            if (closed || done >= PIECES_LEAST && System.nanoTime() - until >= 0) {
+            if (closed || done >= MIN_STEPS && System.nanoTime() - until >= 0) {
                 return true;
             }
         }
@@ -215,18 +226,18 @@ public final class Janitor {
     private boolean collect() throws IOException {
         try {
             if (handle.failure() == null) {
-                engine.keepEarlierRows(space.isBelow(ROOMY));
+                engine.maintainRollbackPoints(space.isBelow(ROLLBACK_SPACE_FACTOR));
             }
         } catch (StoreFullException e) {
-            LOG.debug("earlier rows are not kept while the disk is full", e);
+            LOG.debug("skipping rollback points while the disk is full", e);
         }
         return collector.runOnce();
     }
 
     void close() {
         closed = true;
-        all.forEach(Rounds::stop);
+        all.forEach(PeriodicTask::stop);
         handle.keyspace().store().endMerges();
-        all.forEach(Rounds::join);
+        all.forEach(PeriodicTask::join);
     }
 }

@@ -1,37 +1,40 @@
 package io.cairn.engine;
 
 /**
- * Where a load begins, and what is told how far it is. Positions are those of the input.
+ * Tells a load where to resume and receives its progress. All positions refer to the input.
  *
  * <p><i>Confined to the loading thread.</i>
  */
 public interface LoadSteps {
-    /** Of a load that begins at the beginning, and is worth nothing before it has ended. */
+    /** For a load that starts from the beginning and cannot be resumed. */
     LoadSteps NONE = new LoadSteps() {};
 
-    /** Everything before is there. */
+    /** Returns the position up to which the input is already loaded. */
     default long position() {
         return 0;
     }
 
-    /** Database that is selected at {@link #position()}, -1 for none. */
+    /** Returns the database selected at {@link #position()}, or -1 for none. */
     default int db() {
         return -1;
     }
 
-    /** Position from which commands follow whole keys; -1 while keys come. */
+    /** Returns the position at which commands follow the complete keys, or -1 while keys are being loaded. */
     default long commandsFrom() {
         return -1;
     }
 
-    /** Unix milliseconds; what was due by then may be left out. */
+    /** Returns the start time of the load in Unix milliseconds. Keys that had expired by then may be skipped. */
     default long begunMillis() {
         return System.currentTimeMillis();
     }
 
-    /** Everything before a position was handed over, whole. To be called behind each key, and now and then behind commands. */
+    /**
+     * Reports that everything before {@code position} has been delivered. Call it after each key, and periodically
+     * after commands.
+     */
     default void reached(long position, int db) {}
 
-    /** No more whole keys come; commands do from a position on. */
+    /** Reports that all complete keys have been delivered and that commands start at the given position. */
     default void keysEnd(long commandsFrom) {}
 }

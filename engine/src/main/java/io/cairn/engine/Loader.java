@@ -20,9 +20,11 @@ import java.util.BitSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Loads whole keys into a store that nobody else uses: rows are built directly, counted, and written in large batches.
+ * Bulk-loads complete keys into a store that is not otherwise in use. Rows are built directly, counted and written in
+ * large batches.
  *
- * <p>Keys must come once each. {@link #finish()} writes the applied state with the last batch; more may follow.
+ * <p>Each key must be supplied only once. {@link #finish()} writes the applied state with the last batch, and more keys
+ * may follow it.
  *
  * <p><i>Confined to the loading thread.</i>
  */
@@ -167,13 +169,13 @@ final class Loader implements EntrySink {
         batchBytes = 0;
     }
 
-    /** As {@link #finish()}, for keys that turn out to stand at another position. */
+    /** Like {@link #finish()}, but first sets the offset and selected database of the loaded data. */
     void finish(long offset, int streamDb) {
         state.standsAt(offset, streamDb);
         finish();
     }
 
-    /** Writes what is left, with the applied state. */
+    /** Writes the remaining rows together with the applied state. */
     void finish() {
         state.writeTo(batch, versions);
         flushBatch();

@@ -13,9 +13,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps the log within bounds: deletes what retention does not keep, and flushes rows before a restart would have too much log to run.
+ * Bounds the WAL: deletes segments that are past retention, and flushes the rows before a restart would have too much
+ * to replay.
  *
- * <p>Before the disk counts as nearly full the log gives way, as far as nobody needs it.
+ * <p>When disk space runs low, segments that are no longer needed are deleted before writes are refused.
  *
  * <p><i>Confined to the log-retention thread.</i>
  */
@@ -23,7 +24,7 @@ final class LogRetentionTask {
     private static final Logger LOG = LoggerFactory.getLogger(LogRetentionTask.class);
     private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(5);
 
-    /** Rows that so much log leads to are flushed now and then, well before a start after a power cut would have too much to run. */
+    /** With this much unflushed WAL the rows are flushed periodically, well before the replay limit is reached. */
     private static final long EARLY_BYTES = 4 << 20;
 
     private static final long EARLY_MILLIS = TimeUnit.SECONDS.toMillis(10);
@@ -52,11 +53,11 @@ final class LogRetentionTask {
         if (wal == null || wal.failure() != null) {
             return;
         }
-        boolean isSound = keyspace.failure() == null; // or old log goes all the same: it may be what the disk lacks
+        boolean isSound = keyspace.failure() == null; // trim even after a failure, which may be due to a full disk
         if (isSound && options.memory()) {
             keepMemory(keyspace, wal.retentionBytes());
         } else if (isSound && isFlushDue(keyspace)) {
-            retain(keyspace, wal); // a flush may last
+            retain(keyspace, wal); // first, because the flush may take long
             flushedMillis = options.wallMillis().getAsLong();
             flush(keyspace);
         }
@@ -66,14 +67,14 @@ final class LogRetentionTask {
         retain(keyspace, wal);
     }
 
-    /** What is logged and not applied a flush would not make durable, and retention keeps it anyway. */
+    /** Counts only applied WAL bytes. A flush would not persist the unapplied ones, and retention keeps them anyway. */
     private boolean isFlushDue(Keyspace keyspace) {
-        long most = space.missingBytes() > 0
+        long max = space.missingBytes() > 0
                 ? Math.min(options.replayBytesMax(), options.wal().segmentBytes())
                 : options.replayBytesMax();
         boolean isLongAgo = Math.abs(options.wallMillis().getAsLong() - flushedMillis) >= EARLY_MILLIS;
         boolean isFar =
-                keyspace.state().offset() - keyspace.durableOffset() > (isLongAgo ? Math.min(EARLY_BYTES, most) : most);
+                keyspace.state().offset() - keyspace.durableOffset() > (isLongAgo ? Math.min(EARLY_BYTES, max) : max);
         return isFar && !keyspace.store().isFlushing() || !keyspace.isIdentityDurable();
     }
 
@@ -83,13 +84,13 @@ final class LogRetentionTask {
             isRetaining = true;
         } catch (IOException e) {
             if (handle.keyspace() != keyspace) {
-                return; // another took its place meanwhile, and its log was closed
+                return; // the keyspace was replaced and its WAL closed
             }
             if (wal.failure() != null) {
                 throw e;
             }
-            if (isRetaining) { // it takes some bytes to delete any: expiry and all else go on meanwhile
-                LOG.warn("old log could not be deleted, it will be tried again reason=\"{}\"", e.toString());
+            if (isRetaining) { // deleting needs some free space too; other tasks continue meanwhile
+                LOG.warn("failed to delete old WAL segments; will retry reason=\"{}\"", e.toString());
             }
             isRetaining = false;
         }
@@ -100,12 +101,12 @@ final class LogRetentionTask {
         try {
             keyspace.flush();
         } catch (StoreFullException e) {
-            LOG.debug("rows wait for room on the disk, and the log behind them", e);
+            LOG.debug("flush and WAL trimming are waiting for disk space", e);
         }
         handle.steps().at(Step.AFTER_FLUSH);
     }
 
-    /** All rows are written, however few have changed: so that is done once for as much log as is to be retained. */
+    /** An image contains all rows however few have changed, so one is written only once per retention size of WAL. */
     private void keepMemory(Keyspace keyspace, long retainedBytes) {
         long bytesMax =
                 retainedBytes > 0 ? retainedBytes : WalOptions.defaults().retentionBytes();
@@ -124,7 +125,7 @@ final class LogRetentionTask {
         } catch (IOException | RuntimeException | Error e) {
             notBeforeNanos = System.nanoTime() + RETRY_NANOS;
             if (isKeeping) {
-                LOG.warn("rows in memory could not be stored, the log before them stays; it will be tried again", e);
+                LOG.warn("failed to write the image of the in-memory data; keeping the WAL and will retry", e);
             }
             isKeeping = false;
         } finally {

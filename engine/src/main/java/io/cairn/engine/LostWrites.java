@@ -23,19 +23,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A file with the writes that a former primary has to give up, since the new one never had them.
+ * Saves the writes that a former primary must discard because the new primary never received them.
  *
- * <p>It holds commands as clients send them, {@code SELECT} included, so that {@code redis-cli --pipe} can run them. Its name says
- * which bytes of which history they were: {@code cut-off/FIRST-LAST-ID.resp}, with replication offsets. Of these files the newest
- * {@value #FILES_MOST} are kept. Without a write there is no file.
+ * <p>The file holds commands in RESP, including {@code SELECT}, so {@code redis-cli --pipe} can execute them. Its name
+ * gives the range of replication offsets and the replication ID: {@code cut-off/FIRST-LAST-ID.resp}. The newest
+ * {@value #MAX_FILES} files are kept. No file is created if there are no writes.
  *
- * <p>If the primary does not report its replication ids, the point of divergence is unknown. The file then holds the most recent writes,
- * some of which the primary may have, and its name starts with {@value #UNVERIFIED}.
+ * <p>If the primary does not report its replication ids, the point of divergence is unknown. The file then holds the
+ * most recent writes, some of which the primary may have, and its name starts with {@value #UNVERIFIED}.
  *
  * <p><i>Confined to the calling thread.</i>
  */
 final class LostWrites implements LogTail.Changes, Closeable {
-    static final int FILES_MOST = 20;
+    static final int MAX_FILES = 20;
 
     private static final Logger LOG = LoggerFactory.getLogger(LostWrites.class);
     private static final int BUFFER_BYTES = 256 << 10;
@@ -51,20 +51,22 @@ final class LostWrites implements LogTail.Changes, Closeable {
     private int selected = -1;
     private long commands;
 
-    /** @param temporary where the file is written before it gets its name, in the same file system */
+    /**
+     * @param temporary the path at which the file is written before it is renamed, on the same file system
+     */
     LostWrites(Path directory, Path temporary) {
         this.directory = directory;
         this.temporary = temporary;
     }
 
-    /** Keeps the writes that a log holds behind a position, and tells what else stands there. */
+    /** Saves the writes that the WAL holds after {@code position} and returns a summary of that tail. */
     static LogTail keep(DataDirectory data, Wal wal, long position, LogIdentity identity) throws IOException {
         return keep(data, wal, position, identity, "");
     }
 
     /**
-     * Saves the writes that a full resynchronization is about to discard, or logs why that is not possible. A failure does not prevent the
-     * resynchronization.
+     * Saves the writes that a full resynchronization is about to discard, or logs why that is not possible. A failure
+     * does not prevent the resynchronization.
      *
      * @param own replication ids of {@code keyspace}
      * @param primary the primary's replication ids, or null if it did not report them
@@ -117,10 +119,10 @@ final class LostWrites implements LogTail.Changes, Closeable {
     }
 
     /**
-     * Deletes files of writes that the log has still: they were not given up in the end, since a crash came before, or the primary changed. So
-     * each write is in the data or in one file, whenever the process ends.
+     * Deletes files whose writes are still in the WAL, because a crash or a change of primary prevented the rollback.
+     * Each write is therefore either in the data or in exactly one file, whenever the process exits.
      *
-     * @param end where the log ends
+     * @param end the end offset of the WAL
      */
     static void deleteUnfinished(Path directory, LogIdentity identity, long end) {
         if (!Files.exists(directory)) {
@@ -132,13 +134,13 @@ final class LostWrites implements LogTail.Changes, Closeable {
                 if (name.matches()) {
                     long last = Long.parseLong(name.group(1));
                     if (last <= end && identity.isValid(name.group(2), last)) {
-                        LOG.info("writes were not given up, their file is deleted file={}", file);
+                        LOG.info("deleting the saved writes of a rollback that did not complete file={}", file);
                         Files.delete(file);
                     }
                 }
             }
         } catch (IOException e) {
-            LOG.warn("files of writes that were not given up could not be deleted reason=\"{}\"", e.toString());
+            LOG.warn("failed to delete the saved writes of a rollback that did not complete reason=\"{}\"", e.toString());
         }
     }
 
@@ -196,10 +198,10 @@ final class LostWrites implements LogTail.Changes, Closeable {
     }
 
     /**
-     * Gives the file its name, durably, if there was anything to write.
+     * Durably renames the file into place, if anything was written.
      *
-     * @param position after which the writes stood in the log
-     * @param end where the log ended
+     * @param position the WAL offset after which the writes were logged
+     * @param end the end offset of the WAL
      */
     private void keep(String prefix, String id, long position, long end) throws IOException {
         FileOutputStream file = disk;
@@ -214,8 +216,8 @@ final class LostWrites implements LogTail.Changes, Closeable {
         Files.move(temporary, named, StandardCopyOption.ATOMIC_MOVE);
         DataDirectory.syncDirectory(directory);
         LOG.warn(
-                "{} are kept in a file, commands={} id={} offset={} end={} file={}",
-                prefix.isEmpty() ? "writes that the new primary never had" : "the most recent writes",
+                "saved {} commands={} id={} offset={} end={} file={}",
+                prefix.isEmpty() ? "the writes that the new primary never received" : "the most recent writes",
                 commands,
                 id,
                 position,
@@ -231,7 +233,7 @@ final class LostWrites implements LogTail.Changes, Closeable {
                                     (Path file) -> file.toFile().lastModified())
                             .reversed())
                     .toList();
-            for (Path old : newestFirst.subList(Math.min(FILES_MOST, newestFirst.size()), newestFirst.size())) {
+            for (Path old : newestFirst.subList(Math.min(MAX_FILES, newestFirst.size()), newestFirst.size())) {
                 Files.deleteIfExists(old);
             }
         }

@@ -8,12 +8,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Gives the disk back what was deleted while it is nearly full. RocksDB would do so when it merges files, which it does as more is
- * written: perhaps never, if writes are refused.
+ * Reclaims the space of deleted rows while the disk is nearly full. RocksDB normally does so during compaction, but
+ * compaction is driven by writes and may never run while writes are refused.
  *
- * <p>It merges on a thread of its own, when deletions have paused, and rests as long as it took.
+ * <p>The compaction runs on its own thread once deletions have paused, and is followed by a pause of equal length.
  *
- * <p><i>Confined to the free-space thread, but for the merging.</i>
+ * <p><i>Confined to the free-space thread, except for the compaction.</i>
  */
 final class Reclaimer {
     private static final Logger LOG = LoggerFactory.getLogger(Reclaimer.class);
@@ -21,14 +21,14 @@ final class Reclaimer {
     private long seen = -1;
     private long reclaimed = -1;
     private volatile boolean working;
-    private volatile long restsUntilNanos = System.nanoTime();
+    private volatile long notBeforeNanos = System.nanoTime();
 
-    /** Looks, in each round in which the disk is nearly full, whether there is anything new to give back. */
-    void look(Keyspace keyspace) {
+    /** Starts a compaction if there is new space to reclaim. Called at each check while the disk is nearly full. */
+    void check(Keyspace keyspace) {
         long offset = keyspace.state().offset();
         boolean paused = offset == seen;
         seen = offset;
-        if (!paused || offset == reclaimed || working || System.nanoTime() - restsUntilNanos < 0) {
+        if (!paused || offset == reclaimed || working || System.nanoTime() - notBeforeNanos < 0) {
             return;
         }
         reclaimed = offset;
@@ -42,14 +42,14 @@ final class Reclaimer {
         long started = System.nanoTime();
         try {
             keyspace.store().compact();
-            LOG.info("deleted rows given back millis={}", TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - started));
+            LOG.info("compacted to reclaim disk space millis={}", TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - started));
         } catch (StoreFullException e) {
-            LOG.debug("deleted rows are given back when there is room to merge files", e);
+            LOG.debug("compaction is postponed until there is enough disk space", e);
         } catch (StorageException e) {
-            LOG.warn("deleted rows could not be given back", e);
+            LOG.warn("compaction to reclaim disk space failed", e);
         } finally {
             long ended = System.nanoTime();
-            restsUntilNanos = ended + (ended - started);
+            notBeforeNanos = ended + (ended - started);
             working = false;
         }
     }

@@ -14,71 +14,73 @@ import java.io.IOException;
 import java.util.Objects;
 
 /**
- * Runs what the log of a keyspace holds behind the applied offset against the rows, piece by piece: at recovery, on a
- * replica, and before a replica becomes a primary.
+ * Executes the WAL after the applied offset against the rows, one chunk at a time. It is used during recovery, on a
+ * replica, and before a replica is promoted.
  *
- * <p>The clock of a command is that of its record. So it does the same whenever it is run: some name times from now on
- * (Redis before 7.0 sends such), and consumers of streams remember when they came.
+ * <p>Each command runs with the timestamp of its WAL record, so it has the same effect whenever it is replayed. This
+ * matters for relative expiry times (which Redis before 7.0 propagates) and for the activity times of stream consumers.
  *
- * <p>Where it stands is the keyspace's applied offset and nothing else, so it may be given up after any piece, and
- * another one goes on.
+ * <p>The keyspace's applied offset is the only progress state, so a replay can be abandoned after any chunk and
+ * continued by another instance.
  *
- * <p><i>Confined to the thread of its turn.</i>
+ * <p><i>Confined to the calling thread.</i>
  */
 final class Replay implements Closeable {
-    private static final long PIECE_BYTES = 2 << 20;
+    private static final long CHUNK_BYTES = 2 << 20;
 
     private final Keyspace keyspace;
     private final RecordClock clock;
     private final LogCommands commands;
     private final StreamApplier applier;
 
-    /** @param batch runs the commands; of the handle that has the keyspace */
+    /**
+     * @param batch executes the commands; must belong to the context that holds {@code keyspace}
+     */
     Replay(Keyspace keyspace, CommandBatch batch, CommandExecutor executor, StreamApplier.Control control)
             throws IOException {
         this.keyspace = keyspace;
         long from = keyspace.state().offset();
         this.applier = new StreamApplier(
                 batch, executor, control, from, keyspace.state().streamDb());
-        Wal wal = Objects.requireNonNull(keyspace.wal(), "there is a log");
+        Wal wal = Objects.requireNonNull(keyspace.wal(), "WAL is required");
         this.clock = wal.clock();
         this.commands = LogCommands.of(wal.reader(from));
     }
 
-    /** Applies all that the log of a keyspace holds, which nobody else uses yet. */
-    static void all(EngineContext beside, CommandExecutor executor) throws IOException {
-        Keyspace keyspace = beside.keyspace();
+    /** Applies the whole WAL of a keyspace that is not yet in use. */
+    static void all(EngineContext detached, CommandExecutor executor) throws IOException {
+        Keyspace keyspace = detached.keyspace();
         if (keyspace.lagBytes() > 0) {
-            CommandBatch batch = new CommandBatch(beside, true);
+            CommandBatch batch = new CommandBatch(detached, true);
             try (Replay replay = new Replay(keyspace, batch, executor, (offset, isSynced) -> {})) {
-                while (replay.piece(PIECE_BYTES)) {
-                    // one piece after another
+                while (replay.applyChunk(CHUNK_BYTES)) {
+                    // Each call applies one chunk.
                 }
             }
         }
     }
 
-    /** Whether it goes on where that keyspace stands. */
+    /** Returns whether this replay belongs to the given keyspace and is at its applied offset. */
     boolean isOf(Keyspace other) {
         return keyspace == other && applier.committed() == other.state().offset();
     }
 
     /**
-     * Applies and commits whole units, about {@code bytesMost} of them; returns whether more is logged.
+     * Applies and commits about {@code maxBytes} of complete atomic units, and returns whether the WAL has more.
      *
-     * @throws io.cairn.engine.replay.StreamEndedException if it is not to go on
-     * @throws io.cairn.engine.replay.UnitFailedException at a unit that cannot be run; all before it is applied
-     * @throws ProtocolException if the log holds what is no command
+     * @throws io.cairn.engine.replay.StreamEndedException if the stream is no longer current
+     * @throws io.cairn.engine.replay.UnitFailedException if a unit cannot be executed; all earlier units are applied
+     * @throws ProtocolException if the WAL contains something that is not a command
      */
-    boolean piece(long bytesMost) throws IOException {
+    boolean applyChunk(long maxBytes) throws IOException {
         long now = 0;
-        long until = applier.committed() + bytesMost;
+        long until = applier.committed() + maxBytes;
         try {
             while (commands.position() < until || applier.isWithinUnit()) {
                 byte[][] args = commands.next();
                 if (args == null) {
                     if (applier.isWithinUnit()) {
-                        throw new ProtocolException("the log ends within a transaction");
+                        throw new ProtocolException("the WAL ends within a transaction");
                     }
                     break;
                 }

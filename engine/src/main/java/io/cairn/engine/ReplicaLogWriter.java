@@ -12,9 +12,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The end of a replica's log, where its link appends what the primary sends; the {@link Applier} follows.
+ * Appends the primary's stream to a replica's WAL on behalf of the replication link. The {@link Applier} executes it
+ * afterwards.
  *
- * <p>Whether this writer may append is asked with each append, while no change of role or of keyspace is under way.
+ * <p>Every append checks that this writer is still current, under a lock that excludes role and keyspace changes.
  *
  * <p><i>Confined to the link thread.</i>
  */
@@ -28,7 +29,9 @@ public final class ReplicaLogWriter {
     private final LongSupplier wallMillis;
     private @Nullable Keyspace partsOf;
 
-    /** @param logged told of each record */
+    /**
+     * @param logged called after each appended record
+     */
     ReplicaLogWriter(
             EngineContext handle,
             Applier applier,
@@ -43,11 +46,11 @@ public final class ReplicaLogWriter {
     }
 
     /**
-     * Appends whole units, as one record.
+     * Appends complete atomic units as one record.
      *
-     * @param dbAfter database that the stream has selected after them
-     * @throws StreamEndedException if this link's stream is not wanted any more
-     * @throws StorageException if they could not be appended: nothing of them is in the log
+     * @param dbAfter the database that the stream has selected after them
+     * @throws StreamEndedException if this link is no longer current
+     * @throws StorageException if the append fails; none of the units is in the WAL then
      */
     public void append(ByteBuffer units, int dbAfter) {
         handle.shared(() -> current().receive(units, dbAfter, wallMillis.getAsLong()));
@@ -56,14 +59,13 @@ public final class ReplicaLogWriter {
     }
 
     /**
-     * Takes a part of a unit that is too large to be held until it is whole. It is seen by nobody before {@link
-     * #complete}.
+     * Writes part of a unit that is too large to buffer. It stays invisible until {@link #complete}.
      *
-     * @param moreAtLeast bytes that are known to follow
+     * @param moreAtLeast the number of bytes that are known to follow
      */
     public void part(ByteBuffer part, long moreAtLeast) {
         handle.shared(() -> {
-            Keyspace keyspace = goesOnWithParts();
+            Keyspace keyspace = keyspaceForParts();
             partsOf = keyspace;
             keyspace.receivePart(part, moreAtLeast);
         });
@@ -71,13 +73,13 @@ public final class ReplicaLogWriter {
 
     /** Appends the parts as one record. */
     public void complete(int dbAfter) {
-        handle.shared(() -> goesOnWithParts().completeParts(dbAfter, wallMillis.getAsLong()));
+        handle.shared(() -> keyspaceForParts().completeParts(dbAfter, wallMillis.getAsLong()));
         partsOf = null;
         logged.run();
         applier.wake();
     }
 
-    /** Forgets parts that do not become whole: the connection ended. */
+    /** Discards the parts of an incomplete unit after the connection has closed. */
     public void drop() {
         Keyspace keyspace = partsOf;
         partsOf = null;
@@ -85,22 +87,25 @@ public final class ReplicaLogWriter {
             try {
                 keyspace.dropParts();
             } catch (StorageException e) {
-                LOG.warn("part of a unit could not be cut off, the log does so before it is next written", e);
+                LOG.warn("failed to truncate a partial record; the WAL will truncate it before the next append", e);
             }
         }
     }
 
-    /** Bytes that are logged and not applied. */
+    /** Returns the number of bytes that are in the WAL but not yet applied. */
     public long lagBytes() {
         return handle.keyspace().lagBytes();
     }
 
-    /** The first parts went with the log that they are in, if {@link Engine#renew another} has taken its place. */
-    private Keyspace goesOnWithParts() {
+    /**
+     * Fails if the WAL was {@link Engine#renew reopened} in the middle of a unit, since the earlier parts are then
+     * lost.
+     */
+    private Keyspace keyspaceForParts() {
         Keyspace keyspace = current();
         Keyspace begun = partsOf;
         if (begun != null && begun != keyspace) {
-            throw new StorageException("the log was opened anew while a unit came in parts: it has to be sent again");
+            throw new StorageException("the WAL was reopened during a partial record, which must be sent again");
         }
         return keyspace;
     }

@@ -14,34 +14,35 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
 /**
- * Checkpoints of a generation's rows, some seconds or minutes old, to which the node can go back when a new primary lacks what it wrote
- * last.
+ * Recent checkpoints of a generation's rows, seconds to minutes old. The node rolls back to one of them when a new
+ * primary lacks its latest writes.
  *
  * <pre>
- *   gen-000007/rollback/00000000000000001234/     hard links to the tables of the row store
+ *   gen-000007/rollback/00000000000000001234/     hard links to the SST files of the row store
  * </pre>
  *
- * These hold at any time:
+ * <p>Invariants:
  *
  * <ul>
- *   <li>The rows of a checkpoint stand at the position in its name or before it, and the log leads on from there.
- *   <li>There are two at most. A new one is made when {@value #PERIOD_SECONDS} seconds have passed or a restart would have much log to run, but
- *       only once all replicas have what the last one has: so the older one is never ahead of the node that becomes the primary.
- *   <li>There are none while the disk is short: they keep tables that compaction has replaced.
+ *   <li>A checkpoint's rows are at or before the offset in its name, and the WAL continues from there.
+ *   <li>There are at most two. A new one is created after {@value #PERIOD_SECONDS} seconds or when a restart would have
+ *       much WAL to replay, but only once all replicas have reached the previous one. The older checkpoint is therefore
+ *       never ahead of the node that is promoted.
+ *   <li>There are none while disk space is low, because they retain SST files that compaction has replaced.
  * </ul>
  *
  * <p><i>Guarded by this.</i>
  */
 final class RollbackPoints implements Closeable {
     private static final int PERIOD_SECONDS = 60;
-    private static final int MOST = 2;
+    private static final int MAX_CHECKPOINTS = 2;
 
     private final Path directory;
     private final List<Long> positions = new ArrayList<>(); // ascending
     private long madeNanos;
     private boolean closed;
 
-    /** Takes over those that are there. */
+    /** Opens the existing checkpoints. */
     RollbackPoints(Path directory) throws IOException {
         this.directory = directory;
         this.madeNanos = System.nanoTime();
@@ -53,7 +54,7 @@ final class RollbackPoints implements Closeable {
                 if (file.getFileName().toString().matches("[0-9]{20}")) {
                     positions.add(Long.parseLong(file.getFileName().toString()));
                 } else {
-                    DataDirectory.delete(file); // was being made
+                    DataDirectory.delete(file); // unfinished
                 }
             }
         }
@@ -64,7 +65,7 @@ final class RollbackPoints implements Closeable {
         return directory.resolve(String.format(Locale.ROOT, "%020d", position));
     }
 
-    /** Makes a row store of the latest rows that stand at or before a position; false if there are none. */
+    /** Creates a row store from the latest checkpoint at or before {@code position}. Returns false if there is none. */
     synchronized boolean link(Path store, long position) throws IOException {
         Path found = null;
         for (long each : positions) {
@@ -78,7 +79,7 @@ final class RollbackPoints implements Closeable {
             for (Path file : files.toList()) {
                 Path other = store.resolve(file.getFileName());
                 if (file.toString().endsWith(".sst") || file.toString().endsWith(".blob")) {
-                    Files.createLink(other, file); // never written again
+                    Files.createLink(other, file); // these files are immutable
                 } else {
                     Files.copy(file, other);
                 }
@@ -89,25 +90,26 @@ final class RollbackPoints implements Closeable {
     }
 
     /**
-     * Whether it is time for another.
+     * Returns whether a new checkpoint should be created.
      *
-     * @param reached what all replicas have; -1 if there is none, and then nobody could take this node's place
-     * @param applied where the rows stand
-     * @param bytesMost log that may follow the last one
+     * @param reached the offset that all replicas have reached, or -1 if there is no replica that could be promoted
+     * @param applied the applied offset
+     * @param maxBytes the most WAL that may follow the latest checkpoint
      */
-    synchronized boolean isDue(long reached, long applied, long bytesMost) {
+    synchronized boolean isDue(long reached, long applied, long maxBytes) {
         if (positions.isEmpty()) {
             return !closed && reached >= 0;
         }
         long last = positions.get(positions.size() - 1);
         boolean isOld = System.nanoTime() - madeNanos > TimeUnit.SECONDS.toNanos(PERIOD_SECONDS);
-        return !closed && last <= reached && (applied - last > bytesMost || applied > last && isOld);
+        return !closed && last <= reached && (applied - last > maxBytes || applied > last && isOld);
     }
 
     /**
-     * Deletes those before a position, and makes another if it is time for that and the position is one of the log.
+     * Deletes the checkpoints before {@code from}, and creates a new one if it is time and the applied offset is not
+     * before {@code from}.
      *
-     * @param reached what all replicas have; -1 if there is none
+     * @param reached the offset that all replicas have reached, or -1 if there are none
      */
     void keep(Keyspace keyspace, long from, long reached, EngineOptions options, StepObserver steps)
             throws IOException {
@@ -120,7 +122,7 @@ final class RollbackPoints implements Closeable {
         }
     }
 
-    /** Makes one of the rows as they are. */
+    /** Creates a checkpoint of the current rows. */
     synchronized void make(Keyspace keyspace) throws IOException {
         if (closed) {
             return;
@@ -130,27 +132,30 @@ final class RollbackPoints implements Closeable {
         DataDirectory.delete(unfinished);
         madeNanos = System.nanoTime();
         keyspace.store().link(unfinished);
-        long position = keyspace.durableOffset(); // what is linked was made durable before
+        long position = keyspace.durableOffset(); // linking has flushed the rows
         if (!positions.contains(position)) {
             Files.move(unfinished, path(position));
             positions.add(position);
         } else {
             DataDirectory.delete(unfinished);
         }
-        while (positions.size() > MOST) {
+        while (positions.size() > MAX_CHECKPOINTS) {
             delete(0);
         }
     }
 
-    /** Deletes those that the log does not lead on from. */
+    /** Deletes the checkpoints before {@code position}, from which the WAL no longer continues. */
     synchronized void dropBefore(long position) throws IOException {
         while (!positions.isEmpty() && positions.get(0) < position) {
             delete(0);
         }
     }
 
-    /** Deletes those that may have rows of behind a position, durably: the log is about to be cut off there. */
-    synchronized void dropBehind(long position) throws IOException {
+    /**
+     * Durably deletes the checkpoints that may contain writes after {@code position}, before the WAL is truncated
+     * there.
+     */
+    synchronized void dropAfter(long position) throws IOException {
         boolean any = false;
         while (!positions.isEmpty() && positions.get(positions.size() - 1) > position) {
             delete(positions.size() - 1);
@@ -166,7 +171,7 @@ final class RollbackPoints implements Closeable {
         positions.remove(index);
     }
 
-    /** Makes no more; those that are there stay. */
+    /** Stops creating checkpoints and keeps the existing ones. */
     @Override
     public synchronized void close() {
         closed = true;

@@ -21,35 +21,36 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Puts the keys of database 0 into the slots of a cluster, at the first start as a node of one.
+ * Moves the keys of database 0 into hash slots at the first start in cluster mode.
  *
  * <ol>
- *   <li>reserve a namespace for each slot, and mark them as {@link SystemRows#copies};
- *   <li>copy the rows of all keys there; rows of collections stay where they are;
- *   <li>in one batch, have the slots count instead of the databases, and mark the former namespace as copies instead;
- *   <li>delete what is marked.
+ *   <li>Reserve a namespace for each slot and mark these namespaces as {@link SystemRows#copies}.
+ *   <li>Copy the meta rows of all keys there. The element rows of collections stay in place.
+ *   <li>In one batch, switch from databases to slots and move the mark to the former namespace.
+ *   <li>Delete the marked namespace.
  * </ol>
  *
- * A crash before the third step leaves the databases as they were, with copies that the next start deletes, whether it converts or not.
+ * <p>A crash before step 3 leaves the databases unchanged. The next start deletes the copies, whether or not it
+ * converts again.
  *
  * <p><i>Confined to the opening thread.</i>
  */
 final class SlotConversion {
     private static final Logger LOG = LoggerFactory.getLogger(SlotConversion.class);
     private static final int KEYS_PER_BATCH = 2048;
-    private static final long TOLD_NANOS = TimeUnit.SECONDS.toNanos(2);
+    private static final long PROGRESS_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(2);
 
     private final Keyspace keyspace;
     private final long keys;
     private long done;
-    private long toldNanos = System.nanoTime();
+    private long loggedNanos = System.nanoTime();
 
     private SlotConversion(Keyspace keyspace) {
         this.keyspace = keyspace;
         this.keys = keyspace.state().keys(0);
     }
 
-    /** The same data in slots, durable in them. */
+    /** Returns a keyspace with the same data durably stored by slot. */
     static Keyspace run(Keyspace keyspace) throws IOException {
         AppliedState state = keyspace.state();
         for (int db = 1; db < state.databases(); db++) {
@@ -63,7 +64,7 @@ final class SlotConversion {
 
     private Keyspace convert() {
         AppliedState before = keyspace.state();
-        LOG.info("putting keys into the slots of a cluster keys={}", keys);
+        LOG.info("converting keys to cluster hash slots keys={}", keys);
         int former = before.namespace(0);
         int first = keyspace.reserveNamespaces(KeySlot.COUNT);
         byte[] copies = SystemRows.copies(first, first + KeySlot.COUNT);
@@ -77,7 +78,7 @@ final class SlotConversion {
             cursor.seekToFirst();
             while (cursor.valid()) {
                 keyspace.maintain(batch -> copy(cursor, first, counts, expires, batch));
-                tell();
+                logProgress();
             }
         }
         Keyspace converted = keyspace.inSlots(counts, expires);
@@ -87,7 +88,7 @@ final class SlotConversion {
         });
         converted.store().flush();
         deleteCopies(converted);
-        LOG.info("keys are in the slots of a cluster keys={}", converted.state().keys(0));
+        LOG.info("converted keys to cluster hash slots keys={}", converted.state().keys(0));
         return converted;
     }
 
@@ -113,14 +114,17 @@ final class SlotConversion {
         }
     }
 
-    private void tell() {
-        if (System.nanoTime() - toldNanos > TOLD_NANOS) {
-            toldNanos = System.nanoTime();
-            LOG.info("putting keys into the slots of a cluster done={} keys={}", done, keys);
+    private void logProgress() {
+        if (System.nanoTime() - loggedNanos > PROGRESS_INTERVAL_NANOS) {
+            loggedNanos = System.nanoTime();
+            LOG.info("converting keys to cluster hash slots done={} keys={}", done, keys);
         }
     }
 
-    /** Deletes what a conversion has left, also one that was interrupted; without the collections, whose keys are elsewhere. */
+    /**
+     * Deletes the copies left by a complete or interrupted conversion. Element rows are kept, because the remaining
+     * keys still refer to them.
+     */
     static void deleteCopies(Keyspace keyspace) {
         byte[] mark = mark(keyspace);
         if (mark == null) {

@@ -5,7 +5,7 @@ import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A snapshot file with the log position it stands at: what a keyspace in memory began from before there were images.
+ * A snapshot file and its WAL offset. The memory engine started from such a file before images were introduced.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -14,19 +14,22 @@ public interface SnapshotSource {
     SnapshotSource NONE = sink -> null;
 
     /**
-     * A position in a history.
+     * A position in a replication history.
      *
-     * @param id replication id
-     * @param offset position
-     * @param streamDb database that the stream has selected there, -1 for none
+     * @param id the replication ID
+     * @param offset the replication offset
+     * @param streamDb the database that the stream has selected there, or -1 for none
      */
     record Position(String id, long offset, int streamDb) {}
 
-    /** Sends all keys to {@code sink}; the position of the snapshot, or null if there is none (nothing was sent then). */
+    /**
+     * Sends all keys to {@code sink} and returns the snapshot's position. Returns null, having sent nothing, if there
+     * is no snapshot.
+     */
     @Nullable
     Position load(EntrySink sink) throws IOException;
 
-    /** Whether the node follows a primary as soon as it runs, which has all data that a replica lacks. */
+    /** Returns whether the node will connect to a primary at startup, which can supply any missing data. */
     default boolean hasPrimary() {
         return false;
     }

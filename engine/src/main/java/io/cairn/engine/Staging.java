@@ -18,10 +18,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A keyspace that is being received beside the one in use: a full resynchronization or an import.
+ * A keyspace that is being received alongside the current one, during a full resync or an import.
  *
- * <p>Life: keys go to {@link #sink()}; then {@link Engine#install} puts it in place of the keyspace in use, or {@link #close()} throws
- * it away. A crash before the install leaves the old keyspace as it was.
+ * <p>Keys are sent to {@link #sink()}. Then {@link Engine#install} replaces the current keyspace with this one, or
+ * {@link #close()} discards it. A crash before the installation leaves the old keyspace unchanged.
  *
  * <p><i>Confined to the loading thread.</i>
  */
@@ -71,15 +71,15 @@ public final class Staging implements Closeable {
         }
     }
 
-    /** Takes the keys, each once. */
+    /** Returns the sink for the keys. Each key must be sent only once. */
     public EntrySink sink() {
         return loader;
     }
 
     /**
-     * Stores all keys durably, once the last was taken: the slow part of an install.
+     * Persists all keys after the last one has been received. This is the slow part of an installation.
      *
-     * @param streamDb database that the stream has selected where the keyspace stands, -1 for none
+     * @param streamDb the database that the stream has selected at the keyspace's offset, or -1 for none
      */
     public void complete(int streamDb) throws IOException {
         if (finished) {
@@ -100,7 +100,7 @@ public final class Staging implements Closeable {
         complete = true;
     }
 
-    /** Opens what was received for use. */
+    /** Opens the received data for use. */
     Generation finish() throws IOException {
         if (!complete) {
             complete(-1);
@@ -114,14 +114,14 @@ public final class Staging implements Closeable {
         }
         AppliedState stored = Keyspace.readState(opened, options.databases());
         if (stored == null) {
-            throw new IllegalStateException("a finished load holds its applied state");
+            throw new IllegalStateException("completed load has no applied state");
         }
         finished = true;
         stored.restored(identity);
         return Generation.running(data, name, new Keyspace(opened, log, stored), log, image);
     }
 
-    /** Throws away what was received, unless it was installed. */
+    /** Discards the received data unless it has been installed. */
     @Override
     public void close() {
         if (finished) {
@@ -136,7 +136,7 @@ public final class Staging implements Closeable {
             }
             data.delete(name);
         } catch (IOException | StorageException e) {
-            LOG.warn("staging left behind, the next start deletes it generation={}", name, e);
+            LOG.warn("failed to delete a staged generation; the next start will delete it generation={}", name, e);
         }
     }
 }

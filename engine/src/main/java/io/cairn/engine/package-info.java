@@ -1,9 +1,10 @@
 /**
- * A keyspace of typed values over ordered rows, tied to positions in the write-ahead log.
+ * The storage engine: a keyspace of typed values stored as ordered rows and tied to offsets in the write-ahead log
+ * (WAL).
  *
- * <p>{@link io.cairn.engine.Engine} is the central type: it opens a data directory, recovers it, hands out {@link
- * io.cairn.engine.keyspace.CommandBatch}s and commits them (log first, rows second, reply last). Knows nothing of sockets or
- * of what commands mean.
+ * <p>{@link io.cairn.engine.Engine} is the central type. It opens and recovers a data directory, and provides the
+ * context in which {@link io.cairn.engine.keyspace.CommandBatch}es run and commit (WAL first, rows second, reply last).
+ * The engine knows nothing about sockets or the meaning of commands.
  */
 @NullMarked
 package io.cairn.engine;

@@ -150,7 +150,7 @@ class JanitorTest {
     void roundsGoOnAfterAnError() throws Exception {
         try (Engine engine = open(1)) {
             CountDownLatch begun = new CountDownLatch(3);
-            Rounds rounds = new Rounds("test-rounds", 1, engine.handle(), () -> {
+            PeriodicTask rounds = new PeriodicTask("test-rounds", 1, engine.handle(), () -> {
                 begun.countDown();
                 throw new StackOverflowError("of a test");
             });
@@ -165,7 +165,7 @@ class JanitorTest {
     void aRoundThatRestsBeginsWhenSomethingWasWritten() throws Exception {
         try (Engine engine = open(1)) {
             Semaphore begun = new Semaphore(0);
-            Rounds rounds = new Rounds("test-rounds", TimeUnit.DAYS.toMillis(1), engine.handle(), () -> {
+            PeriodicTask rounds = new PeriodicTask("test-rounds", TimeUnit.DAYS.toMillis(1), engine.handle(), () -> {
                 begun.release();
                 return false;
             });

@@ -105,15 +105,15 @@ class NearlyFullDiskTest {
         AtomicLong usable = new AtomicLong(30L << 20);
         try (Engine engine = open()) {
             FreeSpace space = new FreeSpace(engine.handle(), engine.options(), usable::get);
-            space.leastBytes(40L << 20);
+            space.minFreeBytes(40L << 20);
             for (long left : new long[] {30, 7, 44}) {
                 usable.set(left << 20);
-                space.look();
+                space.check();
                 String error = String.valueOf(engine.handle().writeError());
                 assertTrue(error.contains(" " + left + " MB are left") && error.contains(" 45 MB are needed"), error);
             }
             usable.set(45L << 20);
-            space.look();
+            space.check();
             assertNull(engine.handle().writeError());
         }
     }

@@ -76,7 +76,7 @@ class UnfinishedTest {
         EngineOptions volatileMemory = options().inMemory(false);
         IOException refused = assertThrows(
                 IOException.class, () -> Engine.open(volatileMemory, new SimpleCommands(), SnapshotSource.NONE));
-        assertTrue(String.valueOf(refused.getMessage()).contains("throw away"), refused.getMessage());
+        assertTrue(String.valueOf(refused.getMessage()).contains("would discard"), refused.getMessage());
         open().close();
     }
 

@@ -200,7 +200,7 @@ class DamageIT {
             server.kill();
         }
         Path wal = generation().resolve("wal");
-        refuses("log of another node", "does not fit", () -> {
+        refuses("log of another node", "does not match", () -> {
             Directories.delete(wal);
             Directories.copy(other.resolve("gen-000001").resolve("wal"), wal);
         });

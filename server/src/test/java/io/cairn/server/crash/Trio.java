@@ -244,7 +244,7 @@ final class Trio implements AutoCloseable {
             story.append("\n").append(ports.get(i)).append(":");
             try {
                 messages(i)
-                        .filter(line -> line.matches(".*(link |went back|synchroni|resync|role|MASTER|promoted).*"))
+                        .filter(line -> line.matches(".*(link |rolled back|synchroni|resync|role|MASTER|promoted).*"))
                         .forEach(line -> story.append("\n  ").append(line));
             } catch (IOException e) {
                 story.append(e);

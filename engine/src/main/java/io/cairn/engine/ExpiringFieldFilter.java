@@ -7,18 +7,18 @@ import java.io.IOException;
 import java.io.InputStream;
 
 /**
- * Picks the fields of a hash that expire in a span of time.
+ * Selects the fields of a hash that expire within a time range.
  *
  * <p><i>Confined to the calling thread.</i>
  */
-final class DueFields implements EntrySink {
+final class ExpiringFieldFilter implements EntrySink {
     private final DirectoryRestore.Due due;
     private final long afterMillis;
     private final long toMillis;
     private int db;
     private byte[] key = {};
 
-    DueFields(DirectoryRestore.Due due, long afterMillis, long toMillis) {
+    ExpiringFieldFilter(DirectoryRestore.Due due, long afterMillis, long toMillis) {
         this.due = due;
         this.afterMillis = afterMillis;
         this.toMillis = toMillis;
@@ -37,7 +37,7 @@ final class DueFields implements EntrySink {
         }
     }
 
-    // ---- what no such hash has
+    // ---- never called for a hash with expiring fields
 
     @Override
     public void string(int ofDb, byte[] ofKey, long expireAtMillis, byte[] value) {}

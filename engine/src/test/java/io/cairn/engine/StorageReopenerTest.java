@@ -22,7 +22,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Writes have stopped after a failure, and come back. */
-class RenewalTest {
+class StorageReopenerTest {
     private static final long NOW = 1_000_000;
 
     private final SimpleCommands commands = new SimpleCommands();

@@ -9,23 +9,24 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Looks each second whether a failure of the disk has stopped writes, and has the engine {@link Engine#renew open its files anew}: at once, then
- * less and less often, until that works.
+ * Checks every second whether a disk failure has stopped writes, and if so has the engine
+ * {@link Engine#renew reopen its files}. The first attempt is immediate, and later ones back off exponentially until
+ * one succeeds.
  *
  * <p><i>Thread-safe.</i>
  */
-final class Renewal {
-    private static final Logger LOG = LoggerFactory.getLogger(Renewal.class);
-    private static final long LOOK_NANOS = TimeUnit.SECONDS.toNanos(1);
-    private static final long REST_NANOS_MOST = TimeUnit.SECONDS.toNanos(30);
+final class StorageReopener {
+    private static final Logger LOG = LoggerFactory.getLogger(StorageReopener.class);
+    private static final long CHECK_NANOS = TimeUnit.SECONDS.toNanos(1);
+    private static final long MAX_BACKOFF_NANOS = TimeUnit.SECONDS.toNanos(30);
 
     private final Engine engine;
     private volatile boolean closed;
     private volatile @Nullable Thread thread;
-    private long restNanos = LOOK_NANOS; // until the next attempt; confined to the thread, as the next one
+    private long backoffNanos = CHECK_NANOS; // this and the next field are confined to the thread
     private long triedNanos = System.nanoTime();
 
-    Renewal(Engine engine) {
+    StorageReopener(Engine engine) {
         this.engine = engine;
     }
 
@@ -42,38 +43,38 @@ final class Renewal {
             Keyspace keyspace = engine.keyspace();
             long sinceTried = System.nanoTime() - triedNanos;
             if (keyspace.failure() == null) {
-                if (sinceTried > 2 * REST_NANOS_MOST) {
-                    restNanos = LOOK_NANOS;
+                if (sinceTried > 2 * MAX_BACKOFF_NANOS) {
+                    backoffNanos = CHECK_NANOS;
                 }
                 lastReason = null;
-            } else if (keyspace.isRenewable() && sinceTried >= restNanos) {
+            } else if (keyspace.isRenewable() && sinceTried >= backoffNanos) {
                 String reason = attempt();
                 if (reason != null && !reason.equals(lastReason)) {
-                    LOG.warn("writes stay refused, it will be tried again reason=\"{}\"", reason);
+                    LOG.warn("failed to reopen storage; writes are still refused, will retry reason=\"{}\"", reason);
                 }
                 lastReason = reason;
             }
-            LockSupport.parkNanos(this, LOOK_NANOS);
+            LockSupport.parkNanos(this, CHECK_NANOS);
         }
     }
 
-    /** Returns why it has failed, or null. */
+    /** Returns the reason for the failure, or null on success. */
     private @Nullable String attempt() {
         try {
             if (engine.renew()) {
-                LOG.info("writes accepted again, rows and log were opened anew offset={}", engine.offset());
+                LOG.info("writes accepted again after reopening the row store and WAL offset={}", engine.offset());
             }
             return null;
-        } catch (IOException | RuntimeException | Error e) { // want of memory may be over soon
-            LOG.debug("rows and log could not be opened anew", e);
+        } catch (IOException | RuntimeException | Error e) { // an out-of-memory condition may be transient
+            LOG.debug("failed to reopen the row store and WAL", e);
             return e.toString();
         } finally {
-            restNanos = Math.min(2 * restNanos, REST_NANOS_MOST);
+            backoffNanos = Math.min(2 * backoffNanos, MAX_BACKOFF_NANOS);
             triedNanos = System.nanoTime();
         }
     }
 
-    /** Ends the thread, after the attempt that it is at. */
+    /** Stops the thread after its current attempt. */
     void close() {
         closed = true;
         Thread running = thread;
@@ -81,7 +82,7 @@ final class Renewal {
         while (running != null && running.isAlive()) {
             LockSupport.unpark(running);
             try {
-                running.join(TimeUnit.NANOSECONDS.toMillis(LOOK_NANOS));
+                running.join(TimeUnit.NANOSECONDS.toMillis(CHECK_NANOS));
             } catch (InterruptedException e) {
                 interrupted = true;
             }

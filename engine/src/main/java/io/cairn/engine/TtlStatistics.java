@@ -10,66 +10,66 @@ import java.nio.ByteBuffer;
 import java.util.Arrays;
 
 /**
- * How long keys that expire have left on average, and how many hashes have fields that expire, for INFO. The janitor walks through the index of
- * expiry, a piece in each round, when something was written, and then leaves it alone for nine times as long: what is told is that much older
- * with many such keys.
+ * Computes the average TTL and the number of hashes with expiring fields for INFO. After a write, the janitor scans the
+ * expiry index, one chunk per round, and then pauses for nine times the duration of the scan. With many expiring keys
+ * the values are correspondingly stale.
  *
  * <p><i>Thread-safe.</i> Only the janitor calls {@link #runOnce}.
  */
-final class TimesToLive {
-    private static final int ROWS_A_ROUND = 4096;
-    private static final int TIMES_LEFT_ALONE = 9;
-    private static final long REST_MILLIS_LEAST = 900;
+final class TtlStatistics {
+    private static final int ROWS_PER_ROUND = 4096;
+    private static final int PAUSE_FACTOR = 9;
+    private static final long MIN_PAUSE_MILLIS = 900;
 
     private final EngineContext handle;
     private final CommandBatch batch;
-    private volatile long[] dueMillis = new long[0]; // of each database on average, 0 without keys that expire
-    private volatile long[] hashes = new long[0]; // with fields that expire, of each database
+    private volatile long[] dueMillis = new long[0]; // average expiry time per database; 0 if no key has a TTL
+    private volatile long[] hashes = new long[0]; // hashes with expiring fields per database
 
-    // ---- of the janitor
+    // ---- confined to the janitor thread
 
-    private byte[] from = SystemRows.EMPTY; // where the walk goes on
+    private byte[] from = SystemRows.EMPTY; // where the scan resumes
     private double[] sums = new double[0];
     private long[] counts = new long[0];
     private long[] hashCounts = new long[0];
-    private long offset = -1; // up to which the walk may have seen what was written
+    private long offset = -1; // applied offset at the start of the last scan
     private long beganMillis;
     private long endedMillis;
-    private volatile boolean isWalking;
+    private volatile boolean isScanning;
 
-    TimesToLive(EngineContext handle) {
+    TtlStatistics(EngineContext handle) {
         this.handle = handle;
         this.batch = new CommandBatch(handle, true);
     }
 
-    /** Milliseconds that the keys of a database which expire have left on average; 0 if there are none. */
+    /** Returns the average TTL in milliseconds of a database's expiring keys, or 0 if there are none. */
     long average(int db, long nowMillis) {
         long[] known = dueMillis;
         return db < known.length && known[db] > 0 ? Math.max(0, known[db] - nowMillis) : 0;
     }
 
-    /** Hashes of a database with fields that expire. */
+    /** Returns the number of hashes with expiring fields in a database. */
     long hashes(int db) {
         long[] known = hashes;
         return db < known.length ? known[db] : 0;
     }
 
-    /** Whether a walk has begun and not ended. */
-    boolean isWalking() {
-        return isWalking;
+    /** Returns whether a scan is in progress. */
+    boolean isScanning() {
+        return isScanning;
     }
 
-    /** Goes on with the walk, or rests. */
+    /** Continues the scan, or starts one if the pause is over. */
     void runOnce(long nowMillis) {
         long written = handle.keyspace().state().offset();
-        if (!isWalking) {
-            long restMillis = Math.max(REST_MILLIS_LEAST, TIMES_LEFT_ALONE * (endedMillis - beganMillis));
-            if (written == offset || Math.abs(nowMillis - endedMillis) < restMillis) {
+        if (!isScanning) {
+            long pauseMillis = Math.max(MIN_PAUSE_MILLIS, PAUSE_FACTOR * (endedMillis - beganMillis));
+            if (written == offset || Math.abs(nowMillis - endedMillis) < pauseMillis) {
                 return;
             }
             offset = written;
             beganMillis = nowMillis;
-            isWalking = true;
+            isScanning = true;
         }
         batch.begin(nowMillis);
         try {
@@ -92,7 +92,7 @@ final class TimesToLive {
         try (RowCursor cursor = batch.cursor(Family.EXPIRES, from, end)) {
             for (cursor.seekToFirst(); cursor.valid(); cursor.next()) {
                 ByteBuffer entry = ByteBuffer.wrap(cursor.key());
-                if (walked++ == ROWS_A_ROUND) {
+                if (walked++ == ROWS_PER_ROUND) {
                     from = entry.array();
                     return;
                 }
@@ -105,7 +105,7 @@ final class TimesToLive {
         hashes = hashCounts;
         from = SystemRows.EMPTY;
         endedMillis = nowMillis;
-        isWalking = false;
+        isScanning = false;
     }
 
     private void count(AppliedState state, ByteBuffer entry) {

@@ -10,14 +10,14 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-class EarlyLookTest {
+class StartupCheckTest {
     @TempDir
     private Path temporary;
 
     private String look() throws IOException {
         Path directory = temporary.resolve("data");
         try (DataDirectory data = DataDirectory.open(EngineOptions.defaults(directory))) {
-            return EarlyLook.start(data, EngineOptions.defaults(directory)).whole();
+            return StartupCheck.start(data, EngineOptions.defaults(directory)).await();
         }
     }
 
