@@ -5,7 +5,7 @@ import io.cairn.engine.keyspace.CommandBatch;
 import io.cairn.engine.keyspace.EngineContext;
 import io.cairn.engine.keyspace.Keyspace;
 import io.cairn.engine.replay.CommandExecutor;
-import io.cairn.engine.replay.RowsAhead;
+import io.cairn.engine.replay.ReplayPrefetcher;
 import io.cairn.engine.replay.UnitFailedException;
 import io.cairn.engine.resp.ProtocolException;
 import io.cairn.engine.rows.memory.MemoryRowStore;
@@ -131,7 +131,7 @@ final class DirectoryOpener {
         }
         wal.verify(from);
         long max = ofReplica && !options.memory() ? options.replayBytesMax() : Long.MAX_VALUE;
-        RowsAhead ahead = RowsAhead.start(keyspace, executor);
+        ReplayPrefetcher ahead = ReplayPrefetcher.start(keyspace, executor);
         try (Replay replay = new Replay(keyspace, batch, executor, (offset, isSynced) -> {})) {
             while (keyspace.state().offset() - from < max && replay.applyChunk(CHUNK_BYTES)) {
                 // Each call applies one chunk.

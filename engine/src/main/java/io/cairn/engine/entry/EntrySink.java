@@ -6,89 +6,94 @@ import java.io.InputStream;
 import java.util.BitSet;
 
 /**
- * Receives whole keys, one after another.
+ * Receives complete keys, one at a time.
  *
- * <p>Grammar of calls: {@code ( string | longString | begin (element | pair | scored | part)* end | beginTimedHash timedPair* end |
- * library | arriving )*}.
- * Between {@code begin} and {@code end} come exactly {@code count} elements: {@code element} for lists (head first) and
- * sets, {@code pair} for hashes, {@code scored} for sorted sets. A stream has {@code count} entries and comes in parts,
- * see {@link StreamPart}. {@code expireAtMillis} is Unix time in milliseconds, or -1 for none. Keys come once
- * each. Arrays must not be changed after they were handed over.
+ * <pre>
+ *   calls := ( string | longString | begin ( element | pair | scored | part )* end
+ *            | beginTimedHash timedPair* end | library | arriving )*
+ * </pre>
+ *
+ * <p>Exactly {@code count} elements are sent between {@code begin} and {@code end}: {@code element} for lists (head
+ * first) and sets, {@code pair} for hashes, and {@code scored} for sorted sets. A stream has {@code count} entries and
+ * is sent as {@link StreamPart}s.
+ *
+ * <p>{@code expireAtMillis} is Unix time in milliseconds, or -1 for no expiry. Each key is sent once. Arrays must not
+ * be modified after they have been passed in.
  *
  * <p><i>Confined to the calling thread.</i>
  */
 public interface EntrySink {
-    /** The count of a list or stream whose elements are not counted before they are handed over. */
+    /** The count of a list or stream whose length is not known in advance. */
     long UNKNOWN_COUNT = -1;
 
-    /** Longer strings may come as {@link #longString}. */
+    /** Strings longer than this may be sent with {@link #longString}. */
     int LONG_STRING_BYTES = 16 << 20;
 
-    /** A string key. */
+    /** Receives a string key. */
     void string(int db, byte[] key, long expireAtMillis, byte[] value) throws IOException;
 
     /**
-     * A string key with a value that a small heap may have no place for. A sink that takes it in parts reads it during the call, and need not read it to its
-     * end; others get it whole.
+     * Receives a string key whose value may not fit in a small heap. A sink that overrides this method reads the value
+     * during the call and need not read all of it. The default buffers the whole value.
      */
     default void longString(int db, byte[] key, long expireAtMillis, int length, InputStream value) throws IOException {
-        byte[] whole = value.readNBytes(length); // which allocates what comes: the length may be a stranger's word
+        byte[] whole = value.readNBytes(length); // allocates as data arrives, since the length is untrusted
         if (whole.length < length) {
-            throw new EOFException("a string ends before its length");
+            throw new EOFException("string is shorter than its declared length");
         }
         string(db, key, expireAtMillis, whole);
     }
 
     /**
-     * Opens a key of another type with {@code count} elements, at least one (a stream may have none); or with {@link
-     * #UNKNOWN_COUNT}, which only lists of very many items and streams have that come from an RDB. The count may be a stranger's word: nothing is to be
-     * allocated by it without a bound.
+     * Begins a non-string key with {@code count} elements. The count is at least one, except for a stream. It is
+     * {@link #UNKNOWN_COUNT} only for very long lists and for streams read from an RDB file. The count may come from
+     * untrusted input and must not size an unbounded allocation.
      */
     void begin(int db, byte[] key, long expireAtMillis, ValueType type, long count) throws IOException;
 
-    /** The next list element or set member. */
+    /** Receives the next list element or set member. */
     void element(byte[] element) throws IOException;
 
-    /** The next hash field with its value. */
+    /** Receives the next hash field and its value. */
     void pair(byte[] field, byte[] value) throws IOException;
 
     /**
-     * Opens a hash of which fields expire: its fields come with {@link #timedPair}. A sink that does not keep when they do takes
-     * it as any hash.
+     * Begins a hash with expiring fields, which are sent with {@link #timedPair}. A sink that does not store field
+     * expiry treats it as an ordinary hash.
      *
-     * @param firstMillis when the first of them does, Unix milliseconds; or some time before
+     * @param firstMillis a lower bound on the earliest field expiry, in Unix milliseconds
      */
     default void beginTimedHash(int db, byte[] key, long expireAtMillis, long count, long firstMillis)
             throws IOException {
         begin(db, key, expireAtMillis, ValueType.HASH, count);
     }
 
-    /** The next field of such a hash with its value and its expiry, Unix milliseconds, or -1 for none. */
+    /** Receives the next hash field, its value and its expiry in Unix milliseconds (-1 for none). */
     default void timedPair(byte[] field, byte[] value, long fieldExpireAtMillis) throws IOException {
         pair(field, value);
     }
 
-    /** The next sorted set member with its score. */
+    /** Receives the next sorted set member and its score. */
     void scored(byte[] member, double score) throws IOException;
 
-    /** The next part of a stream. */
+    /** Receives the next part of a stream. */
     void part(StreamPart part) throws IOException;
 
     /**
-     * A library of functions, not within a key. A sink that keeps none passes over it.
+     * Receives a function library, between keys. A sink that does not store libraries ignores it.
      *
-     * @param code its whole code, which begins with a line that names it
+     * @param code the complete source, whose first line names the library
      */
     default void library(byte[] code) throws IOException {}
 
     /**
-     * Slots whose keys come among the others, but are on their way from another shard still; not within a key. A sink that has no use for them
-     * passes over it.
+     * Receives, between keys, a set of slots that are still being imported from another shard. Their keys are sent
+     * along with the others. A sink may ignore this call.
      *
-     * @param move the name of their move
+     * @param move the name of the slot migration
      */
     default void arriving(String move, BitSet slots) throws IOException {}
 
-    /** Closes the key that {@code begin} opened. */
+    /** Ends the key that {@code begin} started. */
     void end() throws IOException;
 }

@@ -7,26 +7,27 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * A library of functions: its code, and what the first line of the code says of it.
+ * A function library: its source code and the metadata on the first line.
  *
  * <pre>
  *   code  := "#!" engine " name=" name "\n" anything
  * </pre>
  *
- * Words of the first line may stand in quotes. What the code does, and which functions it registers, is not looked at.
+ * <p>Values on the first line may be quoted. The rest of the code, including the functions that it registers, is not
+ * examined.
  *
  * <p><i>Immutable.</i>
  *
  * @param name letters, digits and underscores
- * @param engine in capitals; {@code LUA} is the only one
+ * @param engine the engine name in upper case; {@code LUA} is the only one
  */
 public record FunctionLibrary(String name, String engine, byte[] code) {
     private static final String NAME = "name=";
 
     /**
-     * Reads the first line.
+     * Parses the first line.
      *
-     * @throws IllegalArgumentException if it does not hold; the message is Redis's
+     * @throws IllegalArgumentException with Redis's error message if the line is invalid
      */
     public static FunctionLibrary of(byte[] code) {
         if (code.length < 2 || code[0] != '#' || code[1] != '!') {
@@ -55,7 +56,7 @@ public record FunctionLibrary(String name, String engine, byte[] code) {
         return new FunctionLibrary(name, engine.toUpperCase(Locale.ROOT), code);
     }
 
-    /** What an engine compiles: the code from the end of its first line on, so that lines keep their numbers. */
+    /** Returns the code to compile. It starts at the end of the first line, so that line numbers are preserved. */
     public byte[] body() {
         int end = 0;
         while (code[end] != '\n') {
@@ -82,7 +83,7 @@ public record FunctionLibrary(String name, String engine, byte[] code) {
         return name;
     }
 
-    /** The words of a line; quotes are taken away, and what they hold is one word with what stands before. */
+    /** Splits a line at whitespace. Quotes are removed, and quoted text joins the adjacent token. */
     private static List<String> words(String line) {
         List<String> words = new ArrayList<>();
         StringBuilder word = new StringBuilder();

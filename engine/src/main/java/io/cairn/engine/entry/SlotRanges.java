@@ -3,34 +3,34 @@ package io.cairn.engine.entry;
 import java.util.BitSet;
 
 /**
- * Slots of a cluster as text: {@code 5 100-200}.
+ * Converts between sets of cluster hash slots and text such as {@code 5 100-200}.
  *
  * <p><i>Immutable.</i>
  */
 public final class SlotRanges {
-    /** How many slots there are. */
+    /** The number of hash slots. */
     public static final int SLOTS = 16384;
 
     private SlotRanges() {}
 
-    /** The text for slots. */
+    /** Formats a set of slots. */
     public static String text(BitSet slots) {
         StringBuilder text = new StringBuilder();
         for (int from = slots.nextSetBit(0); from >= 0; ) {
-            int behind = slots.nextClearBit(from);
+            int end = slots.nextClearBit(from);
             text.append(text.isEmpty() ? "" : " ").append(from);
-            if (behind > from + 1) {
-                text.append('-').append(behind - 1);
+            if (end > from + 1) {
+                text.append('-').append(end - 1);
             }
-            from = slots.nextSetBit(behind);
+            from = slots.nextSetBit(end);
         }
         return text.toString();
     }
 
     /**
-     * The slots of a text.
+     * Parses a set of slots.
      *
-     * @throws IllegalArgumentException if it names none, or what is none
+     * @throws IllegalArgumentException if the text is empty or contains an invalid slot
      */
     public static BitSet of(String text) {
         BitSet slots = new BitSet(SLOTS);
@@ -43,13 +43,13 @@ public final class SlotRanges {
     }
 
     /**
-     * Adds a range.
+     * Adds an inclusive range.
      *
-     * @throws IllegalArgumentException if it is none of slots
+     * @throws IllegalArgumentException if it is not a valid slot range
      */
     public static void add(BitSet slots, long first, long last) {
         if (first < 0 || last < first || last >= SLOTS) {
-            throw new IllegalArgumentException(first + "-" + last + " are no slots");
+            throw new IllegalArgumentException(first + "-" + last + " is not a valid slot range");
         }
         slots.set((int) first, (int) last + 1);
     }

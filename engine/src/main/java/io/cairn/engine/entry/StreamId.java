@@ -3,15 +3,15 @@ package io.cairn.engine.entry;
 import java.nio.charset.StandardCharsets;
 
 /**
- * The id of a stream's entry: milliseconds and a sequence number, both unsigned 64-bit numbers.
+ * The ID of a stream entry: milliseconds and a sequence number, both unsigned 64-bit integers.
  *
  * <p><i>Immutable.</i>
  */
 public record StreamId(long millis, long sequence) implements Comparable<StreamId> {
-    /** 0-0: before every entry, and the word for "none". */
+    /** The ID 0-0, which precedes every entry and also means "none". */
     public static final StreamId ZERO = new StreamId(0, 0);
 
-    /** The last id that there is. */
+    /** The greatest possible ID. */
     public static final StreamId LAST = new StreamId(-1, -1);
 
     @Override
@@ -20,37 +20,37 @@ public record StreamId(long millis, long sequence) implements Comparable<StreamI
         return order != 0 ? order : Long.compareUnsigned(sequence, other.sequence);
     }
 
-    /** Whether it comes before the other. */
+    /** Returns whether this ID is less than the other. */
     public boolean isBefore(StreamId other) {
         return compareTo(other) < 0;
     }
 
-    /** Whether it comes after the other. */
+    /** Returns whether this ID is greater than the other. */
     public boolean isAfter(StreamId other) {
         return compareTo(other) > 0;
     }
 
-    /** Whether it is {@link #ZERO}. */
+    /** Returns whether this is {@link #ZERO}. */
     public boolean isZero() {
         return (millis | sequence) == 0;
     }
 
-    /** Whether it is {@link #LAST}. */
+    /** Returns whether this is {@link #LAST}. */
     public boolean isLast() {
         return (millis & sequence) == -1;
     }
 
-    /** The id right behind it; {@link #ZERO} behind the last. */
+    /** Returns the next ID, wrapping from {@link #LAST} to {@link #ZERO}. */
     public StreamId next() {
         return new StreamId(sequence == -1 ? millis + 1 : millis, sequence + 1);
     }
 
-    /** The id right before it; {@link #LAST} before zero. */
+    /** Returns the previous ID, wrapping from {@link #ZERO} to {@link #LAST}. */
     public StreamId previous() {
         return new StreamId(sequence == 0 ? millis - 1 : millis, sequence - 1);
     }
 
-    /** {@code millis-sequence} as bytes. */
+    /** Returns {@code millis-sequence} as ASCII bytes. */
     public byte[] text() {
         return toString().getBytes(StandardCharsets.US_ASCII);
     }

@@ -1,46 +1,46 @@
 package io.cairn.engine.entry;
 
 /**
- * A part of a stream on its way through an {@link EntrySink}.
+ * One part of a stream that is being sent to an {@link EntrySink}.
  *
- * <p>Order, which is that of an RDB too:
+ * <p>The parts appear in the same order as in an RDB file:
  *
  * <pre>
  *   stream   := [Head] Entry* State ( Group Pending* Consumers ( Consumer Claimed* )* )*
  *               [ Producers ( Producer Message* )* Sent ]
  * </pre>
  *
- * Entries, pending entries of a group and those of a consumer come in ascending order of ids. Each pending entry of a
+ * <p>Entries, and the pending entries of each group and consumer, are in ascending ID order. Each pending entry of a
  * group is claimed by exactly one of its consumers.
  *
  * <p><i>Immutable.</i>
  */
 public sealed interface StreamPart {
     /**
-     * What is known of it beforehand.
+     * Properties of the stream that are known in advance.
      *
-     * @param widestBytes no entry's words have more bytes
-     * @param plain whether nothing was ever deleted, and what groups have read follows from their last ids
+     * @param widestBytes an upper bound on the total size of one entry's fields and values
+     * @param plain whether no entry was ever deleted and each group's read count can be derived from its last ID
      * @param producers whether {@link Producers} will follow
      */
     record Head(int widestBytes, boolean plain, boolean producers) implements StreamPart {}
 
-    /** An entry: fields and values in turn. */
+    /** An entry, with alternating fields and values. */
     record Entry(StreamId id, byte[][] words) implements StreamPart {}
 
-    /** What a stream knows of itself. {@code firstId} is zero without entries. */
+    /** The stream's metadata. {@code firstId} is zero if there are no entries. */
     record State(long length, StreamId lastId, StreamId firstId, StreamId maxDeletedId, long entriesAdded, long groups)
             implements StreamPart {
-        /** The count of entries that a group has read when it is not known. */
+        /** Marks an entry count as unknown. */
         public static final long UNKNOWN = -1;
 
-        /** Whether an entry at {@code from} or behind may have been deleted, as far as is known. */
+        /** Returns whether an entry at or after {@code from} may have been deleted. */
         public boolean isFragmentedFrom(StreamId from) {
             boolean inside = length > 0 && !maxDeletedId.isZero() && !firstId.isAfter(maxDeletedId);
             return inside && !maxDeletedId.isBefore(from);
         }
 
-        /** How many entries were ever added up to the one with this id, or {@link #UNKNOWN}. */
+        /** Returns the number of entries ever added up to and including this ID, or {@link #UNKNOWN}. */
         public long added(StreamId upTo) {
             if (entriesAdded == 0) {
                 return 0;
@@ -65,67 +65,67 @@ public sealed interface StreamPart {
         }
 
         /**
-         * How many entries a group has not read, or {@link #UNKNOWN}.
+         * Returns the number of entries that a group has not read, or {@link #UNKNOWN}.
          *
-         * @param last the id that it was delivered last
-         * @param read how many entries it has read, or {@link #UNKNOWN}
+         * @param last the group's last delivered ID
+         * @param read the number of entries that it has read, or {@link #UNKNOWN}
          */
         public long lag(StreamId last, long read) {
             if (length == 0) {
                 return 0;
             }
             if (last.isBefore(firstId) && maxDeletedId.isBefore(firstId)) {
-                return length; // nothing is missing behind the first entry, and it has read none of them
+                return length; // no gaps after the first entry, and the group has read none
             }
             long known = read != UNKNOWN && !isFragmentedFrom(last) ? read : added(last);
-            return known == UNKNOWN ? UNKNOWN : Math.max(0, entriesAdded - known); // XSETID may have set less
+            return known == UNKNOWN ? UNKNOWN : Math.max(0, entriesAdded - known); // XSETID may have lowered it
         }
     }
 
     /**
-     * A group of consumers.
+     * A consumer group.
      *
      * @param entriesRead how many of the entries ever added the group has read, or {@link State#UNKNOWN}
-     * @param pending number of its pending entries
+     * @param pending the number of its pending entries
      */
     record Group(byte[] name, StreamId lastId, long entriesRead, long pending) implements StreamPart {}
 
     /** An entry that was delivered to a consumer of the group and not acknowledged. */
     record Pending(StreamId id, long deliveredMillis, long deliveries) implements StreamPart {}
 
-    /** How many consumers the group has. */
+    /** The number of consumers in the group. */
     record Consumers(long count) implements StreamPart {}
 
     /**
      * A consumer.
      *
-     * @param seenMillis when it last did something
-     * @param activeMillis when it was last given an entry, or {@link #NEVER}
-     * @param pending number of entries that are pending with it
+     * @param seenMillis the time of its last interaction
+     * @param activeMillis the time at which it last received an entry, or {@link #NEVER}
+     * @param pending the number of its pending entries
      */
     record Consumer(byte[] name, long seenMillis, long activeMillis, long pending) implements StreamPart {
-        /** It was given none yet. */
+        /** The consumer has never received an entry. */
         public static final long NEVER = -1;
     }
 
-    /** An entry that is pending with the consumer. */
+    /** A pending entry that the consumer owns. */
     record Claimed(StreamId id) implements StreamPart {}
 
     /**
-     * What is remembered of messages, so that one that is sent again is not added again.
+     * The settings of idempotent producers, whose message IDs are tracked so that a retry is not added twice.
      *
-     * @param durationSeconds for how long
-     * @param most messages of a producer at most
-     * @param count number of producers
+     * @param durationSeconds how long a message ID is tracked
+     * @param most the maximum number of IDs tracked per producer
+     * @param count the number of producers
      */
     record Producers(long durationSeconds, long most, long count) implements StreamPart {}
 
-    /** A producer, with the number of its messages that are remembered. */
+    /** A producer and the number of its tracked messages. */
     record Producer(byte[] name, long messages) implements StreamPart {}
 
-    /** A message of the producer, and the entry that it became; the oldest one first. */
+    /** A tracked message of the producer and the ID of its entry. Messages are sent oldest first. */
     record Message(byte[] name, StreamId id) implements StreamPart {}
 
-    /** How many messages were ever added under a name, and how many were not, since they had been. */
+    /** The total number of idempotent messages that were added, and of those rejected as duplicates. */
     record Sent(long added, long duplicates) implements StreamPart {}
 }

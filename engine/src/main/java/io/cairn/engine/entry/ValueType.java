@@ -1,7 +1,7 @@
 package io.cairn.engine.entry;
 
 /**
- * The types of values; the code is stored on disk and never changes.
+ * The value types. Their codes are stored on disk and must never change.
  *
  * <p><i>Immutable.</i>
  */
@@ -21,17 +21,17 @@ public enum ValueType {
         this.code = code;
     }
 
-    /** The name as the TYPE command gives it. */
+    /** Returns the name that the TYPE command reports. */
     public String typeName() {
         return typeName;
     }
 
-    /** The code in a meta row. */
+    /** Returns the code stored in a meta row. */
     public int code() {
         return code;
     }
 
-    /** The type of a code in a meta row, 0 to 5. */
+    /** Returns the type for a meta row's code, 0 to 5. */
     public static ValueType of(int code) {
         return switch (code) {
             case 0 -> STRING;

@@ -4,26 +4,26 @@ import io.cairn.engine.keyspace.CommandBatch;
 import java.util.function.ObjIntConsumer;
 
 /**
- * Runs commands that come out of a stream: the port through which the engine reaches the command table.
+ * Executes commands from the WAL or a replication stream. It is the engine's interface to the command table.
  *
  * <p><i>Thread-safe.</i>
  */
 public interface CommandExecutor {
     /**
-     * Runs one command in a batch that is streaming and holds the stripes of its keys.
+     * Executes one command. The batch must be in streaming mode and hold the stripes of the command's keys.
      *
-     * @throws UnexecutableException if it is unknown or fails as a command; what it did is taken back by the caller
+     * @throws UnexecutableException if the command is unknown or fails; the caller rolls back its changes
      */
     void execute(CommandBatch batch, int db, byte[][] args);
 
-    /** Whether a replica goes on behind a command that it knows and that fails; else it stops there. */
+    /** Returns whether a replica skips a known command that fails instead of stopping at it. */
     default boolean passesOverErrors() {
         return false;
     }
 
-    /** Whether the command must run while no other batch is under way. */
+    /** Returns whether the command must run while no other batch is in progress. */
     boolean isExclusive(byte[][] args);
 
-    /** Hands each key that the command works on to {@code each}, with its database; {@code db} is the one selected. */
+    /** Passes each key of the command and its database to {@code each}. {@code db} is the selected database. */
     void keys(int db, byte[][] args, ObjIntConsumer<byte[]> each);
 }

@@ -4,27 +4,27 @@ import io.cairn.engine.keyspace.SlotNote;
 import io.cairn.engine.resp.ProtocolException;
 
 /**
- * Commands that the stream itself consists of, beside those that change data.
+ * The commands that structure a replication stream, as opposed to those that change data.
  *
  * <p><i>Immutable.</i>
  */
 enum ControlCommand {
-    /** Selects the database of what follows. */
+    /** Selects the database for the following commands. */
     SELECT("select"),
     /** Begins a transaction. */
     MULTI("multi"),
     /** Ends a transaction. */
     EXEC("exec"),
-    /** Says that the primary lives. */
+    /** The primary's heartbeat. */
     PING("ping"),
-    /** Asks for an acknowledgement, or is of no concern. */
+    /** Requests an acknowledgement; other subcommands are ignored. */
     REPLCONF("replconf"),
     /** A bare line feed, or an array without elements. */
     NONE(""),
     /** Every other command. */
     OTHER("");
 
-    /** Length of the longest word. */
+    /** The length of the longest command name. */
     static final int LONGEST = 8;
 
     private static final int MAX_DIGITS = 10;
@@ -35,7 +35,7 @@ enum ControlCommand {
         this.word = word;
     }
 
-    /** What the first {@code length} bytes of {@code name} are, in whatever case. */
+    /** Classifies the first {@code length} bytes of {@code name}, ignoring case. */
     static ControlCommand of(byte[] name, int length) {
         return switch (length) {
             case 0 -> NONE;
@@ -58,7 +58,7 @@ enum ControlCommand {
         return is(name, verb.word);
     }
 
-    /** Whether the first bytes are that word, in whatever case. */
+    /** Returns whether {@code bytes} starts with the given word, ignoring case. */
     static boolean is(byte[] bytes, String lowerCase) {
         for (int i = 0; i < lowerCase.length(); i++) {
             if ((bytes[i] | 0x20) != lowerCase.charAt(i)) {
@@ -68,7 +68,7 @@ enum ControlCommand {
         return true;
     }
 
-    /** The database that SELECT names. */
+    /** Parses the database index of a SELECT. */
     static int database(byte[][] args) {
         if (args.length != 2) {
             throw new ProtocolException("SELECT with " + (args.length - 1) + " arguments");
@@ -78,23 +78,26 @@ enum ControlCommand {
         for (int i = 0; i < digits.length; i++) {
             int digit = digits[i] - '0';
             if (digit < 0 || digit > 9 || i >= MAX_DIGITS) {
-                throw new ProtocolException("SELECT of no number");
+                throw new ProtocolException("SELECT with an invalid database index");
             }
             db = db * 10 + digit;
         }
         if (digits.length == 0 || db > Integer.MAX_VALUE) {
-            throw new ProtocolException("SELECT of no number");
+            throw new ProtocolException("SELECT with an invalid database index");
         }
         return (int) db;
     }
 
-    /** Whether it tells subscribers something, or concerns scripts: no data is changed. */
+    /** Returns whether this is a pub/sub message or a SCRIPT command, neither of which changes data. */
     static boolean isMessage(byte[][] args) {
         return isWord(args[0], "publish") || isWord(args[0], "spublish") || isWord(args[0], "script");
     }
 
-    /** Whether it tells what became of the slots of a cluster: true for this history only, and no client's doing. */
-    static boolean isOfNodes(byte[][] args) {
+    /**
+     * Returns whether this records a change of cluster slots. Such commands are internal and valid only in this
+     * replication history.
+     */
+    static boolean isClusterInternal(byte[][] args) {
         return isWord(args[0], "cluster") || SlotNote.isOne(args);
     }
 
@@ -106,7 +109,10 @@ enum ControlCommand {
         return args.length >= 2 && args[1].length == 6 && is(args[1], "getack");
     }
 
-    /** Whether that asks what is on disk: Cairn's own {@code REPLCONF GETACK FACK}; others pass over the last word. */
+    /**
+     * Returns whether this is Cairn's {@code REPLCONF GETACK FACK}, which asks for the offset synced to disk. Other
+     * servers ignore the last argument.
+     */
     static boolean asksForSynced(byte[][] args) {
         return args.length == 3 && isWord(args[2], "fack");
     }

@@ -9,10 +9,10 @@ import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the commands of a log one after another, as far as the log goes, and on as it grows.
+ * Reads commands from a log sequentially, and continues as the log grows.
  *
- * <p>A log ends at the end of a command, always, so a command whose first byte is there is there in full. Its arguments
- * are read into arrays of their own at once: a large one costs its own size.
+ * <p>A log always ends at a command boundary, so a command whose first byte is present is complete. Each argument is
+ * therefore read directly into an array of its final size, and a large one needs no extra memory.
  *
  * <p><i>Confined to the calling thread.</i>
  */
@@ -23,18 +23,18 @@ public final class LogCommands implements Closeable {
     private final ByteBuffer buffer = ByteBuffer.allocate(BUFFER_BYTES).limit(0);
     private final RequestDecoder decoder;
 
-    /** Begins where the reader stands, at the start of a command; the reader is closed with it. */
+    /** Starts at the reader's position, which must be the start of a command. Closing this object closes the reader. */
     public LogCommands(StreamInput reader) {
         this(reader, Integer.MAX_VALUE);
     }
 
-    /** The same, but an argument of more than {@code keptBytes} comes out empty. */
+    /** Creates a reader that returns arguments longer than {@code keptBytes} as empty arrays. */
     LogCommands(StreamInput reader, int keptBytes) {
         this.reader = reader;
         this.decoder = RequestDecoder.ofStream(keptBytes);
     }
 
-    /** The same for the node's own log. */
+    /** Creates a reader of the node's own WAL. */
     public static LogCommands of(WalReader reader) {
         return of(reader, Integer.MAX_VALUE);
     }
@@ -65,15 +65,15 @@ public final class LogCommands implements Closeable {
                 keptBytes);
     }
 
-    /** Position of the next command. */
+    /** Returns the position of the next command. */
     public long position() {
         return reader.position() - buffer.remaining();
     }
 
     /**
-     * The next command, or null if the log ends here. A keepalive is a command without arguments.
+     * Returns the next command, or null at the end of the log. A keepalive is a command without arguments.
      *
-     * @throws ProtocolException if what is there is no command
+     * @throws ProtocolException if the bytes are not a valid command
      */
     public byte @Nullable [][] next() throws IOException {
         while (true) {
@@ -94,7 +94,7 @@ public final class LogCommands implements Closeable {
         }
     }
 
-    /** Passes over a line of the kind that a server writes between commands ({@code #TS:1700000000}), if there is one. */
+    /** Skips an AOF annotation line such as {@code #TS:1700000000}, and returns whether there was one. */
     public boolean skipAnnotation() throws IOException {
         if (!isMore() || buffer.get(buffer.position()) != '#') {
             return false;
@@ -111,7 +111,7 @@ public final class LogCommands implements Closeable {
         return buffer.hasRemaining() || fill();
     }
 
-    /** Reads on behind what remains; false if there is nothing more. */
+    /** Appends more input to the unread bytes. Returns false if none is available. */
     private boolean fill() throws IOException {
         buffer.compact();
         try {

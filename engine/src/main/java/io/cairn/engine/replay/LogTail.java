@@ -7,18 +7,18 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * What a log holds behind a position, for a node that has to give it up: whether it changes data at all, and what does.
+ * A summary of the WAL after some position, for a node that must roll it back.
  *
  * <p><i>Immutable.</i>
  *
- * @param position where the last unit ends that ends at the position asked for or before it
- * @param db database that the stream has selected there, -1 for none
- * @param unchangedTo up to there nothing behind the position changes data
+ * @param position the last atomic unit boundary at or before the requested position
+ * @param db the database that the stream has selected there, or -1 for none
+ * @param unchangedTo the offset up to which the tail changes no data
  */
 public record LogTail(long position, int db, long unchangedTo) {
-    /** Takes what clients have changed, in the order of the log. */
+    /** Receives the clients' writes in WAL order. */
     public interface Changes {
-        /** The commands of one unit; each has the database that it is run in. */
+        /** Receives the commands of one atomic unit, each with its database. */
         void unit(List<Change> commands) throws IOException;
     }
 
@@ -26,9 +26,9 @@ public record LogTail(long position, int db, long unchangedTo) {
     public record Change(int db, byte[][] args) {}
 
     /**
-     * Reads a log from a position to its end. What belongs to a unit that spans the position is given up with it.
+     * Reads the WAL from {@code position} to its end. A unit that spans the position belongs to the tail.
      *
-     * @throws ProtocolException if the log holds what is no command
+     * @throws ProtocolException if the WAL contains something that is not a command
      */
     public static LogTail read(Wal wal, long position, Changes changes) throws IOException {
         long reached = wal.boundaryBefore(position);
@@ -49,7 +49,7 @@ public record LogTail(long position, int db, long unchangedTo) {
                     case NONE, PING, REPLCONF -> {}
                     case OTHER -> {
                         isChanged |= !ControlCommand.isMessage(args);
-                        if (!ControlCommand.isMessage(args) && !ControlCommand.isOfNodes(args)) {
+                        if (!ControlCommand.isMessage(args) && !ControlCommand.isClusterInternal(args)) {
                             unit.add(new Change(db, args));
                         }
                     }

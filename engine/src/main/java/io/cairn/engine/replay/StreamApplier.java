@@ -15,37 +15,38 @@ import java.util.function.ObjIntConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs the commands of a stream against the keyspace in whole units: a command, or MULTI to EXEC.
+ * Executes a command stream against the keyspace in <em>atomic units</em>. A unit is a single command or a MULTI ...
+ * EXEC block.
  *
- * <p>What must stay true:
+ * <p>Invariants:
  *
  * <ul>
- *   <li>Rows and applied offset advance together, at ends of units only, so an offset that is acknowledged or stored never
- *       splits a transaction. Many units share a commit.
- *   <li>A unit that fails ends the stream: nothing of it is applied, everything before it is committed, and {@link
- *       UnitFailedException} says where it stands. A replica may pass over a known command instead, and is known to differ from then on
- *       ({@link Divergence}).
+ *   <li>The rows and the applied offset advance together, and only at unit boundaries, so an acknowledged or stored
+ *       offset never splits a transaction. Many units share one commit.
+ *   <li>A failed unit stops the stream. None of it is applied, everything before it is committed, and
+ *       {@link UnitFailedException} reports its position. A replica may instead skip a known command, and is then
+ *       recorded as diverged ({@link Divergence}).
  * </ul>
  *
- * <p>The stream's bytes are in the log already, or, where there is none, nowhere: the applier only states how far they
- * were applied.
+ * <p>The applier does not log the stream, which is either already in the WAL or not logged at all. It only records how
+ * far the stream has been applied.
  *
  * <p><i>Confined to the owning thread.</i>
  */
 public final class StreamApplier {
-    /** Told of commands that concern the link rather than the keyspace, and asked whether to go on. */
+    /** Handles commands that concern the replication link rather than the keyspace, and decides whether to continue. */
     public interface Control {
         /**
-         * {@code REPLCONF GETACK *}: an acknowledgement is wanted. Called after the commit that covers what precedes.
+         * Handles {@code REPLCONF GETACK *}. Called after everything before the request has been committed.
          *
-         * @param offset what is applied, the request itself excluded
-         * @param isSynced whether somebody waits until that is on disk
+         * @param offset the applied offset, excluding the request itself
+         * @param isSynced whether the primary is waiting for that offset to be on disk
          */
         void acknowledgementWanted(long offset, boolean isSynced);
 
         /**
-         * Whether the keyspace still stands at {@code applied} and is this stream's to change. Asked while a batch is
-         * open: role, primary and keyspace change between batches.
+         * Returns whether the keyspace is still at {@code applied} and this stream may still change it. Called while a
+         * batch is open, since the role, the primary and the keyspace change only between batches.
          */
         default boolean isCurrent(long applied) {
             return true;
@@ -66,14 +67,14 @@ public final class StreamApplier {
     private int db;
     private int appliedDb;
     private boolean inMulti;
-    private long decoded; // position behind what the decoder took
-    private long applied; // position behind the last unit run
+    private long decoded; // position after the last decoded byte
+    private long applied; // position after the last executed unit
     private long committed;
     private int units;
     private boolean contended;
 
     /**
-     * Applies to the batch's keyspace, which stands at {@code position} with {@code db} selected, -1 for none.
+     * Creates an applier for the batch's keyspace, which is at {@code position} with {@code db} selected (-1 for none).
      */
     public StreamApplier(CommandBatch batch, CommandExecutor executor, Control control, long position, int db) {
         this.batch = batch;
@@ -86,23 +87,23 @@ public final class StreamApplier {
         this.committed = position;
     }
 
-    /** Database that the stream has selected. */
+    /** Returns the database that the stream has selected. */
     public int db() {
         return db;
     }
 
-    /** Position up to which everything is committed. */
+    /** Returns the position up to which everything is committed. */
     public long committed() {
         return committed;
     }
 
     /**
-     * Takes all whole commands in the buffer and commits the units that they complete; what remains, less than a line, must be at
-     * the beginning of the next call's buffer.
+     * Consumes all complete commands in the buffer and commits the units that they complete. The remaining bytes, less
+     * than a line, must be at the start of the next call's buffer.
      *
-     * @throws StreamEndedException if the keyspace is no longer this stream's
-     * @throws ProtocolException if the bytes are no commands; units before the damage are committed
-     * @throws UnitFailedException if a unit cannot be run; units before it are committed
+     * @throws StreamEndedException if this stream may no longer change the keyspace
+     * @throws ProtocolException if the bytes are not valid commands; earlier units are committed
+     * @throws UnitFailedException if a unit cannot be executed; earlier units are committed
      */
     public void apply(ByteBuffer buffer, long nowMillis) {
         try {
@@ -126,10 +127,11 @@ public final class StreamApplier {
     }
 
     /**
-     * Takes a command that ends at a position; runs the unit that it completes, and commits when enough has been run.
+     * Accepts a command that ends at position {@code end}. Executes the unit if the command completes it, and commits
+     * once enough work has accumulated.
      *
-     * @throws StreamEndedException if the keyspace is no longer this stream's
-     * @throws UnitFailedException if the unit cannot be run; units before it are committed
+     * @throws StreamEndedException if this stream may no longer change the keyspace
+     * @throws UnitFailedException if the unit cannot be executed; earlier units are committed
      */
     public void take(byte[][] args, long end, long nowMillis) {
         switch (ControlCommand.of(args)) {
@@ -153,12 +155,12 @@ public final class StreamApplier {
         }
     }
 
-    /** Whether commands of a transaction were taken and its end was not. */
+    /** Returns whether a transaction has started and not yet ended. */
     public boolean isWithinUnit() {
         return inMulti;
     }
 
-    /** Commits the units that were run. */
+    /** Commits the units executed so far. */
     public void commit(long nowMillis) {
         if (applied > committed) {
             begin(nowMillis);
@@ -170,7 +172,7 @@ public final class StreamApplier {
         units = 0;
     }
 
-    /** Drops what is not committed; for {@code finally}. */
+    /** Discards uncommitted changes. Intended for a {@code finally} block. */
     public void abandon() {
         batch.abandon();
         batch.streaming(false);
@@ -204,11 +206,11 @@ public final class StreamApplier {
                 try {
                     execute(end);
                 } catch (UnitFailedException e) {
-                    batch.abandon(); // or, if the batch was alone before, it would be committed with what follows
+                    batch.abandon(); // an already exclusive batch would otherwise commit it with later units
                     throw e;
                 }
             });
-            batch.commit(); // if the batch was alone before, that has not happened yet
+            batch.commit(); // an already exclusive batch has not committed yet
             committed = end;
             return;
         }
@@ -225,12 +227,12 @@ public final class StreamApplier {
     }
 
     private void begin(long nowMillis) {
-        boolean goesOn = batch.isOpen();
-        if (!goesOn) {
+        boolean wasOpen = batch.isOpen();
+        if (!wasOpen) {
             batch.handle().keyspace().awaitRows();
         }
-        batch.begin(nowMillis); // each unit has the clock of its record
-        if (!goesOn) {
+        batch.begin(nowMillis); // each unit runs with its record's timestamp
+        if (!wasOpen) {
             requireCurrent();
         }
     }
@@ -259,7 +261,7 @@ public final class StreamApplier {
             } catch (StorageException | WouldBlockException e) {
                 throw e; // the engine's own failure, not the command's
             } catch (UnexecutableException e) {
-                if (!e.isKnown() || !passesOver()) {
+                if (!e.isKnown() || !skipsErrors()) {
                     throw new UnitFailedException(applied, command.args(), e);
                 }
                 batch.rollback(before);
@@ -273,14 +275,14 @@ public final class StreamApplier {
             }
         }
         batch.endUnit();
-        batch.replayed(end, db); // with each unit, so that whatever commits the batch commits the offset, too
+        batch.replayed(end, db); // per unit, so that any commit of the batch includes the offset
     }
 
     private Divergence divergence() {
         return batch.handle().keyspace().divergence();
     }
 
-    private boolean passesOver() {
+    private boolean skipsErrors() {
         return divergence().first() != null || !batch.handle().primary() && executor.passesOverErrors();
     }
 

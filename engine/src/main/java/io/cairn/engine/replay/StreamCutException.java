@@ -3,7 +3,7 @@ package io.cairn.engine.replay;
 import io.cairn.engine.resp.ProtocolException;
 
 /**
- * A stream that is to be whole ends within a command or a transaction.
+ * Thrown when a stream that should be complete ends inside a command or a transaction.
  *
  * <p><i>Immutable.</i>
  */

@@ -1,15 +1,15 @@
 package io.cairn.engine.replay;
 
 /**
- * The keyspace is no longer the stream's to change: nothing more of it is taken.
+ * Thrown when a stream may no longer change the keyspace. No more of it is accepted.
  *
  * <p><i>Immutable.</i>
  */
 public final class StreamEndedException extends RuntimeException {
     private static final long serialVersionUID = 1;
 
-    /** The role, the primary or the keyspace changed. */
+    /** Signals that the role, the primary or the keyspace has changed. */
     public StreamEndedException() {
-        super("the node follows another primary, or none", null, false, false);
+        super("the node no longer replicates from this primary", null, false, false);
     }
 }

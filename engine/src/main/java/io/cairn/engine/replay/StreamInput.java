@@ -5,7 +5,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 
 /**
- * Bytes that hold commands: a log, or an append-only file of another server.
+ * A source of command bytes: the WAL, or another server's append-only file.
  *
  * <p><i>Confined to the reading thread.</i>
  */
@@ -16,6 +16,6 @@ public interface StreamInput extends Closeable {
     /** Bytes that can be read now. */
     long available() throws IOException;
 
-    /** Reads what is there into {@code into}; returns the number of bytes, 0 if nothing is. */
+    /** Reads the available bytes into {@code into} and returns their number, which is 0 if there are none. */
     int read(ByteBuffer into) throws IOException;
 }

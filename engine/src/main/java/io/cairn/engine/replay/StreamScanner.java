@@ -5,13 +5,13 @@ import io.cairn.engine.resp.RequestDecoder;
 import java.nio.ByteBuffer;
 
 /**
- * Finds where the units of a stream end (a command, or MULTI to EXEC), and which database is selected there, without
- * keeping more than short words of it.
+ * Finds the boundaries of atomic units (a command, or MULTI ... EXEC) in a stream and the database selected at each. It
+ * buffers only short arguments.
  *
  * <p><i>Confined to the calling thread.</i>
  */
 public final class StreamScanner {
-    private static final int WORD_BYTES = 10; // the longest name, and any number of a database
+    private static final int WORD_BYTES = 10; // fits the longest control command and any database index
 
     private final RequestDecoder decoder = RequestDecoder.ofStream(WORD_BYTES);
     private boolean inMulti;
@@ -19,16 +19,17 @@ public final class StreamScanner {
     private int unitDb;
     private int unitEnd;
 
-    /** Begins at the start of a unit, with {@code db} selected, -1 for none. */
+    /** Starts at a unit boundary with {@code db} selected (-1 for none). */
     public StreamScanner(int db) {
         this.db = db;
         this.unitDb = db;
     }
 
     /**
-     * Scans a buffer. What remains, less than a line, must be at the beginning of the next call's buffer.
+     * Scans a buffer. The remaining bytes, less than a line, must be at the start of the next call's buffer.
      *
-     * @throws ProtocolException if the bytes are no commands; {@link #unitEnd()} tells which units precede
+     * @throws ProtocolException if the bytes are not valid commands; {@link #unitEnd()} gives the end of the valid
+     *     units
      */
     public void scan(ByteBuffer buffer) {
         unitEnd = -1;
@@ -46,17 +47,17 @@ public final class StreamScanner {
         }
     }
 
-    /** Position in the buffer behind the last unit that the last scan saw the end of, or -1 if it saw none. */
+    /** Returns the buffer position after the last unit that the last scan completed, or -1 if it completed none. */
     public int unitEnd() {
         return unitEnd;
     }
 
-    /** Database selected where the last unit ended. */
+    /** Returns the database selected at the end of the last unit. */
     public int db() {
         return unitDb;
     }
 
-    /** Bytes that the unit under way is known to have yet. */
+    /** Returns a lower bound on the bytes still missing from the current unit. */
     public int moreAtLeast() {
         return decoder.missingBytes();
     }

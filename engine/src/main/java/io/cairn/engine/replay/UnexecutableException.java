@@ -1,7 +1,7 @@
 package io.cairn.engine.replay;
 
 /**
- * A command of the stream cannot be run here: it is unknown, or it fails where it did not fail on the primary.
+ * Thrown when a command from the stream is unknown, or fails although it succeeded on the primary.
  *
  * <p><i>Immutable.</i>
  */
@@ -10,15 +10,15 @@ public final class UnexecutableException extends RuntimeException {
 
     private final boolean known;
 
-    /** @param reason what there is to say of it */
+    /** Creates an exception for a command that must not be skipped. */
     public UnexecutableException(String reason) {
         this(reason, false);
     }
 
     /**
-     * The same with an error reply.
+     * Creates an exception from an error reply.
      *
-     * @param known whether the command is one that this version has: it may be passed over then
+     * @param known whether this version implements the command, in which case it may be skipped
      */
     public UnexecutableException(String reason, boolean known) {
         super(reason);

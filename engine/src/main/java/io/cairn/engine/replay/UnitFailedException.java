@@ -4,7 +4,7 @@ import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A unit of the stream could not be run: nothing of it was applied, all before it is.
+ * Thrown when an atomic unit of the stream cannot be executed. None of it is applied, and everything before it is.
  *
  * <p><i>Immutable.</i>
  */
@@ -21,12 +21,12 @@ public final class UnitFailedException extends RuntimeException {
         this.command = args == null ? "" : printable(args[0]);
     }
 
-    /** Position before the unit: the offset that is applied. */
+    /** Returns the position of the unit's start, which is the applied offset. */
     public long position() {
         return position;
     }
 
-    /** The command that failed, as far as it can be printed. */
+    /** Returns the name of the failed command, reduced to printable characters. */
     public String command() {
         return command;
     }

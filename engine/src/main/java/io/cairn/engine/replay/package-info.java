@@ -1,7 +1,6 @@
 /**
- * The replication stream as the engine sees it: commands read from logs ({@link
- * io.cairn.engine.replay.LogCommands}) and run in whole units against the keyspace ({@link
- * io.cairn.engine.replay.StreamApplier}), at recovery and on a replica alike.
+ * Reads commands from logs ({@link io.cairn.engine.replay.LogCommands}) and applies them to the keyspace in atomic
+ * units ({@link io.cairn.engine.replay.StreamApplier}). Recovery and replicas use the same code.
  */
 @NullMarked
 package io.cairn.engine.replay;

@@ -1,14 +1,15 @@
 package io.cairn.engine.resp;
 
 /**
- * Bytes are no requests. A client is told so, then its connection is closed; a stream or a log is damaged there.
+ * Thrown when bytes are not a valid request. A client receives an error and is disconnected. In a replication stream or
+ * a log, it indicates corruption.
  *
  * <p><i>Immutable.</i>
  */
 public class ProtocolException extends RuntimeException {
     private static final long serialVersionUID = 1;
 
-    /** What stands where a request should begin or go on. */
+    /** Creates an exception that describes the invalid input. */
     public ProtocolException(String what) {
         super(what, null, false, false);
     }

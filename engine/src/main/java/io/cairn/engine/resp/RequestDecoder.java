@@ -6,7 +6,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decodes requests, whatever the pieces their bytes arrive in: those of clients, and those in logs and replication streams.
+ * An incremental decoder of RESP requests from clients, logs and replication streams. The input may be split at any
+ * byte.
  *
  * <pre>
  *   request   := multibulk | inline | LF
@@ -14,27 +15,27 @@ import org.jspecify.annotations.Nullable;
  *   inline    := words ( CRLF | LF )                of clients only
  * </pre>
  *
- * <p>A client is read as Redis reads it, with its limits and error texts: two bytes of any kind end a line or an argument, and
- * requests without arguments are passed over. In a stream every byte counts, since damage must be found: there CRLF is CRLF, and a
- * request without arguments (a keepalive is a bare LF) is one, too.
+ * <p>Client input is parsed as Redis parses it, with the same limits and error messages: any two bytes terminate a line
+ * or an argument, and empty requests are skipped. Streams are parsed strictly in order to detect corruption: the
+ * terminator must be CRLF, and an empty request (a keepalive is a bare LF) is returned like any other.
  *
- * <p>The bytes at hand are the <em>window</em>. Nothing is kept of it between two windows but an argument under way, so
- * what {@link #position()} has not passed must stand at the front of the next one: never more than a line.
+ * <p>The currently available input is the <em>window</em>. Only a partial argument is retained between windows, so the
+ * bytes from {@link #position()} onward, never more than a line, must be at the start of the next window.
  *
- * <p>Memory follows what was received, not what was announced, up to {@link #FREE_BYTES} a request, each argument
- * counted with what its array takes. Beyond, the decoder stops where the next argument is announced, until it is
- * {@linkplain #allow allowed} to have it.
+ * <p>Memory is allocated as data arrives rather than from declared lengths, up to {@link #FREE_BYTES} per request
+ * including array overhead. Beyond that, the decoder stops after the next argument's length until the caller
+ * {@linkplain #allow grants} more.
  *
  * <p><i>Confined to the connection's event loop thread.</i>
  */
 public final class RequestDecoder {
-    /** What an argument takes of the heap besides its bytes: the array's header and a reference to it. */
+    /** The heap overhead of an argument: the array header and a reference to it. */
     public static final int ARG_BYTES = 24;
 
     private static final int MAX_LINE_BYTES = 64 << 10; // of an inline request, a count, a length
     private static final int MAX_STREAM_LINE_BYTES = 32;
 
-    /** Bytes of the heap that a request may take without being allowed to. */
+    /** The heap bytes that a request may use without a grant. */
     public static final int FREE_BYTES =
             (int) Math.min(1 << 20, Runtime.getRuntime().maxMemory() / 256);
 
@@ -57,7 +58,7 @@ public final class RequestDecoder {
     private byte[] window = NOTHING;
     private int at;
     private int end;
-    private int searched; // bytes from `at` on known to hold no end of line
+    private int searched; // bytes from `at` known to contain no line terminator
 
     private final boolean isStream;
     private final int maxLineBytes;
@@ -77,8 +78,8 @@ public final class RequestDecoder {
     private long maxAllowedBytes = Long.MAX_VALUE;
     private long allowedBytes;
     private long grantedBytes; // by allow()
-    private long requestBytes; // of arguments, as they came
-    private long heapBytes; // of the request under way, or of the last one
+    private long requestBytes; // total length of the arguments
+    private long heapBytes; // of the current request, or of the last one
 
     private RequestDecoder(boolean isStream, int maxLineBytes, long freeBytes, int keptBytes) {
         this.isStream = isStream;
@@ -88,32 +89,32 @@ public final class RequestDecoder {
         this.allowedBytes = freeBytes;
     }
 
-    /** Makes a decoder at the start of a client's connection. */
+    /** Creates a decoder for a new client connection. */
     public static RequestDecoder ofClient() {
         return new RequestDecoder(false, MAX_LINE_BYTES, FREE_BYTES, Integer.MAX_VALUE);
     }
 
-    /** Makes a decoder for a stream, at the start of a request. */
+    /** Creates a decoder for a stream that is positioned at the start of a request. */
     public static RequestDecoder ofStream() {
         return ofStream(Integer.MAX_VALUE);
     }
 
-    /** The same for a reader that wants to know little: an argument of more than {@code keptBytes} comes out empty. */
+    /** Creates a stream decoder that returns arguments longer than {@code keptBytes} as empty arrays. */
     public static RequestDecoder ofStream(int keptBytes) {
         RequestDecoder decoder = new RequestDecoder(true, MAX_STREAM_LINE_BYTES, Long.MAX_VALUE, keptBytes);
-        decoder.maxBulkBytes = Integer.MAX_VALUE - 8; // the longest array
+        decoder.maxBulkBytes = Integer.MAX_VALUE - 8; // the maximum array length
         return decoder;
     }
 
-    /** Whether the client may send more than a login needs. */
+    /** Sets whether the client is authenticated. Unauthenticated clients may send only small requests. */
     public void authenticated(boolean is) {
         authenticated = is;
     }
 
     /**
-     * Sets what one argument, and all arguments of one request together, may have.
+     * Sets the maximum size of one argument and of all arguments of a request.
      *
-     * @param heapBytes beyond so many bytes a request would never be allowed
+     * @param heapBytes the heap size above which a request could never be granted
      */
     public void limits(long bulkBytes, long totalBytes, long heapBytes) {
         maxBulkBytes = bulkBytes;
@@ -121,12 +122,12 @@ public final class RequestDecoder {
         maxAllowedBytes = heapBytes;
     }
 
-    /** Bytes by which the request under way has more than it is allowed to have; 0 if the decoder has not stopped. */
+    /** Returns the bytes by which the current request exceeds its allowance, or 0 if the decoder has not stopped. */
     public long excessBytes() {
         return state == State.STOPPED ? heapBytes - allowedBytes : 0;
     }
 
-    /** Lets the request under way have so many bytes more, the excess at least, and the decoder go on. */
+    /** Grants the current request more bytes, at least {@link #excessBytes}, and resumes decoding. */
     public void allow(long moreBytes) {
         allowedBytes += moreBytes;
         grantedBytes += moreBytes;
@@ -134,7 +135,10 @@ public final class RequestDecoder {
         expectAll();
     }
 
-    /** Has the argument under way wait for the rest of it until that is {@linkplain #allow allowed}, unless this request was allowed to have more. */
+    /**
+     * Suspends the current argument until its remainder is {@linkplain #allow granted}, unless this request already has
+     * a grant.
+     */
     public void stop() {
         if (missingBytes() > 0 && grantedBytes == 0) {
             allowedBytes = heapBytes - missingBytes();
@@ -142,7 +146,7 @@ public final class RequestDecoder {
         }
     }
 
-    /** What there is of the request under way takes so many bytes of the heap. */
+    /** Returns the heap bytes used by the part of the current request that has been received. */
     public long gatheredBytes() {
         return switch (state) {
             case REQUEST, INLINE, COUNT -> 0;
@@ -151,34 +155,37 @@ public final class RequestDecoder {
         };
     }
 
-    /** Bytes that the argument under way has yet; 0 if none is. */
+    /** Returns the bytes still missing from the current argument, or 0 if there is none. */
     public int missingBytes() {
         return state == State.BODY ? bodyBytes - bodyFilled : 0;
     }
 
-    /** Says that there is room for all of the argument under way, if one is, and that all of it comes: its array need not grow. */
+    /**
+     * Allocates the current argument at its full size. Call it when the memory is available and the whole argument is
+     * certain to arrive.
+     */
     public void expectAll() {
         if (state == State.BODY && bodyBytes <= keptBytes && body.length < bodyBytes) {
             body = Arrays.copyOf(body, bodyBytes);
         }
     }
 
-    /** Whether a request has begun, as far as the windows were taken in. */
+    /** Returns whether the input consumed so far ends inside a request. */
     public boolean isWithinRequest() {
         return state != State.REQUEST;
     }
 
-    /** What the last request takes of the heap. */
+    /** Returns the heap bytes used by the last request. */
     public long requestHeapBytes() {
         return heapBytes;
     }
 
-    /** Bytes that the request under way was allowed to have. */
+    /** Returns the bytes granted to the current request. */
     public long allowedBytes() {
         return grantedBytes;
     }
 
-    /** Forgets the request under way, of a client that is not served any more. */
+    /** Discards the current request of a client that is no longer served. */
     public void abandon() {
         args = NO_ARGS;
         body = NOTHING;
@@ -188,19 +195,19 @@ public final class RequestDecoder {
         state = State.REQUEST;
     }
 
-    /** The bytes at hand: from {@code from} to {@code to}. They must not change until {@link #release()}. */
+    /** Sets the input to the range {@code [from, to)}. The bytes must not change until {@link #release()}. */
     public void window(byte[] bytes, int from, int to) {
         window = bytes;
         at = from;
         end = to;
     }
 
-    /** Index of the first byte of the window that was not taken in. */
+    /** Returns the index of the first unconsumed byte in the window. */
     public int position() {
         return at;
     }
 
-    /** Forgets the window. */
+    /** Drops the reference to the window. */
     public void release() {
         window = NOTHING;
         at = 0;
@@ -208,8 +215,8 @@ public final class RequestDecoder {
     }
 
     /**
-     * The next request out of a buffer's array; null if it is not there in full. What remains of the buffer then must stand at the
-     * front of the next one.
+     * Decodes the next request from an array-backed buffer, or returns null if it is incomplete. The buffer's remaining
+     * bytes must then be at the start of the next buffer.
      */
     public byte @Nullable [][] next(ByteBuffer buffer) {
         int start = buffer.arrayOffset();
@@ -223,9 +230,9 @@ public final class RequestDecoder {
     }
 
     /**
-     * The next request's arguments; null if it is not there in full.
+     * Returns the next request's arguments, or null if it is incomplete.
      *
-     * @throws ProtocolException if the bytes are no request
+     * @throws ProtocolException if the bytes are not a valid request
      */
     public byte @Nullable [][] next() {
         while (true) {
@@ -292,7 +299,7 @@ public final class RequestDecoder {
         return words.toArray(new byte[0][]);
     }
 
-    /** Takes in {@code *count}; false if it is not there yet. */
+    /** Consumes {@code *count}. Returns false if more input is needed. */
     private boolean count() {
         int lineEnd = lineEnd("too big mbulk count string");
         if (lineEnd < 0) {
@@ -319,7 +326,7 @@ public final class RequestDecoder {
         return true;
     }
 
-    /** Takes in arguments until there are {@code count}; false if they are not there yet. */
+    /** Consumes arguments until there are {@code count}. Returns false if more input is needed. */
     private boolean arguments() {
         while (filled < count) {
             if (state == State.LENGTH && !length()) {
@@ -377,7 +384,7 @@ public final class RequestDecoder {
         return true;
     }
 
-    /** Stops before an argument for which there must be room first. */
+    /** Stops before an argument that needs a memory grant. */
     private void stop(int bytes) {
         if (requestBytes > maxRequestBytes) {
             throw new ProtocolException("too big request");
@@ -390,7 +397,7 @@ public final class RequestDecoder {
         state = State.STOPPED;
     }
 
-    /** Takes in what there is of an argument whose end is not there; the array grows with it. */
+    /** Consumes the available part of an incomplete argument, growing its array as needed. */
     private boolean body() {
         int take = Math.min(end - at, bodyBytes - bodyFilled);
         if (bodyBytes <= keptBytes) {
@@ -421,7 +428,7 @@ public final class RequestDecoder {
 
     // ---- lines
 
-    /** Index of the CR that ends the line at {@code at} with one more byte behind it; -1 if it is not there yet. */
+    /** Returns the index of the CR that ends the line at {@code at}, or -1 until it and one more byte have arrived. */
     private int lineEnd(String whenTooLong) {
         int cr = find('\r');
         refuseLongLine(cr, whenTooLong);
@@ -444,7 +451,7 @@ public final class RequestDecoder {
         }
     }
 
-    /** Passes bytes of which the last two end a line or an argument. */
+    /** Advances over bytes whose last two terminate a line or an argument. */
     private void pass(int bytes) {
         at += bytes;
         searched = 0;
@@ -455,7 +462,7 @@ public final class RequestDecoder {
 
     private static final long NO_NUMBER = Long.MIN_VALUE;
 
-    /** A canonical decimal, or NO_NUMBER. */
+    /** Parses a canonical decimal, or returns NO_NUMBER. */
     private long number(int from, int to) {
         boolean negative = from < to && window[from] == '-';
         int index = negative ? from + 1 : from;

@@ -6,7 +6,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Splits a line into words as redis-cli, inline requests and redis.conf do.
+ * Splits a line into arguments with the quoting rules of redis-cli, inline requests and redis.conf.
  *
  * <pre>
  *   line   := blank* ( word ( blank+ word )* blank* )?
@@ -28,7 +28,7 @@ public final class Words {
         this.end = to;
     }
 
-    /** The words of a line, or null if its quotes are not balanced. */
+    /** Returns the arguments of a line, or null if its quotes are unbalanced. */
     public static @Nullable List<byte[]> split(byte[] line, int from, int to) {
         Words rest = new Words(line, from, to);
         List<byte[]> words = new ArrayList<>();

@@ -1,7 +1,8 @@
 /**
- * Requests as bytes, which clients send, logs hold and replicas are sent: {@link io.cairn.engine.resp.RequestDecoder} reads them all.
+ * RESP requests as clients send them, the WAL stores them and replicas receive them.
+ * {@link io.cairn.engine.resp.RequestDecoder} decodes all three.
  *
- * <p>Uses nothing of the engine; everything above may use it.
+ * <p>This package depends on nothing else in the engine, and every module above may use it.
  */
 @NullMarked
 package io.cairn.engine.resp;
