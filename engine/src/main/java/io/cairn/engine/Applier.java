@@ -184,7 +184,10 @@ public final class Applier {
             stop(keyspace, e.command(), String.valueOf(e.getMessage()));
         } catch (OutOfMemoryError e) {
             closeReplay();
-            LOG.warn("out of memory while applying the replication stream offset={}", keyspace.state().offset(), e);
+            LOG.warn(
+                    "out of memory while applying the replication stream offset={}",
+                    keyspace.state().offset(),
+                    e);
             if (++memoryFailures == MAX_MEMORY_FAILURES) {
                 stop(keyspace, "", e.toString());
             }

@@ -90,8 +90,9 @@ public final class Checkpoint implements Closeable {
             new Image(path, path.resolve("temp"), -1).write(view, state.offset(), () -> {});
         }
         try (Stream<Path> files = Files.list(path)) {
-            return files.filter(file ->
-                            !PRIVATE_FILES.matcher(file.getFileName().toString()).matches())
+            return files.filter(file -> !PRIVATE_FILES
+                            .matcher(file.getFileName().toString())
+                            .matches())
                     .sorted()
                     .toList();
         }

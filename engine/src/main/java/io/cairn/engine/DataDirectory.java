@@ -223,8 +223,8 @@ final class DataDirectory implements Closeable {
         }
         Stage stage = words.length == 4 ? Stage.of(words[3]) : null;
         if (stage == null || !words[0].equals("cairn") || !words[2].matches(GENERATION + "[0-9]+")) {
-            throw new IOException("file " + file + " is corrupt, it contains \"" + line.replaceAll("[^ -~]", "?") + "\": "
-                    + howToRestoreCurrent());
+            throw new IOException("file " + file + " is corrupt, it contains \"" + line.replaceAll("[^ -~]", "?")
+                    + "\": " + howToRestoreCurrent());
         }
         if (stage != Stage.MAKING && !Files.isDirectory(root.resolve(words[2]))) {
             throw new IOException("file " + file + " names " + words[2] + ", which is missing in " + root

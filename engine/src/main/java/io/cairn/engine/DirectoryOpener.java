@@ -105,8 +105,8 @@ final class DirectoryOpener {
 
     private void requireMode(AppliedState state) throws IOException {
         if (state.hasSlots() && !options.slots()) {
-            throw new IOException("data directory " + data.root()
-                    + " belongs to a cluster node: start it with cluster-enabled yes");
+            throw new IOException(
+                    "data directory " + data.root() + " belongs to a cluster node: start it with cluster-enabled yes");
         }
     }
 

@@ -384,7 +384,11 @@ public final class Engine implements Closeable {
             LogIdentity own = keyspace.state().identity();
             if (!own.id().equals(primary.id())) {
                 keyspace.identity(own.followedBy(primary, keyspace.end()), handle.steps());
-                LOG.info("adopted the primary's replication ID id={} previous={} offset={}", primary.id(), own.id(), keyspace.end());
+                LOG.info(
+                        "adopted the primary's replication ID id={} previous={} offset={}",
+                        primary.id(),
+                        own.id(),
+                        keyspace.end());
             }
         });
         return adopted[0];
@@ -580,7 +584,8 @@ public final class Engine implements Closeable {
         boolean isRolledBack = cutUnchanged(tail, next, isWanted);
         if (!isRolledBack) {
             Generation earlier = generation().earlier(data, options, tail.position(), tail.db(), next);
-            isRolledBack = earlier != null && install(earlier, isWanted, (rows, detached) -> Replay.all(detached, executor));
+            isRolledBack =
+                    earlier != null && install(earlier, isWanted, (rows, detached) -> Replay.all(detached, executor));
         }
         if (isRolledBack) {
             LOG.info("rolled back id={} from={} to={}", identity().id(), end, offset());

@@ -257,7 +257,9 @@ public final class Evictor {
         }
         if (best == null && now.onlyExpiring()) {
             return expiring(
-                    batch, ByteBuffer.allocate(8).putLong(randomExpiryTime(batch)).array(), now.samples());
+                    batch,
+                    ByteBuffer.allocate(8).putLong(randomExpiryTime(batch)).array(),
+                    now.samples());
         }
         return best == null ? List.of() : List.of(best);
     }

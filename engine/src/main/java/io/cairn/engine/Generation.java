@@ -294,7 +294,8 @@ final class Generation implements Closeable {
                 || log.isValid(rowsId, Math.min(state.offset(), wal.end()));
         if (!isSameHistory || state.offset() < wal.start()) {
             throw new IOException("WAL " + data.wal(name) + " (id " + log.id() + ", positions " + wal.start() + " to "
-                    + wal.end() + ") does not match row store " + rows + " (id " + rowsId + ", applied " + state.offset()
+                    + wal.end() + ") does not match row store " + rows + " (id " + rowsId + ", applied "
+                    + state.offset()
                     + "): restore the matching WAL, or move " + data.root()
                     + " away and resynchronize from another node");
         }

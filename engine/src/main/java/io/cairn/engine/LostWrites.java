@@ -140,7 +140,9 @@ final class LostWrites implements LogTail.Changes, Closeable {
                 }
             }
         } catch (IOException e) {
-            LOG.warn("failed to delete the saved writes of a rollback that did not complete reason=\"{}\"", e.toString());
+            LOG.warn(
+                    "failed to delete the saved writes of a rollback that did not complete reason=\"{}\"",
+                    e.toString());
         }
     }
 

@@ -42,7 +42,9 @@ final class Reclaimer {
         long started = System.nanoTime();
         try {
             keyspace.store().compact();
-            LOG.info("compacted to reclaim disk space millis={}", TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - started));
+            LOG.info(
+                    "compacted to reclaim disk space millis={}",
+                    TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - started));
         } catch (StoreFullException e) {
             LOG.debug("compaction is postponed until there is enough disk space", e);
         } catch (StorageException e) {

@@ -88,7 +88,9 @@ final class SlotConversion {
         });
         converted.store().flush();
         deleteCopies(converted);
-        LOG.info("converted keys to cluster hash slots keys={}", converted.state().keys(0));
+        LOG.info(
+                "converted keys to cluster hash slots keys={}",
+                converted.state().keys(0));
         return converted;
     }
 

@@ -33,7 +33,8 @@ final class StartupCheck {
                     try {
                         found = check(data, options);
                     } catch (IOException | RuntimeException e) {
-                        LOG.debug("startup check failed; the data directory will be examined again when it is opened", e);
+                        LOG.debug(
+                                "startup check failed; the data directory will be examined again when it is opened", e);
                     } finally {
                         result.complete(found);
                     }

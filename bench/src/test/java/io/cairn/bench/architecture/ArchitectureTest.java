@@ -277,7 +277,8 @@ class ArchitectureTest {
                     "Wal",
                     "WalReader"),
             new Together("all of them and one of them", "wal", "Pin", "Pins"),
-            new Together("a restore is told of fields that are due", "engine", "DirectoryRestore", "ExpiringFieldFilter"),
+            new Together(
+                    "a restore is told of fields that are due", "engine", "DirectoryRestore", "ExpiringFieldFilter"),
             new Together("all of them and one of them", "server.tls", "Arrival", "Handshakes"),
             new Together("the settings, and handlers that ask for them", "server.tls", "Greeting", "PlainText", "Tls"));
 

@@ -10,9 +10,9 @@ import io.cairn.engine.rows.RowView;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A batch's rows of elements, as draining and loading whole values reads them.
+ * Adapts a batch's element rows to the interfaces used to drain and load complete values.
  *
- * <p>Keys themselves are no matter of it: their meta rows are read and set in the batch.
+ * <p>Meta rows are not accessible here. They are read and set through the batch itself.
  *
  * <p><i>Confined to the batch's thread.</i>
  */
@@ -32,12 +32,12 @@ final class BatchElements implements RowView, RowBatch {
         this.newRows = newRows;
     }
 
-    /** Rows that further commands of the batch are likely to ask for. */
+    /** Returns a view that caches rows in the batch, because later commands are likely to read them. */
     static BatchElements keeping(CommandBatch batch) {
         return new BatchElements(batch, true, null);
     }
 
-    /** What is put goes there. */
+    /** Returns a view whose writes go to {@code newRows}. */
     static BatchElements to(NewRows newRows, CommandBatch batch) {
         return new BatchElements(batch, false, newRows);
     }
@@ -73,7 +73,7 @@ final class BatchElements implements RowView, RowBatch {
     }
 
     private static IllegalStateException noKeys() {
-        return new IllegalStateException("keys are read and set in the turn, not here");
+        return new IllegalStateException("meta rows must be accessed through the batch");
     }
 
     @Override
@@ -99,7 +99,7 @@ final class BatchElements implements RowView, RowBatch {
 
     @Override
     public void clear() {
-        throw new IllegalStateException("a turn takes back by its marks");
+        throw new IllegalStateException("a batch is rolled back to a mark, not cleared");
     }
 
     @Override

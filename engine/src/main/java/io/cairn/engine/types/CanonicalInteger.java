@@ -3,9 +3,9 @@ package io.cairn.engine.types;
 import java.nio.charset.StandardCharsets;
 
 /**
- * Integers as text: which byte strings are the one way to write a 64-bit integer, so that they can be stored as one.
+ * Recognizes byte strings that are the canonical form of a 64-bit integer and can therefore be stored as one.
  *
- * <p>Canonical: an optional minus, digits without a leading zero, or {@code 0} alone; within 64 bits.
+ * <p>The canonical form is {@code 0}, or an optional minus sign followed by digits without a leading zero.
  *
  * <p><i>Immutable.</i>
  */
@@ -15,7 +15,7 @@ final class CanonicalInteger {
 
     private CanonicalInteger() {}
 
-    /** Whether {@link #parse} may be used: {@code text(parse(text))} gives the same bytes. */
+    /** Returns whether {@link #parse} may be used, that is, whether {@code text(parse(text))} gives the same bytes. */
     static boolean isCanonical(byte[] text) {
         int length = text.length;
         if (length == 1 && text[0] == '0') {
@@ -43,7 +43,7 @@ final class CanonicalInteger {
         return true;
     }
 
-    /** The integer that a canonical text stands for. */
+    /** Parses a canonical integer. */
     static long parse(byte[] text) {
         boolean negative = text[0] == '-';
         long value = 0;

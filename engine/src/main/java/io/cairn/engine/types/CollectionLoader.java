@@ -3,10 +3,11 @@ package io.cairn.engine.types;
 import io.cairn.engine.entry.StreamPart;
 
 /**
- * Builds one collection in bulk, for loads into a store that nobody else reads: packed if it stays within the
- * thresholds, else as rows that go straight to the batch it was made with.
+ * Builds one collection during a bulk load into a store that has no readers. The collection is packed if it stays
+ * within the thresholds. Otherwise its rows are written directly to the loader's batch.
  *
- * <p>Elements come in the order of {@link io.cairn.engine.entry.EntrySink}; then {@link #row} gives the meta row.
+ * <p>Elements are added in the order defined by {@link io.cairn.engine.entry.EntrySink}, and {@link #row} then returns
+ * the meta row.
  *
  * <p><i>Confined to the loading thread.</i>
  */

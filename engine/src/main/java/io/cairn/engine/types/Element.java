@@ -3,14 +3,14 @@ package io.cairn.engine.types;
 import java.util.Arrays;
 
 /**
- * A set member, or a hash field with its value, as slices of arrays that nobody changes.
+ * A set member, or a hash field and its value, as slices of arrays that are never modified.
  *
  * <p>A set member's value is empty.
  *
  * <p><i>Immutable.</i>
  */
 public record Element(byte[] bytes, int start, int end, byte[] valueBytes, int valueStart, int valueEnd) {
-    /** A set member that fills its array. */
+    /** Creates a set member from a whole array. */
     static Element of(byte[] member) {
         return new Element(member, 0, member.length, ElementRows.NOTHING, 0, 0);
     }

@@ -8,37 +8,36 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Goes once over all elements of a set, a hash or a sorted set, as they were when it was made.
+ * Iterates once over the elements that a set, hash or sorted set had when the cursor was created.
  *
- * <p>{@link #next()} moves on, then {@link #element()} is what the cursor is on. Packed collections come in the order in
- * which their elements were added, sets of integers in ascending order, rows in the order of their hashes. Must be
- * closed.
+ * <p>{@link #next()} advances and {@link #element()} returns the current element. Packed collections are in insertion
+ * order, integer sets in ascending order, and collections in rows in hash order. The cursor must be closed.
  *
  * <p><i>Confined to the calling thread.</i>
  */
 public abstract sealed class ElementCursor implements AutoCloseable {
     private ElementCursor() {}
 
-    /** Moves to the next element; false behind the last. */
+    /** Advances to the next element and returns false after the last. */
     public abstract boolean next();
 
-    /** The element that the cursor is on. */
+    /** Returns the current element. */
     public abstract Element element();
 
     @Override
     public void close() {}
 
-    /** A cursor over a packed collection whose elements are {@code stride} packed elements each. */
+    /** A cursor over a packed collection with {@code stride} packed entries per element. */
     static ElementCursor packed(byte[] row, int stride) {
         return new OverPacked(new Packed(row, MetaRow.payloadStart(row)), stride == 2);
     }
 
-    /** A cursor over a packed hash whose fields have times, without those that are due at {@code nowMillis}. */
+    /** A cursor over a packed hash with expiring fields that skips those expired at {@code nowMillis}. */
     static ElementCursor timed(byte[] row, long nowMillis) {
         return new OverTimed(new Packed(row, MetaRow.payloadStart(row)), nowMillis);
     }
 
-    /** What a cursor goes over, without elements of some names. */
+    /** A cursor that skips the elements whose names are in {@code hidden}. */
     static ElementCursor without(Set<ByteBuffer> hidden, ElementCursor all) {
         return hidden.isEmpty() ? all : new Without(hidden, all);
     }
@@ -48,7 +47,7 @@ public abstract sealed class ElementCursor implements AutoCloseable {
         return new OverIntegers(row);
     }
 
-    /** A cursor over a packed sorted set: members in its order, the eight bytes of the score as value. */
+    /** A cursor over a packed sorted set in sorted order. The value is the eight bytes of the score. */
     static ElementCursor scores(byte[] row) {
         return new OverScores(new PackedScores(row));
     }
@@ -58,7 +57,7 @@ public abstract sealed class ElementCursor implements AutoCloseable {
         return new OverRows(ElementRows.cursor(batch, row), true);
     }
 
-    /** The same, without what the rows have to say of members. */
+    /** A cursor over the members of a collection in rows, without their values. */
     static ElementCursor members(CommandBatch batch, byte[] row) {
         return new OverRows(ElementRows.cursor(batch, row), false);
     }
@@ -242,7 +241,7 @@ public abstract sealed class ElementCursor implements AutoCloseable {
 
     private static Element require(@Nullable Element element) {
         if (element == null) {
-            throw new IllegalStateException("cursor is on no element");
+            throw new IllegalStateException("cursor is not on an element");
         }
         return element;
     }

@@ -9,48 +9,48 @@ import io.cairn.engine.rows.RowStore;
 import java.util.Arrays;
 
 /**
- * Elements of sets, hashes and sorted sets whose rows will be asked for soon: those of one collection are looked at together, so that
- * they come from main memory into the processor's caches side by side. A hint, no read: nothing depends on it.
+ * Prefetches the element rows of sets, hashes and sorted sets into the CPU caches. The elements of one collection are
+ * touched together so that their cache misses overlap. This is only a hint, and no result depends on it.
  *
- * <p>Where they are is only known by the key's row, so the keys should be near already.
+ * <p>An element's location depends on the key's meta row, so the keys should have been prefetched first.
  *
  * <p><i>Confined to the owning thread.</i>
  */
 public final class ElementFetch {
-    private static final int MOST = 64;
+    private static final int MAX_ELEMENTS = 64;
 
-    /** Of a key's row, so many bytes tell where its elements are and how many. */
+    /** The length of the meta row prefix that contains the version and the element count. */
     private static final int META_BYTES = 40;
 
-    /** The rows of a smaller collection that is in use are near anyway. */
-    private static final int FAR = 4096;
+    /** The rows of a smaller collection that is in use are already in the CPU caches. */
+    private static final int MIN_COLLECTION_SIZE = 4096;
 
-    /** Finding the place of a longer element would cost more than it saves. */
-    private static final int ELEMENT_BYTES_MOST = 256;
+    /** Hashing a longer element would cost more than the prefetch saves. */
+    private static final int MAX_ELEMENT_BYTES = 256;
 
     private static final byte[] NO_KEY = new byte[0];
 
     private final EngineContext handle;
-    private final byte[][] elements = new byte[MOST][];
-    private final int[] hashes = new int[MOST];
+    private final byte[][] elements = new byte[MAX_ELEMENTS][];
+    private final int[] hashes = new int[MAX_ELEMENTS];
     private int db;
     private byte[] key = NO_KEY;
     private int count;
-    private int seen; // kept, so that looking is not optimised away
+    private int seen; // keeps the JIT from eliminating the reads
 
-    /** A fetch of rows of the keyspace in use. */
+    /** Creates a prefetcher for the current keyspace. */
     public ElementFetch(EngineContext handle) {
         this.handle = handle;
     }
 
-    /** Begins with no elements, of a database. */
+    /** Starts an empty set of elements in the given database. */
     public void begin(int db) {
         this.db = db;
         key = NO_KEY;
         count = 0;
     }
 
-    /** Says of which database the collections are that follow. */
+    /** Sets the database of the collections that follow. */
     public void select(int next) {
         if (next != db) {
             run();
@@ -60,31 +60,31 @@ public final class ElementFetch {
 
     /** Adds an element of the collection at a key. */
     public void add(byte[] collection, byte[] element) {
-        if (element.length > ELEMENT_BYTES_MOST) {
+        if (element.length > MAX_ELEMENT_BYTES) {
             return;
         }
-        if (count == MOST || !Arrays.equals(key, collection)) {
+        if (count == MAX_ELEMENTS || !Arrays.equals(key, collection)) {
             run();
             key = collection;
         }
         elements[count++] = element;
     }
 
-    /** Looks at the rows of what was added. */
+    /** Prefetches the rows of the elements added so far. */
     public void run() {
         if (count > 1) {
-            look();
+            prefetch();
         }
         count = 0;
         key = NO_KEY;
     }
 
-    private void look() {
+    private void prefetch() {
         Keyspace keyspace = handle.keyspace();
         RowStore store = keyspace.store();
         int namespace = keyspace.state().namespace(db, key);
         byte[] meta = store.peekPrefix(KeyHash.of(namespace, key), namespace, key, META_BYTES);
-        if (meta == null || !MetaRow.inRows(meta) || ElementRows.count(meta) < FAR) {
+        if (meta == null || !MetaRow.inRows(meta) || ElementRows.count(meta) < MIN_COLLECTION_SIZE) {
             return;
         }
         long version = MetaRow.version(meta);

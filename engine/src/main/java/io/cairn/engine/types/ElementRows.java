@@ -12,38 +12,38 @@ import java.nio.ByteOrder;
 import java.util.Arrays;
 
 /**
- * The layout of large sets and hashes: one row an element, in the order of the elements' hashes.
+ * The layout of large sets and hashes: one row per element, ordered by the element's hash.
  *
  * <pre>
  *   meta payload := version(8) count(8)
- *   ROWS key     := version(8) hash(4) name           hash: {@link MemberHash} of the member; name: the member, or its
- *                                                     {@link LongMemberKey}
- *   ROWS value   := value of the hash field; empty for sets; behind it, under a stub, the rest of the member
+ *   ROWS key     := version(8) hash(4) name    hash: the member's {@link MemberHash}
+ *                                              name: the member or its stub, see {@link LongMemberKey}
+ *   ROWS value   := the hash field's value, empty for sets; with a stub, followed by the rest of the member
  * </pre>
  *
- * Integers are big endian, so rows stand in unsigned order of their hashes: an iteration can go on from a hash without
- * remembering anything, and a random hash leads to a random element.
+ * <p>Integers are big-endian, so rows sort by unsigned hash. A scan can therefore resume from a hash without any other
+ * state, and a random hash leads to a random element.
  *
  * <p><i>Immutable.</i>
  */
 final class ElementRows {
-    /** Index in a row's key at which the member's hash begins, behind the version. */
+    /** The index of the member's hash in a row key, after the version. */
     static final int HASH_START = 8;
 
     /** Index in a row's key at which the member begins. */
     static final int MEMBER_START = 12;
 
     /**
-     * Bytes of a packed payload past which a collection moves to rows whatever its count: each change writes all of
-     * them again, while the price of a row does not grow. (Measured: changing one field of 500, 18 KiB packed, is 25
-     * times faster in rows.)
+     * The packed payload size above which a collection moves to rows regardless of its element count. Every change
+     * rewrites the whole payload, whereas the cost of a row is constant. (Changing one of 500 fields, 18 KiB when
+     * packed, was measured to be 25 times faster in rows.)
      */
     static final int PACKED_BYTES_MAX = 4096;
 
-    /** Value of rows that have none. */
+    /** The empty row value. */
     static final byte[] NOTHING = new byte[0];
 
-    /** Number of different hashes. */
+    /** The number of distinct hashes. */
     static final long HASHES = 1L << 32;
 
     private static final VarHandle LONG = MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.BIG_ENDIAN);
@@ -60,7 +60,7 @@ final class ElementRows {
         return row;
     }
 
-    /** Number of elements, of the meta row of a collection in rows. */
+    /** Returns the element count from the meta row of a collection in rows. */
     static long count(byte[] meta) {
         return MetaRow.payloadLong(meta, COUNT_AT);
     }
@@ -99,19 +99,19 @@ final class ElementRows {
         return (int) INT.get(key, 8) & 0xFFFF_FFFFL;
     }
 
-    /** The lowest key behind all elements of the version. */
+    /** The lowest key after all elements of the version. */
     static byte[] end(long version) {
         byte[] key = new byte[8];
         LONG.set(key, 0, version + 1);
         return key;
     }
 
-    /** Whether the member of a row is longer than its key tells. */
+    /** Returns whether the row key holds a stub rather than the complete member. */
     static boolean isStub(byte[] key) {
         return LongMemberKey.isIn(key, MEMBER_START);
     }
 
-    /** The element of a row: the member, and what the row has to say of it. */
+    /** Decodes a row into its member and value. */
     static Element element(byte[] key, byte[] value) {
         if (!isStub(key)) {
             return new Element(key, MEMBER_START, key.length, value, 0, value.length);
@@ -120,12 +120,12 @@ final class ElementRows {
         return new Element(member, 0, member.length, value, LongMemberKey.ownStart(), LongMemberKey.tailStart(value));
     }
 
-    /** The member of a set that a cursor is on; the row is read only where its key does not tell the member. */
+    /** Returns the set member at the cursor. The row's value is read only if the key holds a stub. */
     static Element member(RowCursor cursor, byte[] key) {
         return isStub(key) ? element(key, cursor.value()) : new Element(key, MEMBER_START, key.length, NOTHING, 0, 0);
     }
 
-    /** What a row has to say of its member. */
+    /** Returns the element's own value, without the tail of a long member. */
     static byte[] own(byte[] key, byte[] value) {
         return isStub(key)
                 ? Arrays.copyOfRange(value, LongMemberKey.ownStart(), LongMemberKey.tailStart(value))
@@ -139,10 +139,10 @@ final class ElementRows {
     }
 
     /**
-     * Visits elements from a hash on until there were {@code count}, and then those of the same hash as the last, so
-     * that a hash is never split between two calls.
+     * Visits {@code count} elements starting at a hash, plus any others that share the last hash, so that equal hashes
+     * are never split between two calls.
      *
-     * @return the hash to go on with, 0 when there is nothing left
+     * @return the hash at which to resume, or 0 at the end
      */
     static long scan(CommandBatch batch, byte[] meta, long fromHash, long count, ElementVisitor visitor) {
         if (fromHash < 0 || fromHash >= HASHES) {

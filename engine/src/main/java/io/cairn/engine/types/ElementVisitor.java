@@ -1,12 +1,12 @@
 package io.cairn.engine.types;
 
 /**
- * Is shown elements of a set or a hash, one after another.
+ * Visits the elements of a set or a hash one at a time.
  *
  * <p><i>Confined to the calling thread.</i>
  */
 @FunctionalInterface
 public interface ElementVisitor {
-    /** The next element. */
+    /** Visits the next element. */
     void visit(Element element);
 }

@@ -5,10 +5,10 @@ import io.cairn.engine.rows.RowCursor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Goes over entries of a stream in the order of their ids, or against it.
+ * Iterates over a stream's entries in ascending or descending ID order.
  *
- * <p>{@link #next()} moves on, then {@link #id()} and {@link #words()} are of the entry that the cursor is on. Must be
- * closed. Entries behind the cursor may be deleted meanwhile.
+ * <p>{@link #next()} advances, and {@link #id()} and {@link #words()} describe the current entry. Entries that the
+ * cursor has passed may be deleted during the iteration. The cursor must be closed.
  *
  * <p><i>Confined to the calling thread.</i>
  */
@@ -22,7 +22,7 @@ public final class EntryCursor implements AutoCloseable {
         this.reverse = reverse;
     }
 
-    /** Moves to the next entry; false behind the last. */
+    /** Advances to the next entry and returns false after the last. */
     public boolean next() {
         RowCursor cursor = rows;
         if (cursor == null) {
@@ -48,7 +48,7 @@ public final class EntryCursor implements AutoCloseable {
         return StreamRows.id(on().key());
     }
 
-    /** The entry's fields and values in turn, to be read once. */
+    /** Returns a single-use reader of the entry's alternating fields and values. */
     public Packed words() {
         return new Packed(on().value(), 0);
     }
@@ -60,7 +60,7 @@ public final class EntryCursor implements AutoCloseable {
     private RowCursor on() {
         RowCursor cursor = rows;
         if (cursor == null) {
-            throw new IllegalStateException("cursor is on no entry");
+            throw new IllegalStateException("cursor is not on an entry");
         }
         return cursor;
     }

@@ -17,19 +17,20 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * When the fields of a hash in rows expire: two rows of SCORES for each field that does, under the hash's version.
+ * The field expiry times of a hash in rows. Each expiring field has two SCORES rows under the hash's version.
  *
  * <pre>
- *   SCORES key   := version(8) 00 hash(4) name       value := due(8)      in the order of the fields' own rows
- *   SCORES key   := version(8) 01 due(8) name        value empty; hash(4) if the name is a {@link LongMemberKey}; in the order of time
+ *   by field: key := version(8) 00 hash(4) name    value := expiry(8)
+ *   by time:  key := version(8) 01 expiry(8) name  value := empty, or hash(4) if the name is a stub
  * </pre>
  *
- * Integers are big endian, times Unix milliseconds. Fields without an expiry have none of this.
+ * <p>By-field rows are in the same order as the fields' own rows. For stubs, see {@link LongMemberKey}. Integers are
+ * big-endian and times are Unix milliseconds. A field without an expiry has neither row.
  *
  * <p><i>Immutable.</i>
  */
 final class FieldTimes {
-    /** The time of a field that does not expire. */
+    /** The expiry time of a field that does not expire. */
     static final long NEVER = MetaRow.NO_EXPIRY;
 
     private static final byte BY_FIELD = 0;
@@ -41,7 +42,7 @@ final class FieldTimes {
 
     private FieldTimes() {}
 
-    /** Key of the row that tells when a field expires. */
+    /** Returns the key of a field's by-field row. */
     static byte[] byField(long version, byte[] field) {
         return byField(version, MemberHash.of(field), LongMemberKey.name(field));
     }
@@ -55,7 +56,7 @@ final class FieldTimes {
                 .array();
     }
 
-    /** The key in ROWS of the field that a row by field is about; null for a row by time. */
+    /** Returns the ROWS key of the field that a by-field row refers to, or null for a by-time row. */
     static byte @Nullable [] rowOf(byte[] key) {
         return key[KIND_AT] != BY_FIELD
                 ? null
@@ -65,7 +66,7 @@ final class FieldTimes {
                         .array();
     }
 
-    /** Key of the row that stands for a field in the order of time. */
+    /** Returns the key of a field's by-time row. */
     static byte[] byTime(long version, long dueMillis, byte[] field) {
         byte[] name = LongMemberKey.name(field);
         return ByteBuffer.allocate(FIELD_AT + name.length)
@@ -76,7 +77,7 @@ final class FieldTimes {
                 .array();
     }
 
-    /** Value of the row that stands for a field in the order of time: what it takes to find the field's own row. */
+    /** Returns the value of a field's by-time row, which is what is needed to locate the field's own row. */
     static byte[] mark(byte[] field) {
         return LongMemberKey.isFor(field)
                 ? ByteBuffer.allocate(Integer.BYTES)
@@ -85,40 +86,40 @@ final class FieldTimes {
                 : ElementRows.NOTHING;
     }
 
-    /** Where the rows that are ordered as the fields begin. */
+    /** Returns the lower bound of the by-field rows. */
     static byte[] fieldsStart(long version) {
         return ByteBuffer.allocate(TIME_AT).putLong(version).put(BY_FIELD).array();
     }
 
-    /** Where the rows that are ordered by time begin, and those that are ordered as the fields end. */
+    /** Returns the lower bound of the by-time rows, which is also the upper bound of the by-field rows. */
     static byte[] timesStart(long version) {
         return ByteBuffer.allocate(TIME_AT).putLong(version).put(BY_TIME).array();
     }
 
-    /** The time in the key of a row that is ordered by time. */
+    /** Returns the time in the key of a by-time row. */
     static long timeOf(byte[] byTime) {
         return at(byTime, TIME_AT);
     }
 
-    /** A time as the value of a row, or as what stands behind a packed field's value. */
+    /** Encodes a time as a row value, or as the entry that follows a packed field's value. */
     static byte[] bytes(long dueMillis) {
         byte[] bytes = new byte[Long.BYTES];
         LONG.set(bytes, 0, dueMillis);
         return bytes;
     }
 
-    /** The time in an array from an index on. */
+    /** Decodes the time at an index of an array. */
     static long at(byte[] bytes, int index) {
         return (long) LONG.get(bytes, index);
     }
 
-    /** When a field expires. */
+    /** Returns a field's expiry time. */
     static long of(CommandBatch batch, long version, byte[] field) {
         byte[] value = batch.row(Family.SCORES, byField(version, field));
         return value == null ? NEVER : at(value, 0);
     }
 
-    /** Changes when a field expires. */
+    /** Changes a field's expiry time. */
     static void change(CommandBatch batch, long version, byte[] field, long beforeMillis, long afterMillis) {
         if (beforeMillis == afterMillis) {
             return;
@@ -134,7 +135,7 @@ final class FieldTimes {
         }
     }
 
-    /** When the first field expires. */
+    /** Returns the earliest expiry time of any field. */
     static long first(CommandBatch batch, long version) {
         try (RowCursor cursor = batch.cursor(Family.SCORES, timesStart(version), ElementRows.end(version))) {
             cursor.seekToFirst();
@@ -142,7 +143,7 @@ final class FieldTimes {
         }
     }
 
-    /** A row ordered by time, and the hash of its field. */
+    /** The key of a by-time row and the hash of its field. */
     record Due(byte[] byTime, int hash) {
         byte[] byField(long version) {
             return FieldTimes.byField(version, hash, name());
@@ -158,30 +159,30 @@ final class FieldTimes {
     }
 
     /**
-     * Rows ordered by time, the earliest first; a long field alone.
+     * A run of expired fields, earliest first. A long field is returned on its own.
      *
-     * @param next the key behind them, or null if there is none
+     * @param next the key of the next by-time row, or null if there is none
      */
-    record FirstKeyHint(List<Due> fields, byte @Nullable [] next) {}
+    record ExpiredFields(List<Due> fields, byte @Nullable [] next) {}
 
     /**
-     * Some fields that are due.
+     * Returns up to {@code max} expired fields.
      *
-     * @param from where to look from: no row ordered by time stands before it
+     * @param from the key at which to start; no by-time row may precede it
      */
-    static FirstKeyHint due(CommandBatch batch, long version, byte[] from, long nowMillis, int most) {
+    static ExpiredFields due(CommandBatch batch, long version, byte[] from, long nowMillis, int max) {
         List<Due> fields = new ArrayList<>();
         try (RowCursor cursor = batch.cursor(Family.SCORES, from, ElementRows.end(version))) {
             for (cursor.seekToFirst(); cursor.valid(); cursor.next()) {
                 byte[] key = cursor.key();
-                if (fields.size() == most || timeOf(key) > nowMillis || isStub(key) && !fields.isEmpty()) {
-                    return new FirstKeyHint(fields, key);
+                if (fields.size() == max || timeOf(key) > nowMillis || isStub(key) && !fields.isEmpty()) {
+                    return new ExpiredFields(fields, key);
                 }
                 fields.add(new Due(
                         key, isStub(key) ? ByteBuffer.wrap(cursor.value()).getInt() : hashOf(key)));
             }
         }
-        return new FirstKeyHint(fields, null);
+        return new ExpiredFields(fields, null);
     }
 
     private static boolean isStub(byte[] byTime) {
@@ -192,7 +193,7 @@ final class FieldTimes {
         return MemberHash.of(byTime, FIELD_AT, byTime.length);
     }
 
-    /** The field that is due; if it is long, its own row is read. */
+    /** Returns the name of an expired field. For a long field this reads its own row. */
     static byte[] fieldOf(CommandBatch batch, long version, Due due) {
         if (!isStub(due.byTime)) {
             return due.name();
@@ -200,12 +201,12 @@ final class FieldTimes {
         byte[] rowKey = due.rowKey(version);
         byte[] value = batch.row(Family.ROWS, rowKey);
         if (value == null) {
-            throw new StorageException("a field that expires is not in its hash");
+            throw new StorageException("an expiring field is missing from its hash");
         }
         return LongMemberKey.member(rowKey, ElementRows.MEMBER_START, value);
     }
 
-    /** Number of fields that are due. */
+    /** Counts the expired fields. */
     static long countDue(CommandBatch batch, long version, long nowMillis) {
         long count = 0;
         try (RowCursor cursor =
@@ -217,7 +218,7 @@ final class FieldTimes {
         return count;
     }
 
-    /** Whether of the fields that expire all are due. */
+    /** Returns whether every field that has an expiry has expired. */
     static boolean isLastDue(CommandBatch batch, long version, long nowMillis) {
         try (RowCursor cursor = batch.cursor(Family.SCORES, timesStart(version), ElementRows.end(version))) {
             cursor.seekToLast();
@@ -225,7 +226,7 @@ final class FieldTimes {
         }
     }
 
-    /** The names of all fields that are due. */
+    /** Returns the names of all expired fields. */
     static Set<ByteBuffer> allDue(CommandBatch batch, long version, long nowMillis) {
         Set<ByteBuffer> due = new HashSet<>();
         try (RowCursor cursor =
@@ -238,7 +239,7 @@ final class FieldTimes {
         return due;
     }
 
-    /** Whether a row that tells when a field expires is about the field whose own row has the key. */
+    /** Returns whether a by-field key and a ROWS key refer to the same field. */
     static boolean isOf(byte[] byFieldKey, byte[] rowKey) {
         return Arrays.equals(byFieldKey, KIND_AT + 1, byFieldKey.length, rowKey, KIND_AT, rowKey.length);
     }

@@ -9,10 +9,10 @@ import io.cairn.engine.rows.Family;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A hash while a command changes it: changes are collected and {@link #store()} makes them part of the batch.
+ * A hash that a command is modifying. Changes accumulate until {@link #store()} adds them to the batch.
  *
- * <p>A hash that passes a threshold changes its encoding and moves to rows on the spot. Fields that have expired are
- * there like others until they are removed.
+ * <p>A hash that exceeds a threshold changes its encoding and moves to rows immediately. Expired fields remain visible
+ * here until they are removed.
  *
  * <p><i>Confined to the batch's thread.</i>
  */
@@ -52,23 +52,23 @@ public final class HashEdit {
         }
     }
 
-    /** Whether packed fields have times behind them. */
+    /** Returns whether each packed field is followed by an expiry time. */
     private boolean isTimed() {
         return encoding == Encoding.LISTPACKEX;
     }
 
-    /** Whether fields in rows may have times. */
+    /** Returns whether fields in rows may have expiry times. */
     private boolean hasTimes() {
         return firstMillis != NEVER || timesChanged;
     }
 
-    /** Number of fields as changed. */
+    /** Returns the number of fields, including the changes so far. */
     public long count() {
         PackedEdit small = packed;
         return small == null ? count : small.count();
     }
 
-    /** The value of a field as changed, or null. */
+    /** Returns the current value of a field, or null. */
     public byte @Nullable [] get(byte[] field) {
         PackedEdit small = packed;
         if (small == null) {
@@ -80,12 +80,12 @@ public final class HashEdit {
         return at < 0 ? null : small.copy(small.valueOf(at));
     }
 
-    /** Sets a field, which expires no more; true if it is new. */
+    /** Sets a field and clears its expiry. Returns true if the field is new. */
     public boolean put(byte[] field, byte[] value) {
         return put(field, value, false);
     }
 
-    /** Sets a field, which expires when it would have; true if it is new. */
+    /** Sets a field and keeps its expiry. Returns true if the field is new. */
     public boolean putKeepingExpiry(byte[] field, byte[] value) {
         return put(field, value, true);
     }
@@ -120,7 +120,7 @@ public final class HashEdit {
         return at < 0;
     }
 
-    /** Past a threshold of {@link Limits}. */
+    /** Converts to the hashtable encoding after a threshold of {@link Limits} is exceeded. */
     private void outgrow() {
         if (encoding != Encoding.HASHTABLE) {
             moveToRows();
@@ -142,7 +142,7 @@ public final class HashEdit {
         return isNew;
     }
 
-    /** Removes a field; false if it was not there. */
+    /** Removes a field and returns whether it existed. */
     public boolean remove(byte[] field) {
         PackedEdit small = packed;
         if (small != null) {
@@ -165,10 +165,10 @@ public final class HashEdit {
         return true;
     }
 
-    // ---- fields that expire
+    // ---- field expiry
 
-    /** Removes the fields at the front of those of a hash in rows that expire, without a look at their rows. */
-    void remove(FieldTimes.FirstKeyHint due) {
+    /** Removes the earliest expiring fields of a hash in rows without reading their rows. */
+    void remove(FieldTimes.ExpiredFields due) {
         for (FieldTimes.Due field : due.fields()) {
             batch.deleteRow(Family.SCORES, field.byTime());
             batch.deleteRow(Family.SCORES, field.byField(version));
@@ -181,7 +181,7 @@ public final class HashEdit {
         modified = true;
     }
 
-    /** When a field that the hash has expires, Unix milliseconds, or {@link #NEVER}. */
+    /** Returns the expiry time of an existing field in Unix milliseconds, or {@link #NEVER}. */
     public long expiry(byte[] field) {
         PackedEdit small = packed;
         if (small == null) {
@@ -195,7 +195,7 @@ public final class HashEdit {
         return time.length == 0 ? NEVER : FieldTimes.at(time, 0);
     }
 
-    /** Changes when a field that the hash has expires. */
+    /** Sets the expiry time of an existing field. */
     public void expiry(byte[] field, long dueMillis) {
         long before = expiry(field);
         if (before == dueMillis) {
@@ -228,8 +228,8 @@ public final class HashEdit {
     }
 
     /**
-     * Removes a field if it has expired. With its last field goes the hash: what is put then is in a new one, without an
-     * expiry.
+     * Removes a field if it has expired. Removing the last field deletes the hash, so later puts go into a new hash
+     * without a TTL.
      */
     public boolean removeIfDue(byte[] field, long nowMillis) {
         if (firstMillis == NEVER || firstMillis > nowMillis) {
@@ -272,7 +272,7 @@ public final class HashEdit {
         metaChanged = true;
     }
 
-    /** Makes the changes part of the batch; an empty hash deletes its key. Nothing if there were none. */
+    /** Adds the changes, if any, to the batch. An empty hash deletes its key. */
     public void store() {
         if (!modified) {
             return;

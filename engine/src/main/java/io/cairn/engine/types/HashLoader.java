@@ -82,7 +82,7 @@ final class HashLoader implements CollectionLoader {
         }
     }
 
-    /** Past a threshold of {@link Limits}. */
+    /** Converts to the hashtable encoding after a threshold of {@link Limits} is exceeded. */
     private void outgrow() {
         PackedEdit small = packed;
         if (small != null) {
@@ -107,7 +107,7 @@ final class HashLoader implements CollectionLoader {
     @Override
     public byte[] row() {
         if (count == 0) {
-            throw new IllegalStateException("a hash without fields is no hash");
+            throw new IllegalStateException("a hash must have at least one field");
         }
         PackedEdit small = packed;
         if (small != null) {

@@ -20,16 +20,17 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Hashes: packed in their meta row up to {@link ElementRows#PACKED_BYTES_MAX} bytes, one row a field past them.
+ * Operations on hashes. A hash is packed into its meta row up to {@link ElementRows#PACKED_BYTES_MAX} bytes, and has
+ * one row per field beyond that.
  *
- * <p>The encoding follows the thresholds of {@link Limits} alone: {@code listpack} (packed, or in rows for its bytes) up
- * to them, {@code hashtable} (in rows) past them. Neither ever goes back. Packed fields keep the order in which they were
- * added. Reads take the meta row that {@link CommandBatch#read} gave; changes
+ * <p>The reported encoding depends only on the thresholds of {@link Limits}: {@code listpack} up to them (packed, or in
+ * rows because of its size) and {@code hashtable} (always in rows) beyond them. Neither conversion is ever reversed.
+ * Packed fields keep their insertion order. Reads take the meta row returned by {@link CommandBatch#read}, and changes
  * go through a {@link HashEdit}.
  *
- * <p>A hash of which fields expire says in its meta row when the first does ({@link MetaRow#fieldsExpireAtMillis}): up to
- * then it is read as any other. The times stand behind packed fields ({@link PackedFields}), or in rows of their own
- * ({@link FieldTimes}). Reads do not see what has expired; only a primary deletes it.
+ * <p>A hash with expiring fields stores the earliest expiry in its meta row ({@link MetaRow#fieldsExpireAtMillis}), and
+ * until that time it is read like any other. The expiry times follow the packed fields ({@link PackedFields}) or have
+ * their own rows ({@link FieldTimes}). Reads do not see expired fields, and only a primary deletes them.
  *
  * <p><i>Immutable.</i>
  */
@@ -38,12 +39,12 @@ public final class Hashes {
 
     private Hashes() {}
 
-    /** Number of fields, those that have expired and are not deleted yet included. */
+    /** Returns the number of fields, including expired ones that are not yet deleted. */
     public static long count(byte[] row) {
         return MetaRow.inRows(row) ? ElementRows.count(row) : new Packed(row, MetaRow.payloadStart(row)).count();
     }
 
-    /** Whether fields have expired that are not deleted yet: reads do not see them. */
+    /** Returns whether the hash has expired fields that are not yet deleted and must be hidden from reads. */
     static boolean hides(CommandBatch batch, byte[] row) {
         long first = MetaRow.fieldsExpireAtMillis(row);
         return first != MetaRow.NO_EXPIRY && first <= batch.expiryClockMillis();
@@ -80,7 +81,7 @@ public final class Hashes {
         return dueMillis != FieldTimes.NEVER && dueMillis <= batch.nowMillis();
     }
 
-    /** When a field that the hash has expires, Unix milliseconds, or {@link HashEdit#NEVER}. */
+    /** Returns the expiry time of an existing field in Unix milliseconds, or {@link HashEdit#NEVER}. */
     public static long expiry(CommandBatch batch, byte[] row, byte[] field) {
         if (MetaRow.fieldsExpireAtMillis(row) == MetaRow.NO_EXPIRY) {
             return FieldTimes.NEVER;
@@ -90,7 +91,7 @@ public final class Hashes {
                 : new HashEdit(batch, 0, field, row).expiry(field);
     }
 
-    /** A cursor over all fields. */
+    /** A cursor over all unexpired fields. */
     public static ElementCursor cursor(CommandBatch batch, byte[] row) {
         if (MetaRow.inRows(row)) {
             ElementCursor all = ElementCursor.rows(batch, row);
@@ -102,7 +103,7 @@ public final class Hashes {
         return ElementCursor.timed(row, batch.expiryClockMillis());
     }
 
-    /** A cursor over all fields, those that have expired too. */
+    /** A cursor over all fields, including expired ones. */
     public static ElementCursor cursorOverAll(CommandBatch batch, byte[] row) {
         if (MetaRow.inRows(row)) {
             return ElementCursor.rows(batch, row);
@@ -114,7 +115,7 @@ public final class Hashes {
         return FieldTimes.allDue(batch, MetaRow.version(row), batch.nowMillis());
     }
 
-    /** Number of fields that reads see; goes over all of them if some have expired. */
+    /** Returns the number of fields visible to reads. This requires a scan if some have expired. */
     static long visible(CommandBatch batch, byte[] row) {
         if (!hides(batch, row)) {
             return count(row);
@@ -132,10 +133,10 @@ public final class Hashes {
     }
 
     /**
-     * Visits at least {@code count} fields, a packed hash whole.
+     * Visits at least {@code count} fields, or all fields of a packed hash.
      *
-     * @param cursor 0, or what the last call returned
-     * @return where to go on, 0 at the end
+     * @param cursor 0, or the result of the previous call
+     * @return the cursor at which to resume, or 0 at the end
      */
     public static long scan(CommandBatch batch, byte[] row, long cursor, long count, ElementVisitor visitor) {
         if (MetaRow.inRows(row)) {
@@ -155,7 +156,7 @@ public final class Hashes {
         return 0;
     }
 
-    /** Whether all fields of a hash in rows are due. */
+    /** Returns whether all fields of a hash in rows have expired. */
     public static boolean areAllDue(CommandBatch batch, byte[] row, long nowMillis) {
         long version = MetaRow.version(row);
         return FieldTimes.isLastDue(batch, version, nowMillis)
@@ -163,30 +164,30 @@ public final class Hashes {
     }
 
     /**
-     * Fields that were removed because they were due.
+     * The expired fields that one call removed.
      *
-     * @param upTo where the next ones are looked for; null if that is the start
+     * @param upTo the position at which the next call resumes, or null for the start
      */
     public record Removed(List<byte[]> fields, byte @Nullable [] upTo) {}
 
     /**
-     * Removes fields that are due, some at a time; those that are left are then due later, or it is called again.
+     * Removes up to {@code max} expired fields. Call it again if more have expired.
      *
-     * @param from {@code upTo} of the call before, or null: what was deleted before need not be passed over again
+     * @param from {@code upTo} of the previous call, or null; avoids scanning over the rows already deleted
      */
     public static Removed removeDue(
-            CommandBatch batch, int db, byte[] key, byte[] row, long nowMillis, int most, byte @Nullable [] from) {
+            CommandBatch batch, int db, byte[] key, byte[] row, long nowMillis, int max, byte @Nullable [] from) {
         HashEdit hash = edit(batch, db, key, row);
         if (!MetaRow.inRows(row)) {
-            List<byte[]> fields = packedDue(row, nowMillis, most);
+            List<byte[]> fields = packedDue(row, nowMillis, max);
             fields.forEach(hash::remove);
             hash.store();
             return new Removed(fields, null);
         }
         long version = MetaRow.version(row);
-        boolean goesOn = from != null && FieldTimes.timeOf(from) <= MetaRow.fieldsExpireAtMillis(row);
-        byte[] start = from != null && goesOn ? from : FieldTimes.timesStart(version);
-        FieldTimes.FirstKeyHint due = FieldTimes.due(batch, version, start, nowMillis, most);
+        boolean resumes = from != null && FieldTimes.timeOf(from) <= MetaRow.fieldsExpireAtMillis(row);
+        byte[] start = from != null && resumes ? from : FieldTimes.timesStart(version);
+        FieldTimes.ExpiredFields due = FieldTimes.due(batch, version, start, nowMillis, max);
         List<byte[]> fields = due.fields().stream()
                 .map(field -> FieldTimes.fieldOf(batch, version, field))
                 .toList();
@@ -195,10 +196,10 @@ public final class Hashes {
         return new Removed(fields, due.next());
     }
 
-    private static List<byte[]> packedDue(byte[] row, long nowMillis, int most) {
+    private static List<byte[]> packedDue(byte[] row, long nowMillis, int max) {
         List<byte[]> due = new ArrayList<>();
         Packed packed = new Packed(row, MetaRow.payloadStart(row));
-        while (PackedFields.is(row) && packed.next() && due.size() < most) {
+        while (PackedFields.is(row) && packed.next() && due.size() < max) {
             byte[] field = packed.copy();
             packed.next();
             packed.next();
@@ -210,12 +211,12 @@ public final class Hashes {
         return due;
     }
 
-    /** Starts to change the hash whose meta row {@link CommandBatch#write} gave, null for one that is not there yet. */
+    /** Starts modifying a hash, given the meta row from {@link CommandBatch#write} or null for a new hash. */
     public static HashEdit edit(CommandBatch batch, int db, byte[] key, byte @Nullable [] row) {
         return new HashEdit(batch, db, key, row);
     }
 
-    /** Sends a stored hash to the sink, fields that have expired too. */
+    /** Sends a stored hash to the sink, including its expired fields. */
     public static void drain(int db, byte[] key, byte[] row, RowView view, EntrySink sink) throws IOException {
         long first = MetaRow.fieldsExpireAtMillis(row);
         if (first != MetaRow.NO_EXPIRY) {
@@ -261,7 +262,7 @@ public final class Hashes {
         }
     }
 
-    /** Goes over fields and times side by side: both are in the order of the fields' hashes. */
+    /** Merges the field rows with the expiry rows, which are both in hash order. */
     private static void drainTimed(byte[] row, RowView view, EntrySink sink) throws IOException {
         long version = MetaRow.version(row);
         try (RowCursor rows = rows(row, view);
@@ -284,10 +285,10 @@ public final class Hashes {
     }
 
     /**
-     * A loader of one hash.
+     * Returns a bulk loader for one hash.
      *
-     * @param count number of fields to come, which decides on the encoding as if Redis loaded them
-     * @param versions gives versions for collections in rows
+     * @param count the number of fields, which determines the encoding as it would when Redis loads them
+     * @param versions allocates versions for collections in rows
      */
     public static CollectionLoader loader(
             long count, long expireAtMillis, Limits limits, RowBatch rowBatch, LongSupplier versions) {

@@ -5,21 +5,21 @@ import io.cairn.engine.keyspace.Encoding;
 import io.cairn.engine.keyspace.MetaRow;
 
 /**
- * The layout of small sets of integers inside a meta row.
+ * The layout of small integer sets inside a meta row.
  *
  * <pre>
  *   integers := width value*       width: 1 byte, 2, 4 or 8
  *   value    := big-endian two's complement integer of width bytes; ascending, each once
  * </pre>
  *
- * The width is the least that all values fit.
+ * <p>The width is the smallest that fits all values.
  *
  * <p><i>Immutable.</i>
  */
 final class Integers {
     private Integers() {}
 
-    /** The meta row of the first {@code count} of {@code values}, ascending. */
+    /** Returns the meta row for the first {@code count} of {@code values}, which must be ascending. */
     static byte[] row(long expireAtMillis, long[] values, int count) {
         int width = count == 0 ? 2 : Math.max(width(values[0]), width(values[count - 1]));
         byte[] row = MetaRow.allocate(ValueType.SET, Encoding.INTSET, false, expireAtMillis, 1 + width * count);
@@ -43,7 +43,7 @@ final class Integers {
         return (row.length - start - 1) / row[start];
     }
 
-    /** The value at {@code index}, counted from the least. */
+    /** Returns the value at {@code index}, counting from the smallest. */
     static long at(byte[] row, int index) {
         int start = MetaRow.payloadStart(row);
         int width = row[start];
@@ -55,7 +55,7 @@ final class Integers {
         return value;
     }
 
-    /** Whether the value is there. */
+    /** Returns whether the set contains the value. */
     static boolean contains(byte[] row, long value) {
         int low = 0;
         int high = count(row) - 1;
@@ -74,7 +74,7 @@ final class Integers {
         return false;
     }
 
-    /** All values, ascending, in an array with {@code room} to spare. */
+    /** Returns all values in ascending order, in an array with {@code room} spare elements. */
     static long[] values(byte[] row, int room) {
         int count = count(row);
         long[] values = new long[count + room];

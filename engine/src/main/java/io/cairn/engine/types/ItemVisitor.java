@@ -1,7 +1,7 @@
 package io.cairn.engine.types;
 
 /**
- * Is shown the items of a list, one after another, as slices of arrays that nobody changes.
+ * Visits the items of a list one at a time, as slices of arrays that are never modified.
  *
  * <p><i>Confined to the calling thread.</i>
  */

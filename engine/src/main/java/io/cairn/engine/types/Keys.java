@@ -10,10 +10,10 @@ import io.cairn.engine.rows.RowCursor;
 import java.nio.ByteBuffer;
 
 /**
- * Operations on keys that are the same for every type of value.
+ * Key operations that are the same for every value type.
  *
- * <p>They rely on one rule of layouts: what a value keeps outside its meta row stands in ROWS and SCORES under keys that
- * begin with its version, and nothing else refers to that version than the first eight bytes of the meta payload.
+ * <p>They rely on one layout rule: everything that a value stores outside its meta row is in ROWS and SCORES under keys
+ * that start with its version, and only the first eight bytes of the meta payload refer to that version.
  *
  * <p><i>Immutable.</i>
  */
@@ -22,7 +22,7 @@ public final class Keys {
 
     private Keys() {}
 
-    /** The meta row of a copy of the value behind {@code row}; rows of its own are copied under a new version. */
+    /** Copies a value and returns the copy's meta row. Element rows are copied under a new version. */
     public static byte[] copy(CommandBatch batch, byte[] row) {
         if (!MetaRow.inRows(row)) {
             return row.clone();
@@ -42,7 +42,7 @@ public final class Keys {
         }
     }
 
-    /** About how many rows a copy has, as far as {@link NewRows} cares; one of many bytes takes the heap of several. */
+    /** Estimates the rows of a copy, up to the threshold of {@link NewRows}. A large row counts as several. */
     private static long countRows(CommandBatch batch, long version) {
         long count = 0;
         for (Family family : new Family[] {Family.ROWS, Family.SCORES}) {
@@ -57,8 +57,8 @@ public final class Keys {
 
     private static void copyRows(CommandBatch batch, Family family, long from, NewRows rows, long to) {
         try (RowCursor cursor = cursor(batch, family, from)) {
-            // Rows that the batch keeps itself come behind this range, since versions only grow: the cursor never meets
-            // them.
+            // Versions only increase, so the copies that the batch buffers sort after this range and the cursor never
+            // reaches them.
             long copies = 0;
             for (cursor.seekToFirst(); cursor.valid(); cursor.next()) {
                 batch.wants().expectRows(++copies);

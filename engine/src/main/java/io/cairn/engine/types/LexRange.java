@@ -3,12 +3,12 @@ package io.cairn.engine.types;
 import java.util.Arrays;
 
 /**
- * Members between two bounds in byte order; made for sorted sets whose members all have the same score.
+ * A range of members in byte order, intended for sorted sets whose members all have the same score.
  *
  * <p><i>Immutable.</i>
  */
 public record LexRange(Bound min, Bound max) {
-    /** How a bound cuts. */
+    /** The kind of a bound. */
     public enum Kind {
         /** Before all members. */
         LOWEST,
@@ -16,7 +16,7 @@ public record LexRange(Bound min, Bound max) {
         INCLUSIVE,
         /** The bound does not belong to the range. */
         EXCLUSIVE,
-        /** Behind all members. */
+        /** After all members. */
         HIGHEST
     }
 
@@ -27,7 +27,7 @@ public record LexRange(Bound min, Bound max) {
      */
     public record Bound(Kind kind, byte[] bytes) {}
 
-    /** Whether no member can lie in it. */
+    /** Returns whether no member can be in the range. */
     public boolean isEmpty() {
         if (min.kind == Kind.HIGHEST || max.kind == Kind.LOWEST) {
             return true;

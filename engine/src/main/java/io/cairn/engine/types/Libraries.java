@@ -18,14 +18,14 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The libraries of functions of a keyspace: a row of SYSTEM each, beside all databases.
+ * Stores a keyspace's function libraries, one SYSTEM row each, independently of the databases.
  *
  * <pre>
  *   SYSTEM key   := 'F' name
  *   SYSTEM value := format(1) = 1, code
  * </pre>
  *
- * They are changed in exclusive batches alone.
+ * <p>They are modified only in exclusive batches.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -47,7 +47,7 @@ public final class Libraries {
 
     private static FunctionLibrary library(byte[] row) {
         if (row.length == 0 || row[0] != FORMAT) {
-            throw new StorageException("a library of functions is stored in an unknown format");
+            throw new StorageException("a function library is stored in an unknown format");
         }
         return FunctionLibrary.of(Arrays.copyOfRange(row, 1, row.length));
     }
@@ -58,7 +58,7 @@ public final class Libraries {
         return row == null ? null : library(row);
     }
 
-    /** All libraries, by name. */
+    /** Returns all libraries, ordered by name. */
     public static List<FunctionLibrary> all(CommandBatch batch) {
         try (RowCursor cursor = batch.cursor(Family.SYSTEM, FROM, TO)) {
             return all(cursor);
@@ -73,7 +73,7 @@ public final class Libraries {
         return all;
     }
 
-    /** Stores a library, in the place of one of the same name. */
+    /** Stores a library, replacing any of the same name. */
     public static void put(CommandBatch batch, FunctionLibrary library) {
         batch.putRow(Family.SYSTEM, key(library.name()), row(library.code()));
     }

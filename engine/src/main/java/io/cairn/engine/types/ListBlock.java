@@ -4,23 +4,26 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A row of a list: the items of 32 positions, or those of them that the list has or once had.
+ * One row of a list, covering 32 consecutive positions. It holds those that are or once were part of the list.
  *
  * <pre>
- *   block := first slot*       first: 1 byte, number of the slot that the first item is in, 0 to 31
- *   slot  := length item       length: varint, bytes of the item and 1
- *          | 00                the item stands in a row of its own
+ *   block := first slot*       first: 1 byte, the slot number of the first item, 0 to 31
+ *   slot  := length item       length: varint, the item's length plus 1
+ *
+ *
+ * <p>00                the item is stored in its own row
  * </pre>
  *
- * Slots outside of the list, as a pop leaves them, mean nothing. A reader is a cursor over bytes that stay as they are.
+ * <p>Slots outside the list's range, which pops leave behind, are ignored. An instance is a cursor over bytes that are
+ * never modified.
  *
  * <p><i>Confined to the calling thread.</i>
  */
 final class ListBlock {
-    /** Positions of a block. */
+    /** The number of positions per block. */
     static final int SLOTS = 32;
 
-    /** Longest item within a block: a push copies the block, and it must fit the cache of rows. */
+    /** The longest item stored inline. A push copies the block, and the block must fit in the row cache. */
     static final int INLINE_MAX = 256;
 
     private static final int SHIFT = 5;
@@ -31,7 +34,7 @@ final class ListBlock {
     private int start;
     private int end;
 
-    /** A reader in front of the first slot. */
+    /** Creates a reader positioned before the first slot. */
     ListBlock(byte[] bytes) {
         this.bytes = bytes;
         this.slot = bytes[0] - 1;
@@ -57,11 +60,11 @@ final class ListBlock {
     }
 
     /**
-     * The block with an item in a slot that is outside of the list so far, and those on the list's side of it.
+     * Returns a block with {@code item} in a slot just outside the list, plus the slots on the list's side of it.
      *
-     * @param block null for a new one
-     * @param isFirst whether the slots behind it stay; else those in front of it do
-     * @param item null if it stands in a row of its own
+     * @param block the existing block, or null for a new one
+     * @param isFirst whether the slots after the item are kept rather than those before it
+     * @param item null if the item is stored in its own row
      */
     static byte[] pushed(byte @Nullable [] block, boolean isFirst, int slot, byte @Nullable [] item) {
         int from = 0;
@@ -94,7 +97,7 @@ final class ListBlock {
         return next;
     }
 
-    /** Moves to a slot behind the current one; false if the block does not have it. */
+    /** Advances to a later slot and returns false if the block does not contain it. */
     boolean seek(int wanted) {
         while (slot < wanted) {
             if (at >= bytes.length) {
@@ -116,7 +119,7 @@ final class ListBlock {
         return slot == wanted;
     }
 
-    /** Whether the slot's item stands in a row of its own. */
+    /** Returns whether the current item is stored in its own row. */
     boolean isOutside() {
         return end < start;
     }
@@ -141,7 +144,7 @@ final class ListBlock {
         return Arrays.equals(bytes, start, end, item, 0, item.length);
     }
 
-    /** Makes a block, slot by slot without gaps. */
+    /** Builds a block from consecutive slots. */
     static final class Writer {
         private byte[] into;
         private int size;
@@ -152,7 +155,7 @@ final class ListBlock {
             size = 1;
         }
 
-        /** Bytes that an item of a block takes at most. */
+        /** Returns the maximum encoded size of an inline item. */
         static int bytes(byte[] item) {
             return item.length + 2;
         }

@@ -9,14 +9,15 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The blocks of a range of a list's positions, in order from either side.
+ * Iterates in either direction over the blocks that cover a range of list positions.
  *
- * <p>The first ones are read one by one, since a cursor costs as much as a dozen of them; a longer read gets a cursor.
+ * <p>The first blocks are read with point lookups, since opening a cursor costs as much as a dozen of them. Longer
+ * reads switch to a cursor.
  *
  * <p><i>Confined to the calling thread.</i>
  */
 final class ListBlocks implements AutoCloseable {
-    /** Bytes of a block's key; those of items in rows of their own are longer. */
+    /** The length of a block's key. Keys of items in their own rows are longer. */
     static final int KEY_BYTES = 16;
 
     private static final int SINGLE_READS = 16;
@@ -31,7 +32,7 @@ final class ListBlocks implements AutoCloseable {
     private byte @Nullable [] block;
     private @Nullable RowCursor cursor;
 
-    /** The blocks that hold the positions {@code from} to {@code to}, both inclusive; none if crossed. */
+    /** Covers the positions {@code from} to {@code to} inclusive, or nothing if {@code from > to}. */
     ListBlocks(RowView view, long version, long from, long to, boolean backward) {
         this.view = view;
         this.version = version;
@@ -41,7 +42,7 @@ final class ListBlocks implements AutoCloseable {
         this.number = backward ? ListBlock.number(to) + 1 : ListBlock.number(from) - 1;
     }
 
-    /** Moves to the next block; false behind the last. */
+    /** Advances to the next block and returns false after the last. */
     boolean next() {
         long following = backward ? number - 1 : number + 1;
         if (from > to || following < ListBlock.number(from) || following > ListBlock.number(to)) {
@@ -70,7 +71,7 @@ final class ListBlocks implements AutoCloseable {
         }
     }
 
-    /** The reader of a range may go on behind it. */
+    /** Gives a read-ahead hint without an upper bound, since the caller may continue past the range. */
     private void reading(byte[] key, boolean missed) {
         view.reading(Family.ROWS, key, ListRows.key(version, backward ? Long.MIN_VALUE : Long.MAX_VALUE), missed);
     }

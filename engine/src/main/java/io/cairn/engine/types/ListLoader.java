@@ -12,7 +12,7 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Builds a list in bulk: holds items back while they fit a meta row, then sends all of them to rows.
+ * Builds a list in bulk. Items are buffered while they fit in a meta row, and all move to rows once they do not.
  *
  * <p><i>Confined to the loading thread.</i>
  */

@@ -20,10 +20,10 @@ import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A list whose items stand in rows, 32 positions a row (see {@link Lists} for the layout): reads and changes rows at once,
- * {@link #row()} gives the meta row that goes with them.
+ * A list stored in rows of 32 positions each (see {@link Lists} for the layout). Operations read and change the rows
+ * immediately, and {@link #row()} returns the matching meta row.
  *
- * <p>Taking an item from an end leaves its block as it is, until it was the block's last.
+ * <p>A pop leaves its block unchanged until the block's last item is removed.
  *
  * <p><i>Confined to the batch's thread.</i>
  */
@@ -83,7 +83,7 @@ final class ListRows {
                 .array();
     }
 
-    /** Key of an item that stands in a row of its own: right behind its block's. */
+    /** Returns the key of an item stored in its own row, which sorts directly after its block. */
     static byte[] outsideKey(long version, long position) {
         return ByteBuffer.allocate(ListBlocks.KEY_BYTES + 1)
                 .putLong(version)
@@ -143,8 +143,8 @@ final class ListRows {
     }
 
     /**
-     * Says where pops are, once a block, and when a block is not in memory: others follow, and had better be there. The one
-     * pop that comes to a block first is often followed by others that empty it in the same batch.
+     * Pops an item and gives a read-ahead hint once per block and on a cache miss, because more pops usually follow.
+     * The first pop to reach a block is often followed by others that empty it in the same batch.
      */
     private byte[] takeInOrder(long position, boolean atHead) {
         boolean isFirst = ListBlock.slot(atHead ? position : position + 1) == 0;
@@ -204,7 +204,7 @@ final class ListRows {
         write(head + index, List.of(item), head, count);
     }
 
-    /** Shows what one row has of the items between two positions, which are the list's. */
+    /** Visits the items in one row whose positions are in {@code [from, to)}, which must lie within the list. */
     void visitRow(byte[] key, long from, long to, BiConsumer<Long, byte[]> visitor) {
         long number = ByteBuffer.wrap(key).getLong(Long.BYTES) ^ Long.MIN_VALUE;
         long start = ListBlock.position(number);
@@ -231,13 +231,13 @@ final class ListRows {
             while (blocks.next()) {
                 ListBlock block = blocks.block();
                 for (long position = blocks.first(); position <= blocks.last(); position++) {
-                    show(block, position, visitor);
+                    visitItem(block, position, visitor);
                 }
             }
         }
     }
 
-    private void show(ListBlock block, long position, ItemVisitor visitor) {
+    private void visitItem(ListBlock block, long position, ItemVisitor visitor) {
         at(block, position);
         if (block.isOutside()) {
             byte[] item = outside(batch.row(Family.ROWS, outsideKey(version, position)), version, position);
@@ -258,7 +258,10 @@ final class ListRows {
         count = to - from + 1;
     }
 
-    /** Deletes what belongs to positions that the list loses, but blocks only where it keeps no position of them. */
+    /**
+     * Deletes the rows of positions that are removed from the list. A block is deleted only if none of its positions
+     * remain.
+     */
     private void drop(long from, long to, long keptFrom, long keptTo) {
         if (from > to) {
             return;
@@ -321,7 +324,7 @@ final class ListRows {
         }
     }
 
-    /** Tells for index after index whether it is among those to leave out. */
+    /** Reports for each successive index whether its item is kept. */
     private static final class Gaps {
         private final long[] indices;
         private long index;
@@ -342,9 +345,10 @@ final class ListRows {
     }
 
     /**
-     * Puts items at consecutive positions, and takes the new extent.
+     * Writes items at consecutive positions and sets the list's new extent.
      *
-     * @param start position of the first of them; they lie within the new extent, which they touch or overlap the old one in
+     * @param start the position of the first item; the items must lie within the new extent and adjoin or overlap the
+     *     old one
      */
     private void write(long start, List<byte[]> items, long newHead, long newCount) {
         long oldHead = head;
@@ -376,7 +380,9 @@ final class ListRows {
         }
     }
 
-    /** A block that the list reaches only now is new: one that it left was deleted. */
+    /**
+     * A block that the list has just grown into is always new, because blocks are deleted when the list leaves them.
+     */
     private void put(long number, boolean isNew, byte[] block) {
         if (isNew) {
             batch.putNewRow(Family.ROWS, key(version, number), block);

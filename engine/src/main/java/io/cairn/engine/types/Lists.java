@@ -17,22 +17,24 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lists: packed in the meta row while they are small, then in blocks, a row for 32 positions.
+ * Operations on lists. A small list is packed into its meta row, and a larger one is stored in blocks of 32 positions
+ * per row.
  *
  * <pre>
  *   packed  := {@link Packed}, items head first
  *   in rows := version head count               8 bytes each, big endian; head: position of the first item
  *   ROWS    := version block -> {@link ListBlock}
- *                                               block: 8 bytes, position / 32, sign bit flipped, so that bytes sort as numbers
+ *                                               block: 8 bytes, position / 32, sign bit flipped to sort numerically
  *            | version block slot -> item       an item that is too long for a block; slot: 1 byte
  * </pre>
  *
- * The items of a list in rows stand at the positions {@code head} to {@code head + count - 1}, without gaps. A new list
- * starts at position 0 and grows at both ends, so push, pop and access by index touch one or two rows each; an insertion or
- * a removal inside moves the shorter side. A list that has gone to rows stays there; an empty list is no key.
+ * <p>The items of a list in rows occupy the positions {@code head} to {@code head + count - 1} without gaps. A new list
+ * starts at position 0 and grows at both ends, so push, pop and access by index each touch one or two rows. An
+ * insertion or removal in the middle shifts the shorter side. A list never converts back from rows, and an empty list
+ * deletes its key.
  *
- * <p>Operations take the meta row as the batch gave it for reading or writing (of type LIST, see the caller) and indices
- * from 0; changes set the key's new row.
+ * <p>Operations take the meta row that the batch returned for reading or writing, and zero-based indices. The caller
+ * checks that the type is LIST. Modifying operations set the key's new meta row.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -46,7 +48,7 @@ public final class Lists {
         return MetaRow.inRows(row) ? ListRows.count(row) : PackedList.count(row);
     }
 
-    /** Position of the first item of a list in rows. An item keeps its position while others come and go at the ends. */
+    /** Returns the position of the first item of a list in rows. Pushes and pops do not change an item's position. */
     public static long head(byte[] row) {
         return ListRows.head(row);
     }
@@ -115,7 +117,7 @@ public final class Lists {
         }
     }
 
-    /** Shows the items from index {@code from} to {@code to}, both inclusive and within the list. */
+    /** Visits the items from index {@code from} to {@code to}, both inclusive and within the list. */
     public static void visit(CommandBatch batch, byte[] row, long from, long to, ItemVisitor visitor) {
         if (MetaRow.inRows(row)) {
             new ListRows(batch, row).visit(from, to, visitor);
@@ -124,7 +126,7 @@ public final class Lists {
         }
     }
 
-    /** Shows the items that stand in one row of a list in rows, with their positions: those at {@code from} or behind it, and before {@code to}. */
+    /** Visits the items in one row of a list in rows whose positions are in {@code [from, to)}. */
     public static void visitRow(
             CommandBatch batch, byte[] row, byte[] rowKey, long from, long to, BiConsumer<Long, byte[]> visitor) {
         new ListRows(batch, row).visitRow(rowKey, from, to, visitor);
@@ -137,7 +139,10 @@ public final class Lists {
         return range;
     }
 
-    /** Keeps only the items from index {@code from} to {@code to}, both inclusive and within the list; none if crossed. */
+    /**
+     * Keeps only the items from index {@code from} to {@code to}, both inclusive and within the list. Deletes the key
+     * if {@code from > to}.
+     */
     public static void trim(CommandBatch batch, int db, byte[] key, byte[] row, long from, long to) {
         if (from > to) {
             batch.set(db, key, null);
@@ -200,12 +205,12 @@ public final class Lists {
     }
 
     /**
-     * Indices of items that equal {@code item}, in the order in which the search meets them.
+     * Returns the indices of the items that equal {@code item}, in search order.
      *
-     * @param fromTail search from the tail to the head
-     * @param skip number of matches to pass over
-     * @param limit number of matches to return at most
-     * @param compareMax number of items to look at at most
+     * @param fromTail whether to search from the tail to the head
+     * @param skip the number of matches to skip
+     * @param limit the maximum number of matches to return
+     * @param compareMax the maximum number of items to compare
      */
     public static long[] positions(
             CommandBatch batch, byte[] row, byte[] item, boolean fromTail, long skip, long limit, long compareMax) {
@@ -233,11 +238,11 @@ public final class Lists {
     }
 
     /**
-     * Builds a list in bulk.
+     * Returns a bulk loader for one list.
      *
-     * @param count number of items that will come
-     * @param rowBatch takes the rows
-     * @param versions gives the version of a list that goes to rows
+     * @param count the number of items
+     * @param rowBatch receives the rows
+     * @param versions allocates the version if the list moves to rows
      */
     public static CollectionLoader loader(
             long count, long expireAtMillis, Limits limits, RowBatch rowBatch, LongSupplier versions) {
@@ -245,8 +250,8 @@ public final class Lists {
     }
 
     /**
-     * Whether a packed payload of so many items and bytes may stay packed. All size classes of Redis's directive allow
-     * more bytes than we do.
+     * Returns whether a list of this item count and payload size may stay packed. Every size class of Redis's
+     * {@code list-max-listpack-size} allows at least as many bytes as Cairn does.
      */
     static boolean fits(Limits limits, long count, int payloadBytes) {
         int limit = limits.listMaxListpackSize();
@@ -270,7 +275,7 @@ public final class Lists {
         batch.set(db, key, rows.row());
     }
 
-    /** Matches of a search: passes over the first ones, keeps as many as asked for. */
+    /** Collects the matches of a search, skipping the first {@code skip} and keeping up to {@code limit}. */
     static final class Matches {
         private long skip;
         private final long limit;

@@ -10,22 +10,23 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * Labels ({@link ScoreLabels}) of the long members of a sorted set that is loaded, when none of its rows can be read.
+ * Assigns {@link ScoreLabels labels} to the long members of a sorted set during a bulk load, when its rows cannot be
+ * read.
  *
- * <p>Members in the order of the set, or against it, as servers write them, are no matter how many. In any other order they
- * have a place as long as what they are compared with is remembered, which is bounded in bytes; then they are refused.
+ * <p>Any number of members can be loaded in ascending or descending order, which is how servers write them. Any other
+ * order works only while the members to compare with fit in a bounded cache, and is rejected after that.
  *
  * <p><i>Confined to the loading thread.</i>
  */
 final class LoadedLabels {
     private static final long REMEMBERED_BYTES_MAX = 64 << 20;
 
-    /** Members of one group with their labels: all, or, when {@code trimmed}, at least the first and the last. */
+    /** The members of one group and their labels. If {@code trimmed}, only the first and last are guaranteed. */
     private static final class Group {
         final TreeMap<byte[], Long> labels = new TreeMap<>(Arrays::compareUnsigned);
         boolean trimmed;
 
-        /** Forgets all but the ends; returns the bytes of these. */
+        /** Drops all members but the first and last, and returns their size in bytes. */
         long trim() {
             if (labels.size() > 2) {
                 trimmed = true;
@@ -38,7 +39,7 @@ final class LoadedLabels {
     private final long version;
     private final long rememberedBytesMax;
     private final Map<ByteBuffer, Group> groups = new HashMap<>();
-    private final Set<Long> forgotten = new HashSet<>(); // by their digests: there may be as many as members
+    private final Set<Long> forgotten = new HashSet<>(); // digests only, since there may be one group per member
     private long rememberedBytes;
 
     LoadedLabels(long version) {
@@ -50,7 +51,7 @@ final class LoadedLabels {
         this.rememberedBytesMax = rememberedBytesMax;
     }
 
-    /** Key in SCORES of a long member; the same again for one that came before. */
+    /** Returns the SCORES key of a long member. A repeated member gets the same key. */
     byte[] key(double score, byte[] member) {
         byte[] first = ScoreRows.key(version, score, member, ScoreLabels.FIRST);
         ByteBuffer head = ByteBuffer.wrap(first, 0, first.length - Long.BYTES);
@@ -100,7 +101,7 @@ final class LoadedLabels {
     }
 
     private static StorageException disorder() {
-        return new StorageException("ERR members of a sorted set that agree in score and in their first "
-                + LongMemberKey.HEAD_BYTES + " bytes come neither in order nor against it");
+        return new StorageException("ERR members of a sorted set with the same score and the same first "
+                + LongMemberKey.HEAD_BYTES + " bytes must be in ascending or descending order");
     }
 }

@@ -8,23 +8,27 @@ import java.security.NoSuchAlgorithmException;
 import java.util.Arrays;
 
 /**
- * What stands for a member or a field in the keys of rows: it itself, or, if it is long, a stub.
+ * The <em>name</em> that represents a member or field in row keys: the member itself, or a fixed-size <em>stub</em> if
+ * it is long.
  *
  * <pre>
- *   name   := member                          up to {@link #HEAD_BYTES} bytes
- *           | head(1024) digest(32)           longer; head: its first bytes, digest: SHA-256 of all
- *   value  := own                             in the row of a member that is not long
- *           | length(4) own tail              in that of one that is; tail: the member from byte 1024 on
+ *   name   := member                  up to {@link #HEAD_BYTES} bytes
+ *
+ *
+ * <p>head(1024) digest(32)   a stub; head: the first bytes, digest: SHA-256 of the whole member
+ * value  := own                     row value of a short member
+ *
+ * <p>length(4) own tail      row value of a long member; tail: the member from byte 1024 on
  * </pre>
  *
- * A row store keeps keys of its files in memory, several times, and compares and copies them all the time, so no key may be
- * as long as a member may be, half a gigabyte. A name is longer than {@link #HEAD_BYTES} exactly if it is a stub: what it stands for
- * is told by its length. Two members whose digests are equal are taken for the same: nobody knows two.
+ * <p>The row store keeps several copies of its files' keys in memory and constantly compares and copies them, so keys
+ * must be far shorter than the 512 MB allowed for a member. A name is a stub exactly when it is longer than
+ * {@link #HEAD_BYTES}. Members with equal digests are treated as equal, since no SHA-256 collision is known.
  *
  * <p><i>Immutable.</i>
  */
 final class LongMemberKey {
-    /** Longest member that stands in keys as it is, and the bytes of a longer one that do. */
+    /** The longest member that is stored in keys unchanged, and the length of a stub's prefix. */
     static final int HEAD_BYTES = 1024;
 
     /** Bytes of a digest. */
@@ -34,12 +38,12 @@ final class LongMemberKey {
 
     private LongMemberKey() {}
 
-    /** Whether a stub stands for the member. */
+    /** Returns whether the member needs a stub. */
     static boolean isFor(byte[] member) {
         return member.length > HEAD_BYTES;
     }
 
-    /** Whether a key that has a name from {@code nameStart} to its end has a stub there. */
+    /** Returns whether the name from {@code nameStart} to the end of the key is a stub. */
     static boolean isIn(byte[] key, int nameStart) {
         return key.length - nameStart > HEAD_BYTES;
     }
@@ -54,16 +58,16 @@ final class LongMemberKey {
         return stub;
     }
 
-    /** Of any bytes. */
+    /** Returns the SHA-256 digest of any bytes. */
     static byte[] digest(byte[] member) {
         try {
             return MessageDigest.getInstance("SHA-256").digest(member);
         } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("every Java has SHA-256", e);
+            throw new IllegalStateException("SHA-256 is required on every Java platform", e);
         }
     }
 
-    /** The value of a member's row that has {@code own} to say. */
+    /** Returns the row value for a member whose own value is {@code own}. */
     static byte[] value(byte[] member, byte[] own) {
         if (!isFor(member)) {
             return own;
@@ -76,17 +80,17 @@ final class LongMemberKey {
         return value;
     }
 
-    /** Where in a value under a stub its own part begins. */
+    /** Returns the index at which the own value starts in a long member's row value. */
     static int ownStart() {
         return Integer.BYTES;
     }
 
-    /** Where in a value under a stub its own part ends, and the tail of the member begins. */
+    /** Returns the index at which the own value ends and the member's tail starts in a long member's row value. */
     static int tailStart(byte[] value) {
         return Integer.BYTES + (int) INT.get(value, 0);
     }
 
-    /** The member for which a key with a stub stands. */
+    /** Reassembles a long member from its row's key and value. */
     static byte[] member(byte[] key, int nameStart, byte[] value) {
         int tailStart = tailStart(value);
         int tail = value.length - tailStart;

@@ -7,8 +7,8 @@ import java.nio.ByteOrder;
 /**
  * The 32-bit hash that orders set members and hash fields within their collection: xxHash32 with seed 0.
  *
- * <p>It is part of the key of every such row and of every SSCAN and HSCAN cursor that a client holds, so it never
- * changes.
+ * <p>It is part of every element row's key and of the SSCAN and HSCAN cursors that clients hold, so it must never
+ * change.
  *
  * <p><i>Immutable.</i>
  */

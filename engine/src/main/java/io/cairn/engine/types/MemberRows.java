@@ -6,19 +6,23 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which member of a large set, hash or sorted set a row is about: for listeners that are told of rows that were written.
+ * Maps a row of a large set, hash or sorted set back to its member, for listeners that are notified of written rows.
  *
  * <p><i>Immutable.</i>
  */
 public final class MemberRows {
     private MemberRows() {}
 
-    /** The key in ROWS of the field of a hash that a row of SCORES is about; null if another row says the same. */
+    /**
+     * Returns the ROWS key of the hash field that a SCORES expiry row refers to, or null for the redundant by-time row.
+     */
     public static byte @Nullable [] ofTime(byte[] scoresKey) {
         return FieldTimes.rowOf(scoresKey);
     }
 
-    /** The member that has this key in ROWS, or had it; null if it is gone and was so long that its key does not tell it. */
+    /**
+     * Returns the member with this ROWS key, or null if it has been deleted and is too long to recover from the key.
+     */
     public static byte @Nullable [] member(CommandBatch batch, byte[] rowKey) {
         if (!ElementRows.isStub(rowKey)) {
             return Arrays.copyOfRange(rowKey, ElementRows.MEMBER_START, rowKey.length);

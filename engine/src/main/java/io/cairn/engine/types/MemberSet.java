@@ -10,40 +10,40 @@ import java.util.NoSuchElementException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Byte strings, each once, in the order in which they were added.
+ * An insertion-ordered set of byte strings.
  *
- * <p>Knows whether it could have been an intset all the time: Redis computes in a set and stores that, and a set that is an
- * intset no longer does not become one again when members are removed.
+ * <p>It tracks whether it has always qualified as an intset. Redis computes a result in a set and stores that set, and
+ * a set that has stopped being an intset does not convert back when members are removed.
  *
  * <p><i>Confined to the calling thread.</i>
  */
 public final class MemberSet implements Iterable<byte[]> {
-    private static final int FEWEST = 16;
+    private static final int INITIAL_CAPACITY = 16;
     private static final int FREE = -1;
 
     private final @Nullable Gathered gathered;
-    // In the order in which they were added; one that was removed leaves its place empty.
-    private byte[] @Nullable [] members = new byte[FEWEST][];
-    private int[] hashes = new int[FEWEST];
-    private int[] slots = new int
-            [2 * FEWEST]; // index of a member and 1, 0 if free: an object for each member would take more than that
-    private int indexed; // so many of them have hashes and slots
+    // In insertion order. A removed member leaves a null.
+    private byte[] @Nullable [] members = new byte[INITIAL_CAPACITY][];
+    private int[] hashes = new int[INITIAL_CAPACITY];
+    private int[] slots =
+            new int[2 * INITIAL_CAPACITY]; // member index + 1, or 0 if free; smaller than an object per member
+    private int indexed; // number of members that have a hash and a slot
     private int places;
     private int size;
-    private boolean hadWord;
-    private int most;
+    private boolean hadNonInteger;
+    private int peakSize;
 
-    /** For a few members. */
+    /** Creates a set for a small number of members. */
     public MemberSet() {
         this.gathered = null;
     }
 
-    /** For as many members as there is heap for. */
+    /** Creates a set whose members are charged to a heap reservation. */
     public MemberSet(Gathered gathered) {
         this.gathered = gathered;
     }
 
-    /** Adds a member; false if it was there. */
+    /** Adds a member and returns false if it was already present. */
     public boolean add(byte[] member) {
         int hash = MemberHash.of(member);
         if (find(hash, member) != FREE) {
@@ -57,7 +57,7 @@ public final class MemberSet implements Iterable<byte[]> {
         return true;
     }
 
-    /** Adds a member that is known not to be there. */
+    /** Adds a member that is known to be absent. */
     public void addNew(byte[] member) {
         if (places == members.length) {
             members = Arrays.copyOf(members, 2 * places);
@@ -67,8 +67,8 @@ public final class MemberSet implements Iterable<byte[]> {
         if (gathered != null) {
             gathered.add(member.length);
         }
-        hadWord = hadWord || !CanonicalInteger.isCanonical(member);
-        most = Math.max(most, size);
+        hadNonInteger = hadNonInteger || !CanonicalInteger.isCanonical(member);
+        peakSize = Math.max(peakSize, size);
     }
 
     /** Index of the member, or {@link #FREE}. */
@@ -83,7 +83,7 @@ public final class MemberSet implements Iterable<byte[]> {
         return FREE;
     }
 
-    /** Makes members findable that nobody has looked for yet. */
+    /** Indexes the members added since the last lookup. */
     private void index() {
         if (hashes.length < members.length) {
             hashes = Arrays.copyOf(hashes, members.length);
@@ -109,12 +109,12 @@ public final class MemberSet implements Iterable<byte[]> {
         slots[slot] = index + 1;
     }
 
-    /** Whether there never were more than integers, nor too many of them. */
+    /** Returns whether the set has only ever held integers, and never more than the intset limit. */
     boolean wasAlwaysIntset(Limits limits) {
-        return !hadWord && most <= limits.setMaxIntsetEntries();
+        return !hadNonInteger && peakSize <= limits.setMaxIntsetEntries();
     }
 
-    /** Removes a member; false if it was not there. */
+    /** Removes a member and returns whether it was present. */
     public boolean remove(byte[] member) {
         int index = find(MemberHash.of(member), member);
         if (index == FREE) {
@@ -125,7 +125,7 @@ public final class MemberSet implements Iterable<byte[]> {
         return true;
     }
 
-    /** Whether the member is there. */
+    /** Returns whether the set contains the member. */
     public boolean contains(byte[] member) {
         return find(MemberHash.of(member), member) != FREE;
     }
@@ -135,7 +135,7 @@ public final class MemberSet implements Iterable<byte[]> {
         return size;
     }
 
-    /** All members, a fresh list. */
+    /** Returns all members in a new list. */
     public List<byte[]> toList() {
         List<byte[]> list = new ArrayList<>(size);
         forEach(list::add);

@@ -7,16 +7,16 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Looks members up in a set or sorted set in rows when they come in the order of such rows, as an {@link ElementCursor} over another one gives
- * them: going along with them costs a fraction of a look-up each.
+ * Looks up members of a set or sorted set in rows with a merge join. The members must be requested in row order, as an
+ * {@link ElementCursor} over another collection returns them. Advancing a cursor costs a fraction of a point lookup.
  *
- * <p>Must be closed. The collection must not be changed meanwhile.
+ * <p>The collection must not be modified meanwhile, and this object must be closed.
  *
  * <p><i>Confined to the calling thread.</i>
  */
 public final class MemberWalk implements AutoCloseable {
-    /** Rows that are stepped over before it is cheaper to look for the next one. */
-    private static final int STEPS_MOST = 64;
+    /** The number of rows to step over before a seek is cheaper. */
+    private static final int MAX_STEPS = 64;
 
     private static final byte[] NO_ROW = {};
 
@@ -31,35 +31,35 @@ public final class MemberWalk implements AutoCloseable {
     }
 
     /**
-     * A walk along {@code looks} members, or null if that many are better looked up one by one: the collection is packed, or much
-     * larger.
+     * Returns an instance for {@code lookups} lookups, or null if point lookups are cheaper because the collection is
+     * packed or much larger.
      */
-    public static @Nullable MemberWalk along(long looks, CommandBatch batch, byte[] row) {
-        boolean pays = MetaRow.inRows(row) && ElementRows.count(row) / STEPS_MOST < looks;
+    public static @Nullable MemberWalk along(long lookups, CommandBatch batch, byte[] row) {
+        boolean pays = MetaRow.inRows(row) && ElementRows.count(row) / MAX_STEPS < lookups;
         return pays ? new MemberWalk(batch, row) : null;
     }
 
     /**
-     * Whether the member is there that stands in {@code bytes} from {@code start} to {@code end}, as the cursor over the other collection
-     * shows it; none is before the one asked for last.
+     * Returns whether the collection contains the member in {@code bytes[start, end)}, as returned by the other
+     * collection's cursor. The member must not precede the previous one.
      */
     public boolean contains(byte[] bytes, int start, int end) {
         return isAt(row(bytes, start, end));
     }
 
-    /** As {@link #contains}: the score of a member of a sorted set, NaN if it is not there. */
+    /** Like {@link #contains}, but returns the score of a sorted set member, or NaN if it is absent. */
     public double score(byte[] bytes, int start, int end) {
         return contains(bytes, start, end) ? ScoreRows.score(current, rows.value()) : Double.NaN;
     }
 
-    /** The key of the other collection's row, which the cursor has shown the member in, or one like it. */
+    /** Returns the other collection's row key if the member is a slice of it, or builds an equivalent key. */
     private byte[] row(byte[] bytes, int start, int end) {
         return start == ElementRows.MEMBER_START && end == bytes.length
                 ? bytes
                 : ElementRows.key(version, Arrays.copyOfRange(bytes, start, end));
     }
 
-    /** Rows of both collections differ in their versions alone, and stand in the order of what is behind those. */
+    /** The row keys of both collections differ only in the version, and sort by the bytes after it. */
     private boolean isAt(byte[] wanted) {
         if (!begun) {
             begun = true;
@@ -71,7 +71,7 @@ public final class MemberWalk implements AutoCloseable {
             if (order >= 0) {
                 return order == 0;
             }
-            if (steps == STEPS_MOST) {
+            if (steps == MAX_STEPS) {
                 seek(wanted);
             } else {
                 rows.next();

@@ -6,15 +6,15 @@ import java.util.Arrays;
  * The layout of small collections inside a meta row: a sequence of length-prefixed byte strings.
  *
  * <pre>
- *   packed  := count element*          count: varint, number of list items, set members, hash pairs
- *   element := length bytes            length: varint (7 bits a byte, low bits first, high bit = more)
+ *   packed  := count element*    count: varint, the number of list items, set members or hash pairs
+ *   element := length bytes      length: varint (7 bits per byte, low bits first, high bit set if more follow)
  * </pre>
  *
- * Lists hold their items head first, sets their members in order of insertion, hashes field and value in turn. (Sets of
- * integers and sorted sets have layouts of their own, see {@code Sets} and {@code SortedSets}.)
+ * <p>Lists store their items head first, sets their members in insertion order, and hashes alternating fields and
+ * values. Integer sets and sorted sets have their own layouts (see {@code Sets} and {@code SortedSets}).
  *
- * <p>A reader is a cursor over bytes that stay as they are: {@link #next()} moves to the next element, whose bytes are
- * {@link #start()} to {@link #end()} of {@link #bytes()}.
+ * <p>An instance is a cursor over bytes that are never modified. {@link #next()} advances to the next element, which is
+ * the range from {@link #start()} to {@link #end()} of {@link #bytes()}.
  *
  * <p><i>Confined to the calling thread.</i>
  */
@@ -26,7 +26,7 @@ public final class Packed {
     private int start;
     private int end;
 
-    /** A reader of the packed payload that begins at {@code from} and reaches to the end of {@code bytes}. */
+    /** Creates a reader of the payload from index {@code from} to the end of {@code bytes}. */
     public Packed(byte[] bytes, int from) {
         this.bytes = bytes;
         this.at = from;
@@ -45,17 +45,17 @@ public final class Packed {
         }
     }
 
-    /** The count in front: items, members or pairs. */
+    /** Returns the number of items, members or pairs. */
     public int count() {
         return count;
     }
 
-    /** Goes back before the first element. */
+    /** Moves back to before the first element. */
     public void rewind() {
         at = first;
     }
 
-    /** Moves to the next element; false behind the last. */
+    /** Advances to the next element and returns false after the last. */
     public boolean next() {
         if (at >= bytes.length) {
             return false;
@@ -77,7 +77,7 @@ public final class Packed {
         return start;
     }
 
-    /** Index behind the last byte of the current element. */
+    /** Index after the last byte of the current element. */
     public int end() {
         return end;
     }
@@ -92,7 +92,7 @@ public final class Packed {
         return end - start == other.length && Arrays.equals(bytes, start, end, other, 0, other.length);
     }
 
-    /** Bytes that a varint takes. */
+    /** Returns the encoded size of a varint. */
     public static int varintBytes(int value) {
         int size = 1;
         for (int rest = value >>> 7; rest != 0; rest >>>= 7) {
@@ -101,7 +101,7 @@ public final class Packed {
         return size;
     }
 
-    /** Writes a varint; returns the index behind it. */
+    /** Writes a varint and returns the index after it. */
     public static int putVarint(byte[] into, int at, int value) {
         int index = at;
         int rest = value;
@@ -113,12 +113,12 @@ public final class Packed {
         return index;
     }
 
-    /** Bytes that an element takes with its length. */
+    /** Returns the encoded size of an element, including its length prefix. */
     public static int elementBytes(byte[] element) {
         return varintBytes(element.length) + element.length;
     }
 
-    /** Writes an element with its length; returns the index behind it. */
+    /** Writes an element with its length prefix and returns the index after it. */
     public static int putElement(byte[] into, int at, byte[] element) {
         int index = putVarint(into, at, element.length);
         System.arraycopy(element, 0, into, index, element.length);

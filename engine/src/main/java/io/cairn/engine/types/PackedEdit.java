@@ -3,15 +3,15 @@ package io.cairn.engine.types;
 import java.util.Arrays;
 
 /**
- * A packed set or hash while it is being changed: the elements of {@link Packed} in a buffer with room to spare.
+ * A mutable packed set or hash: the elements of {@link Packed} in a buffer with spare capacity.
  *
- * <p>A member of a set is one element, a pair of a hash two ({@code stride}). Positions are those of the length in front
- * of an element, good until the next change.
+ * <p>{@code stride} is the number of elements per entry: one for a set member, two for a hash pair. A position is the
+ * index of an element's length prefix and is valid until the next change.
  *
  * <p><i>Confined to the calling thread.</i>
  */
 final class PackedEdit {
-    private static final int ROOM = 64;
+    private static final int SPARE_BYTES = 64;
 
     private final int stride;
     private byte[] bytes;
@@ -21,16 +21,16 @@ final class PackedEdit {
     /** An empty collection. */
     PackedEdit(int stride) {
         this.stride = stride;
-        this.bytes = new byte[ROOM];
+        this.bytes = new byte[SPARE_BYTES];
     }
 
-    /** What stands in the packed payload of {@code row} from {@code from} on. */
+    /** Copies the packed payload that starts at index {@code from} of {@code row}. */
     PackedEdit(int stride, byte[] row, int from) {
         this.stride = stride;
         this.count = new Packed(row, from).count();
         int first = from + Packed.varintBytes(count);
         this.size = row.length - first;
-        this.bytes = new byte[size + ROOM];
+        this.bytes = new byte[size + SPARE_BYTES];
         System.arraycopy(row, first, bytes, 0, size);
     }
 
@@ -39,7 +39,7 @@ final class PackedEdit {
         return count;
     }
 
-    /** Position of the member or field, -1 if it is not there. */
+    /** Returns the position of the member or field, or -1 if it is absent. */
     int find(byte[] member) {
         int at = 0;
         while (at < size) {
@@ -50,7 +50,7 @@ final class PackedEdit {
             }
             at = start + length;
             for (int skipped = 1; skipped < stride; skipped++) {
-                at = behind(at);
+                at = endOf(at);
             }
         }
         return -1;
@@ -58,7 +58,7 @@ final class PackedEdit {
 
     /** Position of the value of the field at {@code field}. */
     int valueOf(int field) {
-        return behind(field);
+        return endOf(field);
     }
 
     /** A copy of the element at {@code at}. */
@@ -81,7 +81,7 @@ final class PackedEdit {
 
     /** Replaces the element at {@code at}. */
     void replace(int at, byte[] element) {
-        int before = behind(at) - at;
+        int before = endOf(at) - at;
         int after = Packed.elementBytes(element);
         if (after > before) {
             open(at, after - before);
@@ -95,7 +95,7 @@ final class PackedEdit {
     void remove(int at) {
         int end = at;
         for (int i = 0; i < stride; i++) {
-            end = behind(end);
+            end = endOf(end);
         }
         close(at, end - at);
         count--;
@@ -112,14 +112,14 @@ final class PackedEdit {
         System.arraycopy(bytes, 0, row, at, size);
     }
 
-    /** The payload on its own, for reading; later changes do not show. */
+    /** Returns a reader over a copy of the payload, which later changes do not affect. */
     Packed reader() {
         byte[] payload = new byte[payloadBytes()];
         writeTo(payload);
         return new Packed(payload, 0);
     }
 
-    /** Makes room for {@code gap} bytes before position {@code at}. */
+    /** Inserts a gap of {@code gap} bytes before position {@code at}. */
     private void open(int at, int gap) {
         if (size + gap > bytes.length) {
             bytes = Arrays.copyOf(bytes, Math.max(size + gap, size * 2));
@@ -133,7 +133,7 @@ final class PackedEdit {
         size -= gap;
     }
 
-    private int behind(int at) {
+    private int endOf(int at) {
         return contentStart(at) + contentLength(at);
     }
 

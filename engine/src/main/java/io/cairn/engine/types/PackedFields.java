@@ -5,34 +5,35 @@ import io.cairn.engine.keyspace.Encoding;
 import io.cairn.engine.keyspace.MetaRow;
 
 /**
- * A packed hash of which fields expire, or once did: behind each field and value stands when, as eight bytes, or nothing.
+ * The layout of a packed hash that has, or once had, expiring fields. Each field and value is followed by a third
+ * element that is either the eight-byte expiry time or empty.
  *
- * <p>Its encoding is {@code listpackex}, which it keeps when its last field with an expiry has gone.
+ * <p>The encoding is {@code listpackex}, and stays so after the last expiring field is removed.
  *
  * <p><i>Immutable.</i>
  */
 final class PackedFields {
-    /** Packed elements a field. */
+    /** The number of packed elements per field. */
     static final int STRIDE = 3;
 
     private PackedFields() {}
 
-    /** Whether a packed hash is one of these. */
+    /** Returns whether a packed hash has this layout. */
     static boolean is(byte[] row) {
         return MetaRow.encoding(row) == Encoding.LISTPACKEX;
     }
 
-    /** The time that the current element of a reader is. */
+    /** Decodes the reader's current element as an expiry time. */
     static long time(Packed time) {
         return time.start() == time.end() ? FieldTimes.NEVER : FieldTimes.at(time.bytes(), time.start());
     }
 
-    /** A time as an element. */
+    /** Encodes an expiry time as an element. */
     static byte[] element(long dueMillis) {
         return dueMillis == FieldTimes.NEVER ? ElementRows.NOTHING : FieldTimes.bytes(dueMillis);
     }
 
-    /** The hash without times as one with them. */
+    /** Converts a hash without expiry times to this layout. */
     static PackedEdit from(PackedEdit pairs) {
         PackedEdit fields = new PackedEdit(STRIDE);
         Packed all = pairs.reader();
@@ -45,7 +46,7 @@ final class PackedFields {
         return fields;
     }
 
-    /** When the first field expires. */
+    /** Returns the earliest expiry time of any field. */
     static long first(PackedEdit fields) {
         long first = FieldTimes.NEVER;
         Packed all = fields.reader();

@@ -5,16 +5,16 @@ import io.cairn.engine.keyspace.Encoding;
 import io.cairn.engine.keyspace.MetaRow;
 
 /**
- * Lists packed in their meta row: reads in place, and changes that make a new row.
+ * Lists packed in their meta row. Reads work in place, and changes return a new row.
  *
- * <p>Indices are within the list, ranges inclusive.
+ * <p>Indices must be within the list, and ranges are inclusive.
  *
  * <p><i>Immutable.</i>
  */
 final class PackedList {
     private PackedList() {}
 
-    /** The row of a list without items, to push to. */
+    /** Returns the row of an empty list, as the base for a first push. */
     static byte[] empty() {
         return MetaRow.allocate(ValueType.LIST, Encoding.QUICKLIST, false, MetaRow.NO_EXPIRY, 1);
     }
@@ -77,14 +77,14 @@ final class PackedList {
         return splice(row, items.count(), start, items.end(), new byte[][] {item}, 0, false);
     }
 
-    /** With an item put in front of the one at {@code index}, or behind the last. */
+    /** Inserts an item before the one at {@code index}, or at the end if the index equals the count. */
     static byte[] insert(byte[] row, int index, byte[] item) {
         Packed items = items(row);
         int at = index == items.count() ? row.length : startOf(items, index);
         return splice(row, items.count() + 1, at, at, new byte[][] {item}, 0, false);
     }
 
-    /** With only the items from one index to another. */
+    /** Keeps only the items from index {@code from} to {@code to}. */
     static byte[] keep(byte[] row, int from, int to) {
         Packed items = items(row);
         int start = startOf(items, from);
@@ -99,7 +99,7 @@ final class PackedList {
                 : splice(head, count, body, body + start - bodyStart(row), new byte[0][], 0, false);
     }
 
-    /** Without the items at these indices, ascending. */
+    /** Removes the items at the given ascending indices. */
     static byte[] without(byte[] row, long[] indices) {
         Packed items = items(row);
         int count = items.count() - indices.length;
@@ -140,7 +140,7 @@ final class PackedList {
         return MetaRow.allocate(ValueType.LIST, Encoding.QUICKLIST, false, MetaRow.expireAtMillis(like), payloadBytes);
     }
 
-    /** The row with {@code count} in front and the bytes from {@code from} to {@code to} replaced by items. */
+    /** Returns the row with a new {@code count} and the bytes from {@code from} to {@code to} replaced by items. */
     private static byte[] splice(
             byte[] row, int count, int from, int to, byte[][] items, int first, boolean lastItemFirst) {
         int body = bodyStart(row);

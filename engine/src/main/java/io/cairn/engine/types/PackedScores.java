@@ -9,14 +9,15 @@ import java.nio.ByteOrder;
 import java.util.Arrays;
 
 /**
- * A packed sorted set with an index of where its members start, for reading and for changing in a buffer of its own.
+ * A packed sorted set with an index of its members' offsets. It reads the row in place and copies it on the first
+ * change.
  *
  * <pre>
  *   packed := count member*                  count: varint
  *   member := score length bytes             score: 8 bytes, bits of the double, big endian; length: varint
  * </pre>
  *
- * Members stand in the order of (score, bytes). Negative zero is stored as zero, as in Redis's small encoding.
+ * <p>Members are ordered by (score, bytes). Negative zero is stored as zero, as in Redis's listpack encoding.
  *
  * <p><i>Confined to the calling thread.</i>
  */
@@ -24,7 +25,7 @@ final class PackedScores {
     private static final VarHandle LONG = MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.BIG_ENDIAN);
     private static final int SCORE_BYTES = 8;
 
-    /** Members from {@code starts[0]} to {@code starts[count]}; bytes behind are free. */
+    /** The members occupy {@code starts[0]} to {@code starts[count]}, and the bytes after that are free. */
     private byte[] bytes;
 
     private int[] starts;
@@ -46,7 +47,7 @@ final class PackedScores {
         starts[count] = at;
     }
 
-    /** An empty one. */
+    /** Creates an empty set. */
     PackedScores() {
         bytes = new byte[64];
         starts = new int[8];
@@ -74,7 +75,7 @@ final class PackedScores {
         return Double.longBitsToDouble((long) LONG.get(bytes, starts[index]));
     }
 
-    /** Score of a member in a meta row, or NaN: without the index, for a single look. */
+    /** Returns a member's score from a meta row, or NaN. Intended for single lookups, it does not build the index. */
     static double score(byte[] row, byte[] member) {
         int start = MetaRow.payloadStart(row) + Packed.varintBytes(count(row));
         while (start < row.length) {
@@ -115,7 +116,7 @@ final class PackedScores {
         return low;
     }
 
-    /** Index behind the last member at or below the range's upper bound, or 0. */
+    /** Index after the last member at or below the range's upper bound, or 0. */
     int endInside(ScoreRange range) {
         int low = 0;
         int high = count;
@@ -138,12 +139,12 @@ final class PackedScores {
         return range.isAtOrBelowMax(bytes, memberStart(index), starts[index + 1]);
     }
 
-    /** A score as the small encoding keeps it: negative zero becomes zero. */
+    /** Normalizes a score as the packed encoding stores it: negative zero becomes zero. */
     static double stored(double score) {
         return score == 0 ? 0 : score;
     }
 
-    /** Whether another member may come in; larger ones go to rows. */
+    /** Returns whether the member fits. Otherwise the set must move to rows. */
     boolean hasRoomFor(byte[] member) {
         int body = starts[count] - starts[0] + SCORE_BYTES + Packed.elementBytes(member);
         return Packed.varintBytes(count + 1) + body <= ElementRows.PACKED_BYTES_MAX;
@@ -208,17 +209,17 @@ final class PackedScores {
         return low;
     }
 
-    /** Makes the bytes this object's own, with room for so many more and one more member. */
+    /** Ensures a private buffer with capacity for {@code more} additional bytes and one more member. */
     private void makeRoom(int more) {
         int length = starts[count] - starts[0];
         if (shared || starts[0] + length + more > bytes.length) {
             int from = starts[0];
-            byte[] roomier = new byte[length + more + (shared ? 64 : length)];
-            System.arraycopy(bytes, from, roomier, 0, length);
+            byte[] grown = new byte[length + more + (shared ? 64 : length)];
+            System.arraycopy(bytes, from, grown, 0, length);
             for (int i = 0; i <= count; i++) {
                 starts[i] -= from;
             }
-            bytes = roomier;
+            bytes = grown;
             shared = false;
         }
         if (count + 2 > starts.length) {
@@ -230,7 +231,7 @@ final class PackedScores {
         return memberStart(bytes, starts[index]);
     }
 
-    /** Start of the member's bytes, behind its score and its length. */
+    /** Start of the member's bytes, after its score and length. */
     private static int memberStart(byte[] bytes, int start) {
         int at = start + SCORE_BYTES;
         while (bytes[at] < 0) {

@@ -7,9 +7,9 @@ import io.cairn.engine.entry.StreamId;
  *
  * <p><i>Immutable.</i>
  *
- * @param consumer name of the consumer
- * @param deliveredMillis when it was delivered last, Unix milliseconds
- * @param deliveries how often it was delivered
- * @param named whether the consumer stands in the row
+ * @param consumer the consumer's name
+ * @param deliveredMillis the time of the last delivery in Unix milliseconds
+ * @param deliveries the number of deliveries
+ * @param named whether the consumer's name is stored in the row
  */
 public record PendingEntry(StreamId id, byte[] consumer, long deliveredMillis, long deliveries, boolean named) {}

@@ -1,18 +1,18 @@
 package io.cairn.engine.types;
 
 /**
- * What a stream's meta row tells of its producers.
+ * The idempotent-producer state in a stream's meta row.
  *
  * <p><i>Immutable.</i>
  *
- * @param durationSeconds for how long a message is remembered
- * @param most messages of a producer that are remembered at most
- * @param producers number of producers that have rows
- * @param added messages ever added under a name
- * @param duplicates messages that were not added, since they had been
+ * @param durationSeconds how long a message ID is tracked
+ * @param most the maximum number of message IDs tracked per producer
+ * @param producers the number of producers that have rows
+ * @param added the number of idempotent messages ever added
+ * @param duplicates the number of messages rejected as duplicates
  */
 public record ProducerState(long durationSeconds, long most, long producers, long added, long duplicates) {
-    /** Of a stream that no producer with a name has written to. */
+    /** The state of a stream that no idempotent producer has written to. */
     public static final ProducerState NONE = new ProducerState(100, 100, 0, 0, 0);
 
     ProducerState withCounts(long ofAdded, long ofDuplicates) {

@@ -11,32 +11,32 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Draws random elements of one set, hash or sorted set, every element with the same probability.
+ * Draws uniformly random elements from a set, hash or sorted set.
  *
- * <p>Packed collections, and large ones where a large part is asked for, are read once from end to end. Otherwise each
- * draw looks into a random window of the 2^32 hashes that holds {@link #MEAN} elements on average, and with n elements
- * in it is accepted with probability n / {@link #MOST}, then one of them taken: each element lies in equally many
- * windows, so the gaps between hashes favour nobody. (So a number below {@link #MOST} is drawn, and the element that has so many
- * before it in the window is taken, if there is one. A window with more than {@link #MOST}, one in a million, is always
- * accepted.)
+ * <p>Packed collections, and large ones from which a large fraction is requested, are scanned once. Otherwise each draw
+ * uses rejection sampling on a random window of the 2^32 hash values, sized to hold {@link #MEAN} elements on average.
+ * It picks a random index below {@link #WINDOW_MAX} and takes the element at that index in the window, if there is one.
+ * A window with n elements is therefore accepted with probability n / {@link #WINDOW_MAX}. Every element lies in
+ * equally many windows, so gaps between hashes cause no bias. A window with more elements (one in a million) is always
+ * accepted.
  *
  * <p><i>Confined to the calling thread.</i>
  */
 public final class RandomElements {
     private static final int MEAN = 6;
-    private static final int MOST = 20;
+    private static final int WINDOW_MAX = 20;
 
-    /** Rows that a draw reads on average; where it would read more than all rows, they are all read instead. */
+    /** The average number of rows read per draw. If the draws would read more rows than exist, a scan is used. */
     private static final int COST = 24;
 
-    /** Rows that are read in the time of a draw from those that memory has. */
+    /** The cost of a draw from rows that are in memory, in scanned rows. */
     private static final int COST_IN_MEMORY = 5;
 
-    /** Refused windows in a row after which hashes must be far from even: someone picked members for that. */
-    private static final int REFUSALS_MAX = 256;
+    /** This many consecutive rejections mean that the hashes are far from uniform, as with adversarial members. */
+    private static final int REJECTIONS_MAX = 256;
 
-    /** Elements of one window that are read at most, for the same reason. */
-    private static final int CROWD_MAX = 1024;
+    /** The most elements read from one window, for the same reason. */
+    private static final int WINDOW_SCAN_MAX = 1024;
 
     private final CommandBatch batch;
     private final byte[] row;
@@ -57,7 +57,7 @@ public final class RandomElements {
         return new RandomElements(batch, row, ValueType.SET, Sets.count(row), random);
     }
 
-    /** Draws fields of a hash; if some have expired there may be none. */
+    /** Draws fields of a hash. There may be none if fields have expired. */
     public static RandomElements ofHash(CommandBatch batch, byte[] row, RandomGenerator random) {
         return new RandomElements(batch, row, ValueType.HASH, Hashes.visible(batch, row), random);
     }
@@ -67,17 +67,17 @@ public final class RandomElements {
         return size == 0;
     }
 
-    /** Draws members of a sorted set; {@link SortedSets#scored} tells their scores. */
+    /** Draws members of a sorted set. {@link SortedSets#scored} returns their scores. */
     public static RandomElements ofSortedSet(CommandBatch batch, byte[] row, RandomGenerator random) {
         return new RandomElements(batch, row, ValueType.ZSET, SortedSets.size(row), random);
     }
 
-    /** One element. */
+    /** Draws one element. */
     public Element one() {
         if (isWorthReadingAll(1)) {
             return at(random.nextLong(size));
         }
-        Element known = known();
+        Element known = drawFromMemory();
         if (known != null) {
             return known;
         }
@@ -86,15 +86,15 @@ public final class RandomElements {
         }
     }
 
-    /** One element, if all of them are in memory. */
-    private @Nullable Element known() {
+    /** Draws one element if all rows are in memory, and returns null otherwise. */
+    private @Nullable Element drawFromMemory() {
         long version = MetaRow.version(row);
         RowCursor.Pick known =
                 batch.random(Family.ROWS, ElementRows.bound(version, 0), ElementRows.end(version), size, random);
         return known == null ? null : element(known);
     }
 
-    /** {@code count} elements, each draw from all of them: the same may come again. */
+    /** Draws {@code count} elements with replacement. */
     public List<Element> repeated(int count) {
         batch.wants().requireHeapForPieces(count);
         List<Element> drawn = new ArrayList<>(count);
@@ -113,7 +113,7 @@ public final class RandomElements {
         return drawn;
     }
 
-    /** {@code count} different elements, or all if there are no more. */
+    /** Draws {@code count} distinct elements, or returns all if there are no more than that. */
     public List<Element> distinct(long count) {
         batch.wants().requireHeapForPieces(Math.min(count, size));
         if (count >= size) {
@@ -139,7 +139,7 @@ public final class RandomElements {
         if (!MetaRow.inRows(row) || type == ValueType.HASH && Hashes.hides(batch, row)) {
             return true;
         }
-        return draws >= size / COST && (draws >= size / COST_IN_MEMORY || known() == null);
+        return draws >= size / COST && (draws >= size / COST_IN_MEMORY || drawFromMemory() == null);
     }
 
     private ElementCursor elements() {
@@ -171,7 +171,7 @@ public final class RandomElements {
         throw new IllegalStateException("collection has fewer elements than its count " + size);
     }
 
-    /** Keeps each element read with the probability that it belongs to the sample of those read so far. */
+    /** Reservoir sampling over one scan. */
     private List<Element> reservoir(int count) {
         List<Element> kept = new ArrayList<>(count);
         try (ElementCursor cursor = elements()) {
@@ -189,15 +189,15 @@ public final class RandomElements {
         return kept;
     }
 
-    /** One of many elements for which one cursor is used. */
+    /** Draws one of many elements, reusing the cursor. */
     private Element next(RowCursor cursor) {
-        Element known = known();
+        Element known = drawFromMemory();
         return known == null ? draw(cursor) : known;
     }
 
     private Element draw(RowCursor cursor) {
         long width = Math.max(1, ElementRows.HASHES / size * MEAN);
-        for (int refusals = 0; refusals < REFUSALS_MAX; refusals++) {
+        for (int rejections = 0; rejections < REJECTIONS_MAX; rejections++) {
             Element drawn = tryWindow(cursor, random.nextLong(ElementRows.HASHES), width);
             if (drawn != null) {
                 return drawn;
@@ -208,7 +208,7 @@ public final class RandomElements {
 
     private @Nullable Element tryWindow(RowCursor cursor, long from, long width) {
         long to = from + width;
-        int index = random.nextInt(MOST);
+        int index = random.nextInt(WINDOW_MAX);
         Element drawn;
         int count;
         if (to <= ElementRows.HASHES) {
@@ -221,10 +221,10 @@ public final class RandomElements {
             count = last.count() + first.count();
             drawn = element(index < last.count() ? last : first);
         }
-        if (count <= MOST) {
+        if (count <= WINDOW_MAX) {
             return index < count ? drawn : null;
         }
-        // Then this window would favour its first elements.
+        // The window is overfull, so the index drawn above would favour its first elements.
         return at(cursor, from, to, random.nextInt(count));
     }
 
@@ -236,7 +236,7 @@ public final class RandomElements {
     private RowCursor.Pick pick(RowCursor cursor, long from, long to, int index) {
         long version = MetaRow.version(row);
         byte[] end = to == ElementRows.HASHES ? ElementRows.end(version) : ElementRows.bound(version, to);
-        return cursor.pick(ElementRows.bound(version, from), end, index, CROWD_MAX);
+        return cursor.pick(ElementRows.bound(version, from), end, index, WINDOW_SCAN_MAX);
     }
 
     private static Element element(RowCursor.Pick pick) {

@@ -11,23 +11,24 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Rows that commands will ask for and that the row cache does not have, each as a read of its own: running one brings the row into memory
- * then. So they can be read side by side, where the commands would read one after the other.
+ * Collects prefetch tasks for rows that commands will need and that are not in the row cache. Each task loads one row,
+ * so the reads can run in parallel where the commands would issue them sequentially.
  *
- * <p>Hints: what a command finds does not depend on whether any was run, and neither does the error if a row cannot be read.
+ * <p>The tasks are only hints. Neither a command's result nor its error on an unreadable row depends on whether they
+ * ran.
  *
- * <p><i>Confined to the owning thread; each read may run on any.</i>
+ * <p><i>Confined to the owning thread; each task may run on any thread.</i>
  */
 public final class RowReads {
     private final Keyspace keyspace;
     private final List<Runnable> reads = new ArrayList<>();
 
-    /** No reads yet, of the keyspace in use. */
+    /** Creates an empty list of reads for the current keyspace. */
     public RowReads(EngineContext handle) {
         keyspace = handle.keyspace();
     }
 
-    /** Adds the row of a key. */
+    /** Adds the meta row of a key. */
     public void key(int db, byte[] key) {
         RowStore store = keyspace.store();
         int namespace = keyspace.state().namespace(db, key);
@@ -37,7 +38,10 @@ public final class RowReads {
         }
     }
 
-    /** Adds the rows of elements of a set, a hash or a sorted set, if these have rows of their own; reads the row of the key for it. */
+    /**
+     * Adds the rows of the given elements if the set, hash or sorted set is stored in rows. This reads the key's meta
+     * row.
+     */
     public void elements(int db, byte[] key, List<byte[]> elements) {
         RowStore store = keyspace.store();
         int namespace = keyspace.state().namespace(db, key);
@@ -51,7 +55,7 @@ public final class RowReads {
         }
     }
 
-    /** What was added. */
+    /** Returns the tasks added so far. */
     public List<Runnable> all() {
         return reads;
     }

@@ -12,36 +12,37 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * How many members of a large sorted set stand where: a tree of counts, which makes the price of a rank that of a few rows.
+ * The rank index of a large sorted set: a tree of member counts that answers a rank query by reading a few rows.
  *
  * <pre>
- *   SCORES key := version(8) FF * 8 number(8)          number: of a node, 0 for the root
+ *   SCORES key := version(8) FF * 8 number(8)          number: the node number, 0 for the root
  *   value      := see {@link ScoreNode}
  * </pre>
  *
- * The members of a set are cut into *segments*, which lie one behind the other and have {@link #SEGMENT_MAX} members at most,
- * and mostly. A leaf counts those of up to {@link ScoreNode#ENTRIES_MAX} segments, a node above those of as many nodes. No
- * score sorts as high as eight FF bytes, so nodes stand behind all members.
+ * <p>The members are divided into consecutive <em>segments</em> of normally at most {@link #SEGMENT_MAX} members. A
+ * leaf holds the counts of up to {@link ScoreNode#ENTRIES_MAX} segments, and an inner node those of as many children.
+ * No score sorts as high as eight FF bytes, so the nodes sort after all members.
  *
- * <p>Counts are exact after every command: {@link #apply} passes from the root to the leaves concerned, by the keys of rows
- * alone. What has grown or shrunk is mended afterwards: a segment too large is cut, which is the one thing that walks over
- * members, a small one joined with its neighbour; nodes likewise. No result depends on how well that was done.
+ * <p>Counts are exact after every command: {@link #apply} descends from the root to the affected leaves using only row
+ * keys. The tree is rebalanced afterwards. An oversized segment is split, which is the only step that scans members,
+ * and a small one is merged with its neighbour. Nodes are split and merged likewise. No result depends on how well the
+ * tree is balanced.
  *
  * <p><i>Immutable.</i>
  */
 final class ScoreIndex {
-    /** A set gets an index when it has more members. */
+    /** A set with more members than this gets an index. */
     static final int UNCOUNTED_MAX = 512;
 
-    /** Members of a segment at most. */
+    /** The maximum number of members in a segment. */
     static final int SEGMENT_MAX = 128;
 
-    /** Members of a segment when it is made. */
+    /** The number of members in a new segment. */
     static final int SEGMENT_MADE = SEGMENT_MAX / 2;
 
-    /** Entries of a node at most when it is made. */
+    /** The maximum number of entries in a new node. */
     static final int NODE_MADE = ScoreNode.ENTRIES_MAX * 3 / 4;
-    /** A node with fewer entries is joined with its neighbour if that is possible. */
+    /** A node with fewer entries is merged with its neighbour if possible. */
     static final int NODE_SMALL = ScoreNode.ENTRIES_MAX / 4;
     /** Number of the root. */
     static final long ROOT = 0;
@@ -51,13 +52,13 @@ final class ScoreIndex {
 
     private ScoreIndex() {}
 
-    /** A member that came ({@code by} 1) or went (-1), as its key in SCORES. */
+    /** An added ({@code by} is 1) or removed (-1) member, identified by its SCORES key. */
     record Change(byte[] key, int by) {}
 
     /** A key in SCORES, and the number of members before it. */
     record Place(byte[] from, long before) {}
 
-    /** Where rows of nodes are put. */
+    /** Receives the rows of nodes. */
     interface Target {
         /** Puts a row of SCORES. */
         void put(byte[] key, byte[] value);
@@ -80,18 +81,18 @@ final class ScoreIndex {
         byte[] row = batch.row(Family.SCORES, key);
         if (row == null) {
             throw new StorageException(
-                    "sorted set of version " + version + " has lost node " + number + " of its index");
+                    "sorted set of version " + version + " is missing node " + number + " of its index");
         }
         return new ScoreNode(row);
     }
 
-    // ---- the whole of it
+    // ---- building
 
-    /** Segments one behind the other, from which an index is made. */
+    /** The consecutive segments from which an index is built. */
     static final class Segments {
         private final List<ScoreNode.Entry> entries = new ArrayList<>();
 
-        /** Adds one behind the last; the start of the first one is empty. */
+        /** Appends a segment. The first segment's start is empty. */
         void add(byte[] start, long count) {
             entries.add(new ScoreNode.Entry(start, count, 0));
         }
@@ -112,7 +113,7 @@ final class ScoreIndex {
         }
     }
 
-    /** Puts a node below the root; its first entry gives up its start to the entry that stands for the node. */
+    /** Writes a non-root node and returns its parent's entry, which takes over the start of the node's first entry. */
     static ScoreNode.Entry write(long version, Target target, int level, long number, List<ScoreNode.Entry> part) {
         byte[] start = part.get(0).start();
         List<ScoreNode.Entry> entries = new ArrayList<>(part);
@@ -125,7 +126,7 @@ final class ScoreIndex {
         return new ScoreNode.Entry(start, count, number);
     }
 
-    /** Entries in parts that have a node each. */
+    /** Divides entries evenly into groups of one node each. */
     static List<List<ScoreNode.Entry>> parts(List<ScoreNode.Entry> entries) {
         int count = (entries.size() + NODE_MADE - 1) / NODE_MADE;
         List<List<ScoreNode.Entry>> parts = new ArrayList<>(count);
@@ -136,7 +137,7 @@ final class ScoreIndex {
         return parts;
     }
 
-    /** Makes the index of a set that has none. */
+    /** Builds the index of a set that has none. */
     static void build(CommandBatch batch, SortedSetMeta ends, long version) {
         Segments segments = new Segments();
         try (RowCursor members = ends.members(batch)) {
@@ -161,16 +162,17 @@ final class ScoreIndex {
     // ---- changes
 
     /**
-     * Counts members that came and went; their rows have been changed already. Ends that may have moved far are told so: while
-     * the first and the last segment stay as they are, bounds that were ends once are good enough.
+     * Updates the counts for added and removed members, whose rows have already been changed. Notifies {@code ends}
+     * when the first or last segment is rebalanced, because that end may have moved far. Until then the old bounds are
+     * close enough.
      */
     static void apply(CommandBatch batch, SortedSetMeta ends, long version, List<Change> changes) {
         if (changes.size() > 1) {
             changes.sort((one, other) -> Arrays.compareUnsigned(one.key, other.key));
         }
-        List<byte[]> unfit = new ArrayList<>();
-        raise(batch, version, ROOT, changes, unfit);
-        for (byte[] key : unfit) {
+        List<byte[]> unbalanced = new ArrayList<>();
+        raise(batch, version, ROOT, changes, unbalanced);
+        for (byte[] key : unbalanced) {
             ends.moved(isInFirst(batch, version, key), isInLast(batch, version, key));
             new ScoreIndexRebalancer(batch, ends, version).at(key);
         }
@@ -179,28 +181,32 @@ final class ScoreIndex {
     private static boolean isInFirst(CommandBatch batch, long version, byte[] key) {
         ScoreNode node = node(batch, version, ROOT);
         while (!node.isLeaf()) {
-            if (!node.startsBehind(1, key)) {
+            if (!node.startsAfter(1, key)) {
                 return false;
             }
             node = node(batch, version, node.child(0));
         }
-        return node.startsBehind(1, key);
+        return node.startsAfter(1, key);
     }
 
     private static boolean isInLast(CommandBatch batch, long version, byte[] key) {
         ScoreNode node = node(batch, version, ROOT);
         while (!node.isLeaf()) {
             int last = node.entries() - 1;
-            if (last > 0 && node.startsBehind(last, key)) {
+            if (last > 0 && node.startsAfter(last, key)) {
                 return false;
             }
             node = node(batch, version, node.child(last));
         }
-        return node.entries() == 1 || !node.startsBehind(node.entries() - 1, key);
+        return node.entries() == 1 || !node.startsAfter(node.entries() - 1, key);
     }
 
-    /** Counts sorted changes in a node and below it; adds a key of each segment that is too large or too small. */
-    private static void raise(CommandBatch batch, long version, long number, List<Change> changes, List<byte[]> unfit) {
+    /**
+     * Applies sorted changes to a subtree, and adds one key of each oversized or undersized segment to
+     * {@code unbalanced}.
+     */
+    private static void raise(
+            CommandBatch batch, long version, long number, List<Change> changes, List<byte[]> unbalanced) {
         byte[] rowKey = key(version, number);
         ScoreNode node = node(batch, version, number, rowKey);
         long[] raised = new long[2 * Math.min(changes.size(), node.entries())];
@@ -209,21 +215,21 @@ final class ScoreIndex {
             int entry = node.entryOf(changes.get(from).key);
             int to = from;
             long by = 0;
-            while (to < changes.size() && node.startsBehind(entry + 1, changes.get(to).key)) {
+            while (to < changes.size() && node.startsAfter(entry + 1, changes.get(to).key)) {
                 by += changes.get(to++).by;
             }
             long count = node.count(entry) + by;
             if (count < 0) {
-                throw new StorageException("sorted set of version " + version + " has an index that counts wrong");
+                throw new StorageException("sorted set of version " + version + " has inconsistent index counts");
             }
             if (by != 0) {
                 raised[size++] = entry;
                 raised[size++] = by;
             }
             if (!node.isLeaf()) {
-                raise(batch, version, node.child(entry), changes.subList(from, to), unfit);
+                raise(batch, version, node.child(entry), changes.subList(from, to), unbalanced);
             } else if (by > 0 ? count > SEGMENT_MAX : by < 0 && isSmall(node, number, entry, count)) {
-                unfit.add(changes.get(from).key);
+                unbalanced.add(changes.get(from).key);
             }
             from = to;
         }
@@ -232,7 +238,7 @@ final class ScoreIndex {
         }
     }
 
-    /** Whether a segment that has shrunk is to be joined with one of its neighbours. */
+    /** Returns whether a segment that has shrunk should be merged with a neighbour. */
     private static boolean isSmall(ScoreNode leaf, long number, int entry, long count) {
         if (leaf.entries() == 1) {
             return count == 0 && number != ROOT;
@@ -259,7 +265,7 @@ final class ScoreIndex {
                 : last.before + members(batch, last.from, to) - first.before - members(batch, first.from, from);
     }
 
-    /** Where the segment starts to which a key in SCORES belongs. */
+    /** Returns the start of the segment that contains a SCORES key. */
     private static Place placeOf(CommandBatch batch, SortedSetMeta ends, long version, byte[] key) {
         long before = 0;
         byte[] start = ElementRows.NOTHING;
@@ -277,7 +283,7 @@ final class ScoreIndex {
         }
     }
 
-    /** A start as a key in SCORES. */
+    /** Converts a segment start to a SCORES key. */
     static byte[] from(SortedSetMeta ends, long version, byte[] start) {
         if (start.length == 0) {
             return ends.from();
@@ -301,7 +307,7 @@ final class ScoreIndex {
         return count;
     }
 
-    /** Where the segment starts in which a rank lies, and the number of members before it. */
+    /** Returns the start of the segment that contains a rank, and the number of members before it. */
     static Place placeOf(CommandBatch batch, SortedSetMeta ends, long version, long rank) {
         long before = 0;
         byte[] start = ElementRows.NOTHING;
@@ -312,7 +318,7 @@ final class ScoreIndex {
                 before += node.count(entry++);
             }
             if (entry == node.entries()) {
-                throw new StorageException("sorted set of version " + version + " has an index that counts wrong");
+                throw new StorageException("sorted set of version " + version + " has inconsistent index counts");
             }
             if (entry > 0) {
                 start = node.start(entry);

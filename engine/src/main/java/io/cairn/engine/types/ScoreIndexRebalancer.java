@@ -9,10 +9,11 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Brings one segment of a {@link ScoreIndex}, and the nodes above it, to a fitting size again.
+ * Rebalances one segment of a {@link ScoreIndex} and the nodes above it.
  *
- * <p>Goes down to the segment, then up: what became too large is cut, what became small is joined with a neighbour below the
- * same node. The root alone may be small; when it grows it moves one level up, and its entries to nodes of their own.
+ * <p>It descends to the segment and works back up, splitting whatever is too large and merging whatever is small with a
+ * sibling. Only the root may stay small. When the root overflows, its entries move into new nodes and the tree gains a
+ * level.
  *
  * <p><i>Confined to the batch's thread.</i>
  */
@@ -28,12 +29,12 @@ final class ScoreIndexRebalancer {
         this.version = version;
     }
 
-    /** Mends what lies on the way from the root to the segment of a key in SCORES. */
+    /** Rebalances the path from the root to the segment that contains a SCORES key. */
     void at(byte[] key) {
         ScoreNode root = ScoreIndex.node(batch, version, ScoreIndex.ROOT);
         next = root.next();
         List<Entry> entries = root.list();
-        boolean changed = mend(root.level(), entries, key, ElementRows.NOTHING, ElementRows.NOTHING);
+        boolean changed = rebalance(root.level(), entries, key, ElementRows.NOTHING, ElementRows.NOTHING);
         if (changed || next != root.next()) {
             writeRoot(root.level(), entries);
         }
@@ -57,46 +58,46 @@ final class ScoreIndexRebalancer {
     }
 
     /**
-     * Mends the entry of a key among those of a node, and what is below it.
+     * Rebalances the entry of a node that contains {@code key}, and its subtree.
      *
-     * @param start where the node starts, empty for the root's
-     * @param end where the node behind it starts, empty for none
+     * @param start the start of the node, empty for the root
+     * @param end the start of the next node, empty if there is none
      * @return whether the entries changed
      */
-    private boolean mend(int level, List<Entry> entries, byte[] key, byte[] start, byte[] end) {
+    private boolean rebalance(int level, List<Entry> entries, byte[] key, byte[] start, byte[] end) {
         int at = entryOf(entries, key);
         Entry entry = entries.get(at);
         byte[] from = at == 0 ? start : entry.start();
         byte[] to = at + 1 < entries.size() ? entries.get(at + 1).start() : end;
         if (level == 0) {
-            return mendSegment(entries, at, from, to);
+            return rebalanceSegment(entries, at, from, to);
         }
         ScoreNode child = ScoreIndex.node(batch, version, entry.child());
         List<Entry> below = child.list();
-        if (!mend(level - 1, below, key, from, to)) {
+        if (!rebalance(level - 1, below, key, from, to)) {
             return false;
         }
-        return mendNode(level - 1, entries, at, below);
+        return rebalanceNode(level - 1, entries, at, below);
     }
 
     private static int entryOf(List<Entry> entries, byte[] key) {
         int at = entries.size() - 1;
-        while (at > 0 && isBehind(entries.get(at).start(), key)) {
+        while (at > 0 && isAfter(entries.get(at).start(), key)) {
             at--;
         }
         return at;
     }
 
-    private static boolean isBehind(byte[] start, byte[] key) {
+    private static boolean isAfter(byte[] start, byte[] key) {
         return java.util.Arrays.compareUnsigned(start, 0, start.length, key, Long.BYTES, key.length) > 0;
     }
 
     // ---- segments
 
-    private boolean mendSegment(List<Entry> entries, int at, byte[] from, byte[] to) {
+    private boolean rebalanceSegment(List<Entry> entries, int at, byte[] from, byte[] to) {
         long count = entries.get(at).count();
         if (count > ScoreIndex.SEGMENT_MAX) {
-            List<Entry> pieces = cut(entries.get(at), from, to);
+            List<Entry> pieces = split(entries.get(at), from, to);
             entries.remove(at);
             entries.addAll(at, pieces);
             return true;
@@ -109,22 +110,22 @@ final class ScoreIndexRebalancer {
             join(entries, at - 1);
             return true;
         }
-        return count == 0; // the only one of its leaf
+        return count == 0; // the only segment of its leaf
     }
 
     private static boolean fits(long count, long other) {
         return count == 0 || count + other <= ScoreIndex.SEGMENT_MADE;
     }
 
-    /** Joins an entry of a leaf with the one behind it. */
+    /** Merges a leaf entry with the next one. */
     private static void join(List<Entry> entries, int at) {
         Entry one = entries.get(at);
         Entry other = entries.remove(at + 1);
         entries.set(at, new Entry(one.start(), one.count() + other.count(), 0));
     }
 
-    /** Cuts a segment into pieces; the walk that this takes is the price of as many members that came. */
-    private List<Entry> cut(Entry segment, byte[] from, byte[] to) {
+    /** Splits a segment. The scan is amortized over the insertions that made the segment grow. */
+    private List<Entry> split(Entry segment, byte[] from, byte[] to) {
         List<Entry> pieces = new ArrayList<>();
         byte[] start = segment.start();
         byte[] upper = to.length == 0 ? ends.to() : ScoreIndex.from(ends, version, to);
@@ -153,8 +154,8 @@ final class ScoreIndexRebalancer {
 
     // ---- nodes
 
-    /** Puts the node that an entry stands for, as several if it is too large, or as one with a neighbour if it is small. */
-    private boolean mendNode(int level, List<Entry> entries, int at, List<Entry> below) {
+    /** Writes an entry's child node, split if it is too large or merged with a sibling if it is small. */
+    private boolean rebalanceNode(int level, List<Entry> entries, int at, List<Entry> below) {
         Entry entry = entries.get(at);
         List<Entry> whole = new ArrayList<>(below);
         whole.set(0, below.get(0).startingAt(entry.start()));
@@ -178,13 +179,13 @@ final class ScoreIndexRebalancer {
             }
         }
         write(level, entry.child(), whole);
-        return entry.count() == 0; // then the node above may be empty too
+        return entry.count() == 0; // the parent may then be empty too
     }
 
     /**
-     * Takes out a node without members; the one before it, or else behind it, reaches as far as both.
+     * Removes an empty node. The previous sibling, or else the next one, takes over its key range.
      *
-     * @param below what is below the node now; its row may still name nodes that have just gone
+     * @param below the node's current entries; its stored row may still refer to nodes that were just deleted
      */
     private void drop(int level, List<Entry> entries, int at, List<Entry> below) {
         Entry gone = entries.remove(at);
@@ -213,7 +214,7 @@ final class ScoreIndexRebalancer {
         return true;
     }
 
-    /** Deletes a node and those below it: if it has no members it may still have a node, which has none either. */
+    /** Deletes a subtree. A node without members may still have an empty child. */
     private void deleteAll(long number) {
         ScoreNode node = ScoreIndex.node(batch, version, number);
         for (int i = 0; !node.isLeaf() && i < node.entries(); i++) {

@@ -9,15 +9,16 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * The order of long members of a sorted set that have score and head in common, a <i>group</i>.
+ * Orders the long members of a sorted set that share a score and a prefix. Such members form a <em>group</em>.
  *
- * <p>The key of a member's row by score must stand where the member belongs, and a {@link LongMemberKey} does not tell where: two
- * members may differ as late as in their last byte. So behind the head stands a label, a number that is given when the member comes: one
- * between those of its neighbours, which are found by halving, since a member can be read and compared. Where two
- * neighbours have no number left between them the group is labelled anew, at even distances.
+ * <p>A member's SCORES key must sort in member order, which a {@link LongMemberKey} stub cannot ensure because two
+ * members may differ only in their last byte. The prefix is therefore followed by a <em>label</em>, a number assigned
+ * on insertion that lies between the labels of the member's neighbours. The neighbours are found by binary search,
+ * reading and comparing members. When no number is left between two neighbours, the group is relabelled at even
+ * intervals.
  *
- * <p>Labels are from 1 to 2^64 - 2, unsigned. Nothing but the order of rows depends on them. With them ZADD takes
- * 0.2 ms where ten thousand members have one head. Without, it would have to read all of these, as ZRANGE does in 50 ms.
+ * <p>Labels are unsigned and range from 1 to 2^64 - 2. They affect only the order of rows. With labels, ZADD takes 0.2
+ * ms in a group of ten thousand members. Without them it would have to read the whole group, which takes ZRANGE 50 ms.
  *
  * <p><i>Confined to the batch's thread.</i>
  */
@@ -25,7 +26,7 @@ final class ScoreLabels {
     /** The label of a group's first member. */
     static final long FIRST = 1L << 63;
 
-    /** By how much labels of members that come at an end of the group differ, so that many more may come there. */
+    /** The label increment for members added at either end of a group, which leaves space for many more. */
     static final long STEP = 1L << 40;
 
     /** Below all labels. */
@@ -34,9 +35,9 @@ final class ScoreLabels {
     /** Above all labels. */
     static final long ABOVE_ALL = -1;
 
-    /** Is told of rows that move. */
+    /** Is notified of relabelled rows. */
     interface Moves {
-        /** A row of SCORES has another key. */
+        /** Called when the key of a SCORES row changes. */
         void moved(byte[] before, byte[] after);
     }
 
@@ -60,7 +61,7 @@ final class ScoreLabels {
         return ScoreRows.key(version, score, member, place.below);
     }
 
-    /** Key in SCORES for a long member that comes into the set. */
+    /** Returns the SCORES key for a long member that is being added. */
     byte[] newKey(double score, byte[] member, Moves moves) {
         Place place = find(score, member);
         long label = between(place.below, place.above);
@@ -72,15 +73,18 @@ final class ScoreLabels {
         return ScoreRows.key(version, score, member, label);
     }
 
-    /** The least key in SCORES behind all of a score that are below a long member, or, {@code behind}, not above it. */
-    byte[] cut(double score, byte[] member, boolean behind) {
+    /**
+     * Returns a SCORES key that separates the members of this score that are less than {@code member} from the rest.
+     * With {@code after}, the member itself is on the lower side.
+     */
+    byte[] cut(double score, byte[] member, boolean after) {
         Place place = find(score, member);
         byte[] key = ScoreRows.key(version, score, member, place.isThere ? place.below : place.above);
-        // With a byte more, a key stands behind the row itself, and before any other one.
-        return place.isThere ? Arrays.copyOf(key, key.length + (behind ? 1 : 0)) : key;
+        // Appending a byte gives a key that sorts directly after the row itself.
+        return place.isThere ? Arrays.copyOf(key, key.length + (after ? 1 : 0)) : key;
     }
 
-    /** A label between two others, 0 if there is none. */
+    /** Returns a label between two others, or 0 if there is none. */
     static long between(long below, long above) {
         long gap = above - below;
         if (gap == 1) {
@@ -132,7 +136,7 @@ final class ScoreLabels {
         return batch.cursor(Family.SCORES, ScoreRows.key(version, score, member, BELOW_ALL), end);
     }
 
-    /** Compares a member with one of its group, of which a row of SCORES has the value. */
+    /** Compares a member with another of its group, which is identified by the value of its SCORES row. */
     private int compare(byte[] name, byte[] member, byte[] value) {
         if (ScoreRows.isOf(value, name)) {
             return 0;
@@ -166,6 +170,6 @@ final class ScoreLabels {
     }
 
     private StorageException lost() {
-        return new StorageException("sorted set of version " + version + " has lost a long member");
+        return new StorageException("sorted set of version " + version + " is missing a long member");
     }
 }

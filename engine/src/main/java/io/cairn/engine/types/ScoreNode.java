@@ -8,23 +8,25 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * A node of a sorted set's index, read in place from its row.
+ * A node of a sorted set's rank index, read in place from its row.
  *
  * <pre>
  *   value     := level(1) next(8) entries(2) entry{entries} start{entries}
- *   entry     := count(4) end(4)               in leaves, level 0: the members of a segment
- *              | count(8) child(8) end(4)      above: the members below a node, and its number
+ *   entry     := count(4) end(4)               in a leaf (level 0): the member count of a segment
+ *
+ *
+ * <p>count(8) child(8) end(4)      in an inner node: the member count and number of a child
  * </pre>
  *
- * Integers are big endian. {@code start} is a key in SCORES without its version, cut off where it still tells the members
- * of its entry from those before: at or above it the entry's members begin. {@code end} is where a start ends behind the
- * first one. The first entry's start is empty: it begins where the node does. {@code next} is, in the root, the number of the
- * next node to be made.
+ * <p>Integers are big-endian. {@code start} is the inclusive lower bound of an entry's members: a SCORES key without
+ * its version, truncated to the shortest prefix that separates them from the previous entry. The first entry's start is
+ * empty because it starts where the node does. {@code end} is the offset at which the entry's start ends, relative to
+ * the first start. In the root, {@code next} is the next unused node number.
  *
- * <p><i>Confined to the batch's thread</i>, which may raise counts in the row.
+ * <p><i>Confined to the batch's thread</i>, which may update the counts in the row.
  */
 final class ScoreNode {
-    /** Entries of a node at most. */
+    /** The maximum number of entries in a node. */
     static final int ENTRIES_MAX = 64;
 
     private static final int VERSION_BYTES = 8;
@@ -40,7 +42,7 @@ final class ScoreNode {
     private static final VarHandle INT = MethodHandles.byteArrayViewVarHandle(int[].class, ByteOrder.BIG_ENDIAN);
     private static final VarHandle SHORT = MethodHandles.byteArrayViewVarHandle(short[].class, ByteOrder.BIG_ENDIAN);
 
-    /** An entry on its own; {@code child} is of no meaning in a leaf. */
+    /** A decoded entry. {@code child} is unused in a leaf. */
     record Entry(byte[] start, long count, long child) {
         Entry startingAt(byte[] other) {
             return new Entry(other, count, child);
@@ -111,12 +113,12 @@ final class ScoreNode {
         return (long) LONG.get(row, FIRST_ENTRY_AT + entry * entryBytes + CHILD_AT);
     }
 
-    /** Members below the node. */
+    /** Returns the number of members under this node. */
     long total() {
         return before(entries);
     }
 
-    /** Members of the entries before one. */
+    /** Returns the total member count of the entries before {@code entry}. */
     long before(int entry) {
         long sum = 0;
         for (int i = 0; i < entry; i++) {
@@ -129,20 +131,20 @@ final class ScoreNode {
         return Arrays.copyOfRange(row, startAt(entry), startAt(entry + 1));
     }
 
-    /** Where the start of an entry stands in the row; the end of the last one for the entry behind it. */
+    /** Returns the row offset of an entry's start. For {@code entry == entries}, returns the end of the last start. */
     private int startAt(int entry) {
         int startsAt = FIRST_ENTRY_AT + entries * entryBytes;
         return entry == 0 ? startsAt : startsAt + (int) INT.get(row, FIRST_ENTRY_AT + entry * entryBytes - END_BYTES);
     }
 
-    /** Whether an entry starts behind a key in SCORES, or there is no such entry. */
-    boolean startsBehind(int entry, byte[] key) {
+    /** Returns whether an entry starts after a SCORES key or does not exist. */
+    boolean startsAfter(int entry, byte[] key) {
         if (entry >= entries) {
             return true;
         }
         int from = startAt(entry);
         int to = startAt(entry + 1);
-        if (to - from >= SCORE_BYTES && key.length >= VERSION_BYTES + SCORE_BYTES) { // the score mostly decides
+        if (to - from >= SCORE_BYTES && key.length >= VERSION_BYTES + SCORE_BYTES) { // the score usually decides
             int order = Long.compareUnsigned((long) LONG.get(row, from), (long) LONG.get(key, VERSION_BYTES));
             if (order != 0) {
                 return order > 0;
@@ -157,7 +159,7 @@ final class ScoreNode {
         int high = entries;
         while (high - low > 1) {
             int middle = (low + high) >>> 1;
-            if (startsBehind(middle, key)) {
+            if (startsAfter(middle, key)) {
                 high = middle;
             } else {
                 low = middle;
@@ -166,7 +168,7 @@ final class ScoreNode {
         return low;
     }
 
-    /** Raises the counts of some entries: pairs of an entry and by how much, and zeroes behind them. */
+    /** Adjusts the counts of some entries. {@code changes} holds (entry, delta) pairs, padded with zeros. */
     record Raise(long[] changes) implements RowEdit {
         @Override
         public void apply(byte[] row) {
@@ -192,12 +194,12 @@ final class ScoreNode {
         }
     }
 
-    /** The row that it reads. */
+    /** Returns the underlying row. */
     byte[] row() {
         return row;
     }
 
-    /** All entries, a fresh list. */
+    /** Returns all entries in a new list. */
     List<Entry> list() {
         List<Entry> list = new java.util.ArrayList<>(entries + 1);
         for (int i = 0; i < entries; i++) {
@@ -206,7 +208,7 @@ final class ScoreNode {
         return list;
     }
 
-    /** The shortest start that tells a key in SCORES from one below it. */
+    /** Returns the shortest start that separates a SCORES key from a lower one. */
     static byte[] startBetween(byte[] below, byte[] key) {
         int common = Arrays.mismatch(below, key);
         return Arrays.copyOfRange(key, VERSION_BYTES, common + 1);

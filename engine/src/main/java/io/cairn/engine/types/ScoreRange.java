@@ -6,7 +6,7 @@ package io.cairn.engine.types;
  * <p><i>Immutable.</i>
  */
 public record ScoreRange(double min, boolean minExclusive, double max, boolean maxExclusive) {
-    /** Whether no score can lie in it. */
+    /** Returns whether no score can be in the range. */
     public boolean isEmpty() {
         return min > max || min == max && (minExclusive || maxExclusive);
     }

@@ -9,23 +9,26 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The layout of large sorted sets: a row by member and a row by score for each.
+ * The layout of large sorted sets: each member has one row ordered by member and one ordered by score.
  *
  * <pre>
  *   meta payload := see {@link SortedSetMeta}
- *   ROWS key     := version(8) hash(4) name            as {@link ElementRows}
- *   ROWS value   := score                              8 bytes, bits of the double; behind it, under a stub, the rest of
- *                                                      the member
- *   SCORES key   := version(8) sortable(8) place       sortable: bits of the double, all inverted if negative,
- *                                                      else only the sign
+ *   ROWS key     := version(8) hash(4) name            as in {@link ElementRows}
+ *   ROWS value   := score                              8 bytes, the bits of the double; with a stub, followed by
+ *                                                      the rest of the member
+ *   SCORES key   := version(8) sortable(8) place       sortable: the bits of the double, all inverted if it is
+ *                                                      negative, otherwise only the sign bit
  *   place        := member                             up to 1024 bytes
- *                 | head(1024) label(8)                longer, see {@link ScoreLabels}
- *   SCORES value := empty; one byte 0x80 if the score is negative zero
- *                 | mark(1) hash(4) digest(32)         of a long member: what its row in ROWS is found by; mark: 0x80 or 0
+ *
+ *
+ * <p>head(1024) label(8)                longer, see {@link ScoreLabels}
+ * SCORES value := empty; one byte 0x80 if the score is negative zero
+ *
+ * <p>mark(1) hash(4) digest(32)         for a long member, to locate its ROWS row; mark: 0x80 or 0
  * </pre>
  *
- * Integers are big endian. Unsigned order of sortable scores is the order of scores; negative zero stands where zero
- * does, since the two are equal.
+ * <p>Integers are big-endian. Sortable scores compare as unsigned integers in score order. Negative zero sorts with
+ * zero, since the two are equal.
  *
  * <p><i>Immutable.</i>
  */
@@ -47,7 +50,7 @@ final class ScoreRows {
         return value;
     }
 
-    /** The score in what a member's row in ROWS has to say. */
+    /** Decodes the score from a member's own value in ROWS. */
     static double score(byte[] own) {
         return Double.longBitsToDouble((long) LONG.get(own, 0));
     }
@@ -62,7 +65,10 @@ final class ScoreRows {
         return key(version, sortable(score), member);
     }
 
-    /** Key in SCORES of a member that {@link #scored} has told, up to where a long one's label stands. */
+    /**
+     * Returns the SCORES key of a member returned by {@link #scored}. For a long member, only the part before the label
+     * is valid.
+     */
     static byte[] key(long version, Scored scored) {
         return scored.start() == MEMBER_START ? scored.bytes() : key(version, scored.score(), scored.member());
     }
@@ -82,7 +88,7 @@ final class ScoreRows {
         return (long) LONG.get(key, LABEL_AT);
     }
 
-    /** The lowest key of a score; {@code above}: the lowest key behind all members of the score. */
+    /** Returns the lowest key of a score or, with {@code above}, the lowest key after all members with that score. */
     static byte[] bound(long version, double score, boolean above) {
         return key(version, above ? sortable(score) + 1 : sortable(score), ElementRows.NOTHING);
     }
@@ -108,12 +114,14 @@ final class ScoreRows {
         return value;
     }
 
-    /** Whether the value of a row in SCORES is of the member that has this stub. */
+    /** Returns whether the value of a SCORES row belongs to the member with this stub. */
     static boolean isOf(byte[] value, byte[] stub) {
         return Arrays.equals(value, DIGEST_AT, value.length, stub, LongMemberKey.HEAD_BYTES, stub.length);
     }
 
-    /** Key in ROWS of a long member that has a row in SCORES with this value; of its stub only the head counts. */
+    /**
+     * Returns the ROWS key of the long member whose SCORES row has this value. Only the prefix of {@code stub} is used.
+     */
     static byte[] rowKey(long version, byte[] stub, byte[] value) {
         byte[] name = stub.clone();
         System.arraycopy(value, DIGEST_AT, name, LongMemberKey.HEAD_BYTES, LongMemberKey.DIGEST_BYTES);
@@ -131,7 +139,7 @@ final class ScoreRows {
         byte @Nullable [] row(byte[] key);
     }
 
-    /** The row of SCORES that a cursor is on; if the member is long, its row in ROWS is looked up. */
+    /** Decodes the SCORES row at the cursor. For a long member this also reads its ROWS row. */
     static Scored scored(RowCursor cursor, Rows rows) {
         byte[] key = cursor.key();
         double score = scoreOf(key);
@@ -149,12 +157,12 @@ final class ScoreRows {
         byte[] rowKey = rowKey((long) LONG.get(key, 0), stub, value);
         byte[] row = rows.row(rowKey);
         if (row == null) {
-            throw new StorageException("sorted set of version " + LONG.get(key, 0) + " has lost a long member");
+            throw new StorageException("sorted set of version " + LONG.get(key, 0) + " is missing a long member");
         }
         return Scored.of(LongMemberKey.member(rowKey, ElementRows.MEMBER_START, row), score);
     }
 
-    /** The score in a key of SCORES; zero for negative zero too. */
+    /** Returns the score in a SCORES key. Negative zero is returned as zero. */
     static double scoreOf(byte[] key) {
         long sortable = (long) LONG.get(key, 8);
         return Double.longBitsToDouble(sortable < 0 ? sortable ^ Long.MIN_VALUE : ~sortable);

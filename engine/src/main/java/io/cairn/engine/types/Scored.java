@@ -3,12 +3,12 @@ package io.cairn.engine.types;
 import java.util.Arrays;
 
 /**
- * A sorted set's member, as a slice of an array that nobody changes, with its score.
+ * A sorted set member and its score. The member is a slice of an array that is never modified.
  *
  * <p><i>Immutable.</i>
  */
 public record Scored(byte[] bytes, int start, int end, double score) {
-    /** A member that fills its array. */
+    /** Creates a member from a whole array. */
     public static Scored of(byte[] member, double score) {
         return new Scored(member, 0, member.length, score);
     }

@@ -4,24 +4,27 @@ import io.cairn.engine.rows.RowCursor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Goes over a part of a sorted set, in its order or against it.
+ * Iterates over a range of a sorted set in ascending or descending order.
  *
- * <p>{@link #next()} moves on, then {@link #current()} is what the cursor is on. Must be closed. The set must not be
- * changed meanwhile.
+ * <p>{@link #next()} advances and {@link #current()} returns the current member. The set must not be modified
+ * meanwhile, and the cursor must be closed.
  *
  * <p><i>Confined to the calling thread.</i>
  */
 public abstract sealed class ScoredCursor implements AutoCloseable {
     private ScoredCursor() {}
 
-    /** Moves to the next member; false behind the last. */
+    /** Advances to the next member and returns false after the last. */
     public abstract boolean next();
 
-    /** The member that the cursor is on, with its score. */
+    /** Returns the current member and its score. */
     public abstract Scored current();
 
-    /** This cursor behind its next {@code count} members, or one over nothing if there are no more; closed if that fails. */
-    final ScoredCursor behind(long count) {
+    /**
+     * Skips {@code count} members and returns this cursor, or an empty one if there are fewer. Closes this cursor on
+     * failure.
+     */
+    final ScoredCursor skip(long count) {
         try {
             long passed = 0;
             while (passed < count && next()) {
@@ -41,7 +44,7 @@ public abstract sealed class ScoredCursor implements AutoCloseable {
     @Override
     public void close() {}
 
-    /** A cursor over nothing. */
+    /** Returns an empty cursor. */
     public static ScoredCursor empty() {
         return new OverRows(null, key -> null, false, 0);
     }
@@ -52,9 +55,9 @@ public abstract sealed class ScoredCursor implements AutoCloseable {
     }
 
     /**
-     * A cursor over rows of SCORES from where {@code rows} stands, {@code limit} at most; closes it.
+     * A cursor over at most {@code limit} SCORES rows from the current position of {@code rows}, which it closes.
      *
-     * @param byMember finds the rows of long members
+     * @param byMember looks up the rows of long members
      */
     static ScoredCursor rows(RowCursor rows, ScoreRows.Rows byMember, boolean reverse, long limit) {
         return new OverRows(rows, byMember, reverse, limit);
@@ -123,7 +126,7 @@ public abstract sealed class ScoredCursor implements AutoCloseable {
         public Scored current() {
             RowCursor cursor = rows;
             if (cursor == null) {
-                throw new IllegalStateException("cursor is on no member");
+                throw new IllegalStateException("cursor is not on a member");
             }
             return ScoreRows.scored(cursor, byMember);
         }

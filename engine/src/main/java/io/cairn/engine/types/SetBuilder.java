@@ -8,12 +8,12 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Builds one set out of members that come once each, in the layout that they ask for.
+ * Builds one set from distinct members, choosing the layout that they require.
  *
  * <p><i>Confined to the calling thread.</i>
  */
 final class SetBuilder {
-    /** Where the rows of a large set go. */
+    /** Receives the rows of a large set. */
     @FunctionalInterface
     interface RowTarget {
         /** Puts a row of ROWS. */
@@ -29,7 +29,9 @@ final class SetBuilder {
     private long version;
     private long count;
 
-    /** {@code intset}: whether it is one until a member, or the number of them, tells otherwise. */
+    /**
+     * @param intset whether to use the intset encoding until a member or the member count rules it out
+     */
     SetBuilder(LongSupplier versions, RowTarget target, long expected, Limits limits, boolean intset) {
         this.versions = versions;
         this.target = target;
@@ -48,10 +50,10 @@ final class SetBuilder {
         if (encoding == Encoding.INTSET
                 && (count == limits.setMaxIntsetEntries() || !CanonicalInteger.isCanonical(member))) {
             encoding = Encoding.HASHTABLE;
-            spellOut();
+            convertIntegers();
         }
         if (count == Sets.PACKED_INTEGERS_MAX) {
-            spellOut();
+            convertIntegers();
         }
         long[] values = integers;
         int at = (int) count++;
@@ -64,8 +66,8 @@ final class SetBuilder {
         integers = values;
     }
 
-    /** Batches integers into words, or, if they still are the encoding, into rows. */
-    private void spellOut() {
+    /** Converts the integer array to packed strings, or to rows if the encoding is still intset. */
+    private void convertIntegers() {
         long[] values = integers;
         if (values == null) {
             return;
@@ -105,7 +107,7 @@ final class SetBuilder {
 
     byte[] row(long expireAtMillis) {
         if (count == 0) {
-            throw new IllegalStateException("a set without members is no set");
+            throw new IllegalStateException("a set must have at least one member");
         }
         long[] values = integers;
         if (values != null) {

@@ -10,9 +10,9 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A set while a command changes it: changes are collected and {@link #store()} makes them part of the batch.
+ * A set that a command is modifying. Changes accumulate until {@link #store()} adds them to the batch.
  *
- * <p>A set that passes a threshold changes its encoding and its layout on the spot.
+ * <p>A set that exceeds a threshold changes its encoding and layout immediately.
  *
  * <p><i>Confined to the batch's thread.</i>
  */
@@ -52,12 +52,12 @@ public final class SetEdit {
         }
     }
 
-    /** Number of members as changed. */
+    /** Returns the number of members, including the changes so far. */
     public long count() {
         return count;
     }
 
-    /** Adds a member; false if it was there. */
+    /** Adds a member and returns false if it was already present. */
     public boolean add(byte[] member) {
         if (encoding == Encoding.INTSET && !CanonicalInteger.isCanonical(member)) {
             outgrow();
@@ -70,7 +70,7 @@ public final class SetEdit {
         } else if (small != null) {
             added = small.find(member) < 0;
             if (added) {
-                addWord(small, member);
+                addPacked(small, member);
             }
         } else {
             added = addRow(member);
@@ -106,23 +106,23 @@ public final class SetEdit {
         return true;
     }
 
-    /** Leaves the encoding, or only the layout, of integers once there are too many. */
+    /** Leaves the intset encoding, or only the integer layout, once there are too many members. */
     private void settle() {
         if (encoding == Encoding.INTSET && count > limits.setMaxIntsetEntries()) {
             outgrow();
         } else if (integers != null && count > Sets.PACKED_INTEGERS_MAX) {
-            spellOut();
+            convertIntegers();
         }
     }
 
-    /** The set is an intset no longer. */
+    /** Converts from the intset encoding to hashtable. */
     private void outgrow() {
         encoding = Encoding.HASHTABLE;
-        spellOut();
+        convertIntegers();
     }
 
-    /** Batches integers into words, or, if they still are the encoding, into rows. */
-    private void spellOut() {
+    /** Converts the integer array to packed strings, or to rows if the encoding is still intset. */
+    private void convertIntegers() {
         long[] values = integers;
         if (values == null) {
             return;
@@ -137,15 +137,15 @@ public final class SetEdit {
             byte[] member = CanonicalInteger.text(values[i]);
             PackedEdit small = packed;
             if (small != null) {
-                addWord(small, member);
+                addPacked(small, member);
             } else {
                 putRow(member);
             }
         }
     }
 
-    /** Adds a word that is not there to the packed members, which may move to rows over it. */
-    private void addWord(PackedEdit small, byte[] member) {
+    /** Adds an absent member to the packed members, moving them to rows if it does not fit. */
+    private void addPacked(PackedEdit small, byte[] member) {
         if (Sets.fitsPacked(small, member)) {
             small.append(member);
             return;
@@ -164,7 +164,7 @@ public final class SetEdit {
                 Family.ROWS, ElementRows.key(version, member), LongMemberKey.value(member, ElementRows.NOTHING));
     }
 
-    /** Removes a member; false if it was not there. */
+    /** Removes a member and returns whether it was present. */
     public boolean remove(byte[] member) {
         long[] values = integers;
         PackedEdit small = packed;
@@ -191,7 +191,7 @@ public final class SetEdit {
         return removed;
     }
 
-    /** Removes a member that is known to be there, which need not be looked for. */
+    /** Removes a member that is known to be present, without looking it up. */
     public void take(byte[] member) {
         if (integers != null || packed != null) {
             remove(member);
@@ -212,7 +212,7 @@ public final class SetEdit {
         return true;
     }
 
-    /** Makes the changes part of the batch; an empty set deletes its key. Nothing if there were none. */
+    /** Adds the changes, if any, to the batch. An empty set deletes its key. */
     public void store() {
         if (!modified) {
             return;

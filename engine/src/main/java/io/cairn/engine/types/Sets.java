@@ -17,32 +17,33 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sets, in three layouts:
+ * Operations on sets, which have three layouts:
  *
  * <ul>
- *   <li>integers alone, up to {@link #PACKED_INTEGERS_MAX}: {@link Integers} in the meta row;
- *   <li>up to {@link #PACKED_MEMBERS_MAX} members of up to {@link #PACKED_MEMBER_BYTES_MAX} bytes, together up to {@link
- *       ElementRows#PACKED_BYTES_MAX}: {@link Packed} in the meta row in order of insertion;
- *   <li>anything else: one row a member.
+ *   <li>Only integers, up to {@link #PACKED_INTEGERS_MAX} of them: {@link Integers} in the meta row.
+ *   <li>Up to {@link #PACKED_MEMBERS_MAX} members of up to {@link #PACKED_MEMBER_BYTES_MAX} bytes each and
+ *       {@link ElementRows#PACKED_BYTES_MAX} in total: {@link Packed} in the meta row, in insertion order.
+ *   <li>Anything else: one row per member.
  * </ul>
  *
- * The encoding is {@code intset} for integers alone up to {@code set-max-intset-entries}, whatever their layout, else
- * {@code hashtable}. A set only ever moves down the list, and from intset to hashtable. Reads take the meta row that {@link CommandBatch#read} gave; changes go through a {@link
- * SetEdit}.
+ * <p>The encoding is {@code intset} for up to {@code set-max-intset-entries} integers, regardless of the layout, and
+ * {@code hashtable} otherwise. A set only moves down this list and from intset to hashtable, never back. Reads take the
+ * meta row returned by {@link CommandBatch#read}, and changes go through a {@link SetEdit}.
  *
  * <p><i>Immutable.</i>
  */
 public final class Sets {
     /**
-     * Members that a set of words keeps in its meta row. Redis 7.0 has no small encoding for them, hence no directive:
-     * the number is that of the sorted set's and of later versions' {@code set-max-listpack-entries}.
+     * The most members that a set of strings keeps in its meta row. Redis 7.0 has no compact encoding for such sets and
+     * hence no directive. The value matches the sorted set limit and {@code set-max-listpack-entries} of later
+     * versions.
      */
     static final int PACKED_MEMBERS_MAX = 128;
 
-    /** Integers that a set keeps in its meta row: a payload of 4 KiB at most. */
+    /** The most integers that a set keeps in its meta row, for a payload of at most 4 KiB. */
     static final int PACKED_INTEGERS_MAX = 512;
 
-    /** Longest member, in bytes, that a set of words keeps in its meta row. */
+    /** The longest member, in bytes, that a set of strings keeps in its meta row. */
     static final int PACKED_MEMBER_BYTES_MAX = 64;
 
     private Sets() {}
@@ -55,7 +56,7 @@ public final class Sets {
         return isIntegers(row) ? Integers.count(row) : new Packed(row, MetaRow.payloadStart(row)).count();
     }
 
-    /** Whether the member is there. */
+    /** Returns whether the set contains the member. */
     public static boolean contains(CommandBatch batch, byte[] row, byte[] member) {
         if (MetaRow.inRows(row)) {
             return batch.row(Family.ROWS, ElementRows.key(MetaRow.version(row), member)) != null;
@@ -81,10 +82,10 @@ public final class Sets {
     }
 
     /**
-     * Visits at least {@code count} members, a packed set whole.
+     * Visits at least {@code count} members, or all members of a packed set.
      *
-     * @param cursor 0, or what the last call returned
-     * @return where to go on, 0 at the end
+     * @param cursor 0, or the result of the previous call
+     * @return the cursor at which to resume, or 0 at the end
      */
     public static long scan(CommandBatch batch, byte[] row, long cursor, long count, ElementVisitor visitor) {
         if (MetaRow.inRows(row)) {
@@ -98,7 +99,7 @@ public final class Sets {
         return 0;
     }
 
-    /** Starts to change the set whose meta row {@link CommandBatch#write} gave, null for one that is not there yet. */
+    /** Starts modifying a set, given the meta row from {@link CommandBatch#write} or null for a new set. */
     public static SetEdit edit(CommandBatch batch, int db, byte[] key, byte @Nullable [] row) {
         return new SetEdit(batch, db, key, row);
     }
@@ -129,10 +130,10 @@ public final class Sets {
     }
 
     /**
-     * A loader of one set.
+     * Returns a bulk loader for one set.
      *
-     * @param count number of members to come, which decides on the encoding as if Redis loaded them
-     * @param versions gives versions for collections in rows
+     * @param count the number of members, which determines the encoding as it would when Redis loads them
+     * @param versions allocates versions for collections in rows
      */
     public static CollectionLoader loader(
             long count, long expireAtMillis, Limits limits, RowBatch rowBatch, LongSupplier versions) {
@@ -156,8 +157,8 @@ public final class Sets {
     }
 
     /**
-     * Replaces whatever the key holds by a set of these members, without expiry; with none the key is deleted. The set is
-     * an intset only if that of the members was one all the time.
+     * Replaces the key's value with a set of these members and no TTL, or deletes the key if there are none. The result
+     * is an intset only if {@code members} always qualified as one.
      */
     public static void store(CommandBatch batch, int db, byte[] key, MemberSet members) {
         if (members.size() == 0) {
@@ -183,7 +184,7 @@ public final class Sets {
         return MetaRow.encoding(row) == Encoding.INTSET;
     }
 
-    /** Whether a set of words may stay packed with another member. */
+    /** Returns whether a set of strings may stay packed after adding a member. */
     static boolean fitsPacked(PackedEdit members, byte[] another) {
         return members.count() < PACKED_MEMBERS_MAX
                 && another.length <= PACKED_MEMBER_BYTES_MAX

@@ -10,10 +10,11 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Changes one sorted set within one command: packed ones in a buffer, those in rows at once; {@link #finish()} sets the
- * key's row.
+ * Modifies one sorted set within one command. A packed set is changed in a buffer, and a set in rows is changed
+ * immediately. {@link #finish()} sets the key's meta row.
  *
- * <p>The row must be the one that the batch gave for writing; the set must not be changed otherwise before the end.
+ * <p>The meta row must be the one that the batch returned for writing, and nothing else may modify the set until the
+ * edit is finished.
  *
  * <p><i>Confined to the batch's thread.</i>
  */
@@ -58,10 +59,10 @@ public final class SortedSetEdit {
     }
 
     /**
-     * An edit of a new sorted set that takes the place of whatever the key holds.
+     * Starts a new sorted set that replaces the key's current value.
      *
-     * @param count number of members that will come
-     * @param memberBytes length of the longest of them
+     * @param count the number of members that will be added
+     * @param memberBytes the length of the longest member
      */
     public static SortedSetEdit replacing(CommandBatch batch, int db, byte[] key, long count, int memberBytes) {
         SortedSetEdit edit = new SortedSetEdit(batch, db, key, null);
@@ -91,7 +92,9 @@ public final class SortedSetEdit {
         return value == null ? Double.NaN : ScoreRows.score(rowKey, value);
     }
 
-    /** Key of a member's row in ROWS; a command that asks for a score mostly changes it next. */
+    /**
+     * Returns a member's ROWS key. The last one is cached, since a command that reads a score usually changes it next.
+     */
     private byte[] rowKey(byte[] member) {
         if (named != member) {
             nameKey = ElementRows.key(version, member);
@@ -117,7 +120,7 @@ public final class SortedSetEdit {
         count++;
     }
 
-    /** Gives a member that is in the set with {@code before} another score. */
+    /** Changes an existing member's score from {@code before} to {@code score}. */
     public void move(byte[] member, double before, double score) {
         changed = true;
         PackedScores small = packed;
@@ -155,10 +158,10 @@ public final class SortedSetEdit {
     }
 
     /**
-     * Removes members at an end, but not all, in a set that was not changed before; where they stand is known, so none is looked
-     * for, and which member stands at that end then is known too.
+     * Removes some, but not all, members from one end of a set that this edit has not yet changed. No lookups are
+     * needed, because the members' positions and the new end member are known.
      *
-     * @return the members, from the end on
+     * @return the removed members, outermost first
      */
     public List<Scored> pop(boolean highest, int count) {
         byte[] stored = row;
@@ -197,7 +200,7 @@ public final class SortedSetEdit {
         changed = true;
     }
 
-    /** Sets the key's row, or deletes the key if no member is left; nothing if nothing changed. */
+    /** Sets the key's meta row, or deletes the key if the set is empty. Does nothing if there were no changes. */
     public void finish() {
         if (!changed) {
             return;
@@ -208,10 +211,10 @@ public final class SortedSetEdit {
         } else if (small != null) {
             batch.set(db, key, small.row(expireAtMillis));
         } else {
-            count();
+            updateIndex();
             Scored known = end;
             if (known != null) {
-                ends.is(ScoreRows.key(version, known), endIsHighest);
+                ends.setEnd(ScoreRows.key(version, known), endIsHighest);
             }
             ends.refresh(batch);
             byte[] before = row;
@@ -228,8 +231,8 @@ public final class SortedSetEdit {
         }
     }
 
-    /** Brings the index up to date; makes it where that costs no more than what was done before. */
-    private void count() {
+    /** Updates the rank index, or builds it if that costs no more than the insertions already made. */
+    private void updateIndex() {
         if (counted) {
             ScoreIndex.apply(batch, ends, version, changes);
             return;
@@ -245,7 +248,10 @@ public final class SortedSetEdit {
         return listpack ? Encoding.LISTPACK : Encoding.SKIPLIST;
     }
 
-    /** Whether Redis would keep a set of {@code count} members small when one of {@code memberBytes} comes in. */
+    /**
+     * Returns whether Redis would keep a set of {@code count} members as a listpack after adding one of
+     * {@code memberBytes} bytes.
+     */
     static boolean isListpack(Limits limits, long count, int memberBytes) {
         return count <= limits.zsetMaxListpackEntries() && memberBytes <= limits.zsetMaxListpackValue();
     }
@@ -261,7 +267,7 @@ public final class SortedSetEdit {
         }
     }
 
-    /** Puts the rows of a member; the one by score is new in any case, since members have one score. */
+    /** Writes a member's two rows. The SCORES row is always new, since a member has only one score. */
     private void putRows(byte[] member, double given, boolean isNew) {
         double score = listpack ? PackedScores.stored(given) : given;
         byte[] rowKey = rowKey(member);
@@ -275,14 +281,14 @@ public final class SortedSetEdit {
                 ? new ScoreLabels(batch, version).newKey(score, member, this::moved)
                 : ScoreRows.key(version, score, member);
         batch.putNewRow(Family.SCORES, scoreKey, ScoreRows.mark(score, member));
-        ends.came(scoreKey);
+        ends.added(scoreKey);
         added++;
         if (counted) {
             changes.add(new ScoreIndex.Change(scoreKey, 1));
         }
     }
 
-    /** Another member's row by score has another key: it stands where it stood among the members. */
+    /** Records that another member's SCORES key was relabelled, which does not change its rank. */
     private void moved(byte[] before, byte[] after) {
         if (counted) {
             changes.add(new ScoreIndex.Change(before, -1));
@@ -290,7 +296,7 @@ public final class SortedSetEdit {
         }
     }
 
-    /** Key in SCORES of a member that is there. */
+    /** Returns the SCORES key of an existing member. */
     private byte[] scoreKey(byte[] member, double score) {
         return LongMemberKey.isFor(member)
                 ? new ScoreLabels(batch, version).key(score, member)
@@ -302,7 +308,7 @@ public final class SortedSetEdit {
         if (counted) {
             changes.add(new ScoreIndex.Change(scoreKey, -1));
         } else {
-            ends.went(scoreKey);
+            ends.removed(scoreKey);
         }
     }
 }

@@ -7,11 +7,11 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The next members at an end of a sorted set in rows, read ahead for the commands of one batch: a queue that is served by score loses
- * its first member with each pop, and must know which is the first then.
+ * A per-batch read-ahead buffer of the members at one end of a sorted set in rows. When the set is used as a priority
+ * queue, every pop removes the first member and needs to know the next one.
  *
- * <p>Members stand here as they follow each other from the end on, without a gap. The batch forgets them when it is committed or
- * takes something back; a caller that changes members otherwise than by {@link #take} must say so ({@link #forget}).
+ * <p>The buffer holds consecutive members, starting at that end. The batch drops it on commit or rollback. A caller
+ * that changes members other than through {@link #take} must call {@link #forget}.
  *
  * <p><i>Confined to the batch's thread.</i>
  */
@@ -24,13 +24,13 @@ final class SortedSetFront {
     private final boolean highest;
     private List<Scored> members = List.of();
     private int at;
-    private int ahead = AHEAD_MIN; // more each time, since nobody knows how many commands will follow
+    private int ahead = AHEAD_MIN; // grows with each read, as the number of pops is unknown
 
     private SortedSetFront(boolean highest) {
         this.highest = highest;
     }
 
-    /** What is known of that end of the set in {@code row}: {@code count} members at least. */
+    /** Returns the buffer for one end of the set, filled with at least {@code count} members. */
     static SortedSetFront of(CommandBatch batch, byte[] row, boolean highest, int count) {
         long version = MetaRow.version(row);
         SortedSetFront front = (SortedSetFront) batch.ahead().get(version);
@@ -44,7 +44,7 @@ final class SortedSetFront {
         return front;
     }
 
-    /** Members were changed in another way. */
+    /** Invalidates the buffer after the set was changed in another way. */
     static void forget(CommandBatch batch, long version) {
         if (!batch.ahead().isEmpty()) {
             batch.ahead().remove(version);
@@ -53,10 +53,10 @@ final class SortedSetFront {
 
     private void read(CommandBatch batch, byte[] row, int count) {
         long size = SortedSets.size(row);
-        long most = Math.min(size, Math.max(count, ahead));
-        List<Scored> read = new ArrayList<>((int) most);
+        long max = Math.min(size, Math.max(count, ahead));
+        List<Scored> read = new ArrayList<>((int) max);
         try (ScoredCursor cursor =
-                SortedSets.byRank(batch, row, highest ? size - most : 0, highest ? size - 1 : most - 1, highest)) {
+                SortedSets.byRank(batch, row, highest ? size - max : 0, highest ? size - 1 : max - 1, highest)) {
             for (long bytes = 0; (read.size() < count || bytes < AHEAD_BYTES_MAX) && cursor.next(); ) {
                 Scored next = cursor.current();
                 bytes += next.end() - next.start();

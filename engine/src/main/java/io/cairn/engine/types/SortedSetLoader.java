@@ -11,13 +11,16 @@ import java.util.List;
 import java.util.function.LongSupplier;
 
 /**
- * Builds a sorted set in bulk: packed while it fits a meta row, then all of it in rows.
+ * Builds a sorted set in bulk. It stays packed while it fits in a meta row, and then moves entirely to rows.
  *
  * <p><i>Confined to the loading thread.</i>
  */
 final class SortedSetLoader implements CollectionLoader {
-    /** Members that could fit a packed row at all, if they were empty: more go to rows at once, in their order. */
-    private static final int PACKED_MEMBERS_MOST = ElementRows.PACKED_BYTES_MAX / 9;
+    /**
+     * The most members that fit in a packed row even if all are empty. A larger set goes directly to rows, in input
+     * order.
+     */
+    private static final int PACKED_MEMBERS_MAX = ElementRows.PACKED_BYTES_MAX / 9;
 
     private final long expireAtMillis;
     private final Limits limits;
@@ -26,7 +29,10 @@ final class SortedSetLoader implements CollectionLoader {
     private final PackedScores packed = new PackedScores();
     private final Order order = new Order();
 
-    /** Members that came with negative zero while the set was small; theirs again once it turns out not to be. */
+    /**
+     * Members whose negative zero was normalized while the set was a listpack. The sign is restored if it outgrows that
+     * encoding.
+     */
     private final List<byte[]> negativeZeroes = new ArrayList<>();
 
     private SortedSetMeta ends = new SortedSetMeta(0);
@@ -42,7 +48,7 @@ final class SortedSetLoader implements CollectionLoader {
         this.batch = batch;
         this.versions = versions;
         listpack = SortedSetEdit.isListpack(limits, count, 0);
-        if (!listpack || count > PACKED_MEMBERS_MOST) {
+        if (!listpack || count > PACKED_MEMBERS_MAX) {
             goToRows();
         }
     }
@@ -81,7 +87,7 @@ final class SortedSetLoader implements CollectionLoader {
     private void put(byte[] member, double score) {
         byte[] scoreKey = putRows(member, score);
         order.next(scoreKey);
-        ends.came(scoreKey);
+        ends.added(scoreKey);
         count++;
     }
 
@@ -107,29 +113,29 @@ final class SortedSetLoader implements CollectionLoader {
     }
 
     /**
-     * Cuts members that come in ascending or in descending order (snapshots of Redis have the latter) into segments on
-     * the way; gives up when they come in neither.
+     * Divides members into index segments as they arrive in ascending or descending order (Redis snapshots use the
+     * latter). Stops if they are in neither order.
      */
     private static final class Order {
-        /** What tells each segment but the first from the one that came before it. */
+        /** The separator between each segment and the one that arrived before it. */
         private final List<byte[]> starts = new ArrayList<>();
 
         private final List<Integer> counts = new ArrayList<>();
         private byte[] last = ElementRows.NOTHING;
         private int direction;
         private int open;
-        private boolean lost;
+        private boolean unordered;
 
         void next(byte[] key) {
-            if (lost) {
+            if (unordered) {
                 return;
             }
             if (last.length > 0) {
                 int step = Integer.signum(Arrays.compareUnsigned(key, last));
-                lost = direction != 0 && step != direction;
+                unordered = direction != 0 && step != direction;
                 direction = step;
             }
-            if (open == ScoreIndex.SEGMENT_MADE && !lost) {
+            if (open == ScoreIndex.SEGMENT_MADE && !unordered) {
                 starts.add(direction > 0 ? ScoreNode.startBetween(last, key) : ScoreNode.startBetween(key, last));
                 counts.add(open);
                 open = 0;
@@ -139,7 +145,7 @@ final class SortedSetLoader implements CollectionLoader {
         }
 
         boolean isKnown() {
-            return !lost;
+            return !unordered;
         }
 
         void load(RowBatch batch, long version) {

@@ -10,48 +10,48 @@ import io.cairn.engine.rows.StorageException;
 import java.util.Arrays;
 
 /**
- * The meta row of a sorted set in rows, and above all where its members begin and end.
+ * The meta row of a sorted set in rows, in particular the bounds of its members.
  *
  * <pre>
  *   payload := version(8) count(8) counted(1) lowest:str highest:str
  *   str     := length(1) bytes
  * </pre>
  *
- * {@code counted} is 2 if there is a {@link ScoreIndex}, else 0. {@code lowest} is the first member's key in SCORES
- * without the version, cut off after {@link #TAIL_MAX} bytes; {@code highest} the last member's, or empty if it is longer
- * than that.
+ * <p>{@code counted} is 2 if there is a {@link ScoreIndex} and 0 otherwise. {@code lowest} is the first member's SCORES
+ * key without the version, truncated to {@link #TAIL_MAX} bytes. {@code highest} is the last member's, or empty if it
+ * is longer than that.
  *
- * <p>Why ends are kept: members that were taken from an end leave deleted rows behind until compaction, and a cursor
- * that starts before them has to step over each. A queue that is served by lowest score would be slower with every
- * member taken. A cursor that starts at {@link #from()} meets none of them.
+ * <p>The bounds are stored because members removed from an end leave tombstones until compaction, and a cursor that
+ * starts before them must skip each one. A priority queue would get slower with every pop. A cursor that starts at
+ * {@link #from()} avoids them.
  *
- * <p>While the set changes, {@link #came} and {@link #went} follow; after {@link #refresh} the ends are exact again. Where
- * there is an index, they are looked for when it is mended at an end, and else only bound the members: finding out with every
- * member that goes would take a cursor each time.
+ * <p>{@link #added} and {@link #removed} track changes, and {@link #refresh} makes the bounds exact again. In a set
+ * with an index they are recomputed only when an end segment is rebalanced, and otherwise merely enclose the members,
+ * since recomputing them on every removal would need a cursor each time.
  *
  * <p><i>Confined to the calling thread.</i>
  */
 final class SortedSetMeta {
-    /** Bytes that are kept of a key: a score, and a member of the length that a packed set has at most by default. */
+    /** The stored length of a key: a score plus the default maximum member length of a packed set. */
     static final int TAIL_MAX = 8 + 64;
 
-    private static final byte INDEXED = 2; // 1 were segments without levels
+    private static final byte INDEXED = 2; // 1 was an earlier format with a flat list of segments
     private static final int COUNTED_AT = 16;
     private static final int FIXED_BYTES = 17;
 
     private final long version;
     private byte[] lowest = ElementRows.NOTHING;
     private byte[] highest = ElementRows.NOTHING;
-    private boolean lowestWent;
-    private boolean highestWent;
+    private boolean lowestRemoved;
+    private boolean highestRemoved;
     private boolean changed;
 
-    /** The ends of a set without members. */
+    /** Creates the bounds of an empty set. */
     SortedSetMeta(long version) {
         this.version = version;
     }
 
-    /** The ends that a meta row tells. */
+    /** Reads the bounds from a meta row. */
     SortedSetMeta(byte[] row) {
         version = MetaRow.version(row);
         int at = MetaRow.payloadStart(row) + FIXED_BYTES;
@@ -64,7 +64,7 @@ final class SortedSetMeta {
     static boolean isCounted(byte[] row) {
         byte counted = row[MetaRow.payloadStart(row) + COUNTED_AT];
         if (counted != 0 && counted != INDEXED) {
-            throw new StorageException("sorted set with an index of unknown form " + counted);
+            throw new StorageException("sorted set with an unknown index format " + counted);
         }
         return counted == INDEXED;
     }
@@ -82,16 +82,16 @@ final class SortedSetMeta {
         return row;
     }
 
-    /** The key in SCORES at which all members are or behind which they stand. */
+    /** Returns an inclusive lower bound of the members' SCORES keys. */
     byte[] from() {
         return key(lowest, 0);
     }
 
-    /** A key in SCORES that all members stand before. */
+    /** Returns an exclusive upper bound of the members' SCORES keys. */
     byte[] to() {
         return highest.length == 0
                 ? ScoreRows.bound(version, Double.POSITIVE_INFINITY, true)
-                : key(highest, 1); // a zero byte more: the next key that can be
+                : key(highest, 1); // appending a zero byte gives the next possible key
     }
 
     private byte[] key(byte[] tail, int zeroes) {
@@ -105,75 +105,75 @@ final class SortedSetMeta {
         return batch.cursor(Family.SCORES, from(), to());
     }
 
-    /** Whether an end is not what the meta row tells. */
+    /** Returns whether a bound differs from the meta row. */
     boolean haveChanged() {
         return changed;
     }
 
-    /** A member came, with this key in SCORES. */
-    void came(byte[] key) {
+    /** Records that a member with this SCORES key was added. */
+    void added(byte[] key) {
         boolean first = lowest.length == 0;
         int order = Arrays.compareUnsigned(key, Long.BYTES, tailEnd(key), lowest, 0, lowest.length);
         if (first || order <= 0) {
-            lowestWent = false;
+            lowestRemoved = false;
             changed |= order != 0;
             lowest = tail(key);
         }
         boolean known = highest.length > 0;
         int toHighest = Arrays.compareUnsigned(key, Long.BYTES, key.length, highest, 0, highest.length);
         if (first || known && toHighest >= 0) {
-            highestWent = false;
+            highestRemoved = false;
             changed |= toHighest != 0;
             highest = orUnknown(key);
         }
     }
 
-    /** A member went. */
-    void went(byte[] key) {
-        lowestWent |= Arrays.equals(key, Long.BYTES, tailEnd(key), lowest, 0, lowest.length);
-        highestWent |= Arrays.equals(key, Long.BYTES, key.length, highest, 0, highest.length);
+    /** Records that a member with this SCORES key was removed. */
+    void removed(byte[] key) {
+        lowestRemoved |= Arrays.equals(key, Long.BYTES, tailEnd(key), lowest, 0, lowest.length);
+        highestRemoved |= Arrays.equals(key, Long.BYTES, key.length, highest, 0, highest.length);
     }
 
-    /** The member at an end is known. */
-    void is(byte[] key, boolean atHighest) {
+    /** Sets one bound to the key of the member known to be at that end. */
+    void setEnd(byte[] key, boolean atHighest) {
         byte[] found = atHighest ? orUnknown(key) : tail(key);
         changed |= !Arrays.equals(found, atHighest ? highest : lowest);
         if (atHighest) {
             highest = found;
-            highestWent = false;
+            highestRemoved = false;
         } else {
             lowest = found;
-            lowestWent = false;
+            lowestRemoved = false;
         }
     }
 
-    /** Members near an end went, though perhaps not the one that was known to be there. */
+    /** Records that members near an end were removed, though not necessarily the one at the bound. */
     void moved(boolean lowestMoved, boolean highestMoved) {
-        lowestWent |= lowestMoved;
-        highestWent |= highestMoved;
+        lowestRemoved |= lowestMoved;
+        highestRemoved |= highestMoved;
     }
 
-    /** Looks for the ends where members went; the set must have members. */
+    /** Recomputes the bounds at which members were removed. The set must not be empty. */
     void refresh(CommandBatch batch) {
-        if (!lowestWent && !highestWent) {
+        if (!lowestRemoved && !highestRemoved) {
             return;
         }
         try (RowCursor members = members(batch)) {
-            if (lowestWent) {
+            if (lowestRemoved) {
                 members.seekToFirst();
                 byte[] found = tail(member(members));
                 changed |= !Arrays.equals(found, lowest);
                 lowest = found;
             }
-            if (highestWent) {
+            if (highestRemoved) {
                 members.seekToLast();
                 byte[] found = orUnknown(member(members));
                 changed |= !Arrays.equals(found, highest);
                 highest = found;
             }
         }
-        lowestWent = false;
-        highestWent = false;
+        lowestRemoved = false;
+        highestRemoved = false;
     }
 
     private byte[] member(RowCursor members) {

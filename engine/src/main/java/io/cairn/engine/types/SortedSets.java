@@ -19,14 +19,15 @@ import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 
 /**
- * Sorted sets: packed in the meta row while they are small, then two rows a member.
+ * Read operations on sorted sets. A small set is packed into its meta row ({@link PackedScores}), and a larger one has
+ * two rows per member ({@link ScoreRows}).
  *
- * <p>{@link PackedScores} and {@link ScoreRows} are the two layouts. Scores are doubles and never NaN; members of equal
- * score stand in byte order. A set that has gone to rows stays there; an empty set is no key. The encoding says what Redis
- * would call the set; a {@code listpack} whose payload passes {@link ElementRows#PACKED_BYTES_MAX} stands in rows too.
+ * <p>Scores are doubles and never NaN. Members with equal scores are in byte order. A set never converts back from
+ * rows, and an empty set deletes its key. The encoding is the one that Redis would report, so a {@code listpack} whose
+ * payload exceeds {@link ElementRows#PACKED_BYTES_MAX} is also stored in rows.
  *
- * <p>Operations here read; {@link SortedSetEdit} changes. They take the meta row as the batch gave it (of type ZSET, see
- * the caller); ranks count from 0 in the order of the set.
+ * <p>Changes go through {@link SortedSetEdit}. Operations take the meta row that the batch returned, and the caller
+ * checks that the type is ZSET. Ranks are zero-based in ascending order.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -81,7 +82,10 @@ public final class SortedSets {
         throw new StorageException("sorted set of version " + MetaRow.version(row) + " has a member without a score");
     }
 
-    /** The members of rank {@code from} to {@code to}, both inclusive and within the set; against its order if reverse. */
+    /**
+     * Returns the members of rank {@code from} to {@code to}, both inclusive and within the set, descending if
+     * {@code reverse}.
+     */
     public static ScoredCursor byRank(CommandBatch batch, byte[] row, long from, long to, boolean reverse) {
         if (!MetaRow.inRows(row)) {
             return ScoredCursor.packed(new PackedScores(row), (int) from, (int) to + 1, reverse);
@@ -122,7 +126,7 @@ public final class SortedSets {
         }
     }
 
-    /** The members with a score in the range, but for the first {@code offset} in the direction of reading. */
+    /** Returns the members with a score in the range, skipping the first {@code offset} in iteration order. */
     public static ScoredCursor byScore(CommandBatch batch, byte[] row, ScoreRange range, boolean reverse, long offset) {
         if (range.isEmpty()) {
             return ScoredCursor.empty();
@@ -130,7 +134,7 @@ public final class SortedSets {
         if (!MetaRow.inRows(row)) {
             PackedScores packed = new PackedScores(row);
             return ScoredCursor.packed(packed, packed.firstInside(range), packed.endInside(range), reverse)
-                    .behind(offset);
+                    .skip(offset);
         }
         return between(batch, row, span(row, range), reverse, offset);
     }
@@ -148,20 +152,20 @@ public final class SortedSets {
     }
 
     /**
-     * The members in the range of a set whose members all have the same score. With several scores, the range is taken
-     * from the first score (the last if reverse). Leaves out the first {@code offset} in the direction of reading.
+     * Returns the members in a lexicographic range, skipping the first {@code offset} in iteration order. All members
+     * should have the same score. Otherwise the range is taken from the first score (the last if {@code reverse}).
      */
     public static ScoredCursor byLex(CommandBatch batch, byte[] row, LexRange range, boolean reverse, long offset) {
         if (range.isEmpty()) {
             return ScoredCursor.empty();
         }
         if (!MetaRow.inRows(row)) {
-            return byLex(new PackedScores(row), range, reverse).behind(offset);
+            return byLex(new PackedScores(row), range, reverse).skip(offset);
         }
         return between(batch, row, span(batch, row, range), reverse, offset);
     }
 
-    /** Whether all members have the same score; else it is up to the layout which of them {@link #byLex} finds. */
+    /** Returns whether all members have the same score. If not, the result of {@link #byLex} depends on the layout. */
     public static boolean hasOneScore(CommandBatch batch, byte[] row) {
         Extremes scores = Extremes.of(batch, row);
         return scores.lowest == scores.highest;
@@ -199,7 +203,7 @@ public final class SortedSets {
 
     /** Keys of SCORES from the first (inclusive) to the second (exclusive). */
     private record Span(byte[] from, byte[] to) {
-        /** The part of it in which the set has members at all. */
+        /** Clamps a span to the bounds of the set's members. */
         static Span within(byte[] row, byte[] from, byte[] to) {
             SortedSetMeta ends = new SortedSetMeta(row);
             byte[] lowest = ends.from();
@@ -252,12 +256,12 @@ public final class SortedSets {
         return count;
     }
 
-    private static byte[] cut(CommandBatch batch, long version, double score, LexRange.Bound bound, boolean behind) {
+    private static byte[] cut(CommandBatch batch, long version, double score, LexRange.Bound bound, boolean after) {
         if (LongMemberKey.isFor(bound.bytes())) {
-            return new ScoreLabels(batch, version).cut(score, bound.bytes(), behind);
+            return new ScoreLabels(batch, version).cut(score, bound.bytes(), after);
         }
         byte[] key = ScoreRows.key(version, score, bound.bytes());
-        return behind ? Arrays.copyOf(key, key.length + 1) : key;
+        return after ? Arrays.copyOf(key, key.length + 1) : key;
     }
 
     private static ScoredCursor byLex(PackedScores packed, LexRange range, boolean reverse) {
@@ -288,10 +292,9 @@ public final class SortedSets {
     }
 
     /**
-     * Visits members from where a cursor stands (0: the beginning) until there were about {@code count}; packed sets at
-     * once.
+     * Visits about {@code count} members starting at a cursor (0 for the beginning), or all members of a packed set.
      *
-     * @return the cursor to go on with, 0 at the end
+     * @return the cursor at which to resume, or 0 at the end
      */
     public static long scan(CommandBatch batch, byte[] row, long cursor, long count, Consumer<Scored> visitor) {
         if (!MetaRow.inRows(row)) {
@@ -310,12 +313,12 @@ public final class SortedSets {
         return new Scored(element.bytes(), element.start(), element.end(), score);
     }
 
-    /** A cursor over all members in the order in which they are kept, each to be read by {@link #scored(Element)}. */
+    /** A cursor over all members in storage order. Decode each with {@link #scored(Element)}. */
     public static ElementCursor cursor(CommandBatch batch, byte[] row) {
         return MetaRow.inRows(row) ? ElementCursor.rows(batch, row) : ElementCursor.scores(row);
     }
 
-    /** The same for callers that do not ask for scores. */
+    /** Like {@link #cursor}, for callers that do not need the scores. */
     public static ElementCursor names(CommandBatch batch, byte[] row) {
         return MetaRow.inRows(row) ? ElementCursor.members(batch, row) : ElementCursor.scores(row);
     }
@@ -356,11 +359,11 @@ public final class SortedSets {
     }
 
     /**
-     * Builds a sorted set in bulk; members in any order, each once.
+     * Returns a bulk loader for one sorted set. Members must be distinct and may be in any order.
      *
-     * @param count number of members that will come
-     * @param rowBatch takes the rows
-     * @param versions gives the version of a set that goes to rows
+     * @param count the number of members
+     * @param rowBatch receives the rows
+     * @param versions allocates the version if the set moves to rows
      */
     public static CollectionLoader loader(
             long count, long expireAtMillis, Limits limits, RowBatch rowBatch, LongSupplier versions) {
@@ -368,13 +371,13 @@ public final class SortedSets {
     }
 
     /**
-     * Replaces whatever the key holds by a sorted set of these members, of which there are some, without expiry. In their order they
-     * have their ranks counted from the start.
+     * Replaces the key's value with a sorted set of these members and no TTL. The list must not be empty. If it is
+     * sorted, the rank index is built at the same time.
      */
     public static void store(CommandBatch batch, int db, byte[] key, List<Scored> members) {
         Limits limits = batch.limits();
         int count = members.size();
-        // In a listpack a row may be put once more.
+        // A listpack may rewrite a row (to restore negative zero), so it must not take the write-once bulk path.
         try (NewRows rows = new NewRows(batch, SortedSetEdit.isListpack(limits, count, 0) ? 0 : count)) {
             CollectionLoader loader =
                     loader(count, MetaRow.NO_EXPIRY, limits, BatchElements.to(rows, batch), rows::newVersion);
@@ -416,7 +419,7 @@ public final class SortedSets {
             rows.close();
             throw e;
         }
-        return ScoredCursor.rows(rows, byMember(batch), reverse, Long.MAX_VALUE).behind(offset);
+        return ScoredCursor.rows(rows, byMember(batch), reverse, Long.MAX_VALUE).skip(offset);
     }
 
     private static ScoreRows.Rows byMember(CommandBatch batch) {

@@ -16,15 +16,15 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A stream as a batch sees it and changes it: rows change at once, {@link #store} sets the meta row that goes with them.
+ * A stream as seen and modified by a batch. Rows change immediately, and {@link #store} sets the matching meta row.
  *
- * <p>One row an entry, a group, a consumer and two a pending entry ({@link StreamRows}); length, ids and counts stand in
- * the meta row ({@link StreamMeta}). A stream without entries stays a key.
+ * <p>Each entry, group and consumer has one row, and each pending entry has two ({@link StreamRows}). The length, IDs
+ * and counts are in the meta row ({@link StreamMeta}). An empty stream keeps its key.
  *
  * <p><i>Confined to the batch's thread.</i>
  */
 public final class StoredStream {
-    /** So many entries are trimmed by what was read ahead, and more with a cursor over all of them. */
+    /** Up to this many entries are trimmed using the read-ahead buffer. Larger trims use a cursor. */
     private static final int FEW = 64;
 
     final CommandBatch batch;
@@ -46,7 +46,7 @@ public final class StoredStream {
         this.expireAtMillis = expireAtMillis;
     }
 
-    /** The stream behind a meta row, of type STREAM, as the batch gave it for reading or writing. */
+    /** Opens the stream in a meta row of type STREAM that the batch returned for reading or writing. */
     public static StoredStream of(CommandBatch batch, byte[] row) {
         StoredStream stream = new StoredStream(batch, MetaRow.version(row), MetaRow.expireAtMillis(row));
         StreamPart.State state = StreamMeta.state(row);
@@ -61,7 +61,10 @@ public final class StoredStream {
         return stream;
     }
 
-    /** A new stream, without entries. In a stream of commands the settings of this node do not count: others are told behind. */
+    /**
+     * Creates an empty stream. During replay this node's settings are ignored, because a later command carries any that
+     * differ from the defaults.
+     */
     public static StoredStream create(CommandBatch batch) {
         StoredStream stream = new StoredStream(batch, batch.newVersion(), MetaRow.NO_EXPIRY);
         if (!batch.isStreaming()) {
@@ -72,23 +75,23 @@ public final class StoredStream {
         return stream;
     }
 
-    /** Number of entries of the stream behind a meta row. */
+    /** Returns the number of entries from a stream's meta row. */
     public static long length(byte[] row) {
         return StreamMeta.state(row).length();
     }
 
-    /** Length, ids and counts of the stream behind a meta row. */
+    /** Returns the length, IDs and counts from a stream's meta row. */
     public static StreamPart.State state(byte[] row) {
         return StreamMeta.state(row);
     }
 
-    /** Whether anything is known of producers of the value behind a meta row, which may be of any type. */
+    /** Returns whether a meta row of any type is a stream with idempotent-producer state. */
     public static boolean hasProducers(byte[] row) {
         return MetaRow.type(row) == ValueType.STREAM
                 && !StreamMeta.producers(row).equals(ProducerState.NONE);
     }
 
-    /** Sets the key's meta row, if it is another one now, and marks the key as modified. */
+    /** Sets the key's meta row if it has changed, and marks the key as modified. */
     public void store(int db, byte[] key) {
         if (changed) {
             batch.set(db, key, StreamMeta.row(version, expireAtMillis, state(), widestBytes, producers));
@@ -97,17 +100,20 @@ public final class StoredStream {
         }
     }
 
-    /** Sets the key's meta row where what is read of the stream itself stays the same: a watched key counts as not modified. */
+    /**
+     * Sets the key's meta row without marking the key as modified for WATCH. For changes that do not affect the
+     * stream's contents.
+     */
     public void amend(int db, byte[] key) {
         batch.amend(db, key, StreamMeta.row(version, expireAtMillis, state(), widestBytes, producers));
     }
 
-    /** Length, ids and counts as changed. */
+    /** Returns the current length, IDs and counts. */
     public StreamPart.State state() {
         return new StreamPart.State(length, lastId, firstId, maxDeletedId, entriesAdded, groups);
     }
 
-    /** What is known of producers that name their messages; {@link StreamProducers} has the messages. */
+    /** Returns the idempotent-producer state. {@link StreamProducers} has the tracked messages. */
     public ProducerState producers() {
         return producers;
     }
@@ -117,7 +123,7 @@ public final class StoredStream {
         changed = true;
     }
 
-    /** The version that its rows stand under: another stream has another one. */
+    /** Returns the version under which the stream's rows are stored, which is unique to this stream. */
     public long version() {
         return version;
     }
@@ -127,12 +133,12 @@ public final class StoredStream {
         return length;
     }
 
-    /** The id that was given last. */
+    /** Returns the last generated ID. */
     public StreamId lastId() {
         return lastId;
     }
 
-    /** Sets what cannot be told from entries (XSETID). */
+    /** Sets the metadata that cannot be derived from the entries (XSETID). */
     public void adjust(StreamId last, long added, StreamId maxDeleted) {
         lastId = last;
         entriesAdded = added;
@@ -142,7 +148,7 @@ public final class StoredStream {
 
     // ---- entries
 
-    /** Appends an entry under an id that comes after {@link #lastId}; its words are those from an index on. */
+    /** Appends an entry with an ID greater than {@link #lastId}. Its fields and values start at {@code words[from]}. */
     public void append(StreamId id, byte[][] words, int from) {
         byte[] value = StreamRows.words(words, from);
         batch.putNewRow(Family.ROWS, StreamRows.entryKey(version, id), value);
@@ -161,7 +167,7 @@ public final class StoredStream {
         return entry(id) != null;
     }
 
-    /** The words of an entry, or null. */
+    /** Returns the fields and values of an entry, or null. */
     public @Nullable Packed words(StreamId id) {
         byte[] value = entry(id);
         return value == null ? null : new Packed(value, 0);
@@ -237,29 +243,29 @@ public final class StoredStream {
     }
 
     /**
-     * Deletes entries at the front: all but the last {@code keep}, and none at or behind {@code before} if that is given.
-     * Whole blocks of entries only, and {@code most} entries at most.
+     * Deletes the oldest entries in complete blocks. It keeps the last {@code keep} entries and those at or after
+     * {@code before} (if given), and deletes at most {@code max}.
      *
-     * @param block entries that go together, 1 to be exact
-     * @param gone is told of each
-     * @return how many were deleted
+     * @param block the number of entries that are deleted together, or 1 for exact trimming
+     * @param gone receives the ID of each deleted entry
+     * @return the number of deleted entries
      */
-    public long trim(long keep, @Nullable StreamId before, int block, long most, Consumer<StreamId> gone) {
+    public long trim(long keep, @Nullable StreamId before, int block, long max, Consumer<StreamId> gone) {
         long deleted = 0;
-        if (!mayGo(block, keep, most) || before != null && !firstId.isBefore(before)) {
+        if (!mayDeleteBlock(block, keep, max) || before != null && !firstId.isBefore(before)) {
             return 0;
         }
         if (block == 1 && (before != null || length - keep <= FEW)) {
-            long few = trimFew(keep, before, most, gone);
+            long few = trimFew(keep, before, max, gone);
             if (few > 0) {
                 return few;
             }
         }
-        batch.wants().expectRows(before == null ? Math.min(length - keep, most) : 0);
+        batch.wants().expectRows(before == null ? Math.min(length - keep, max) : 0);
         List<byte[]> keys = new ArrayList<>();
         try (EntryCursor cursor = range(firstId, StreamId.LAST, false)) {
             boolean more = cursor.next();
-            while (more && mayGo(block, keep, most - deleted)) {
+            while (more && mayDeleteBlock(block, keep, max - deleted)) {
                 keys.clear();
                 boolean stays = false;
                 for (; more && !stays && keys.size() < block; more = cursor.next()) {
@@ -283,12 +289,12 @@ public final class StoredStream {
         return deleted;
     }
 
-    /** Deletes entries as {@link #trim} does if they are only a few; otherwise none. */
-    private long trimFew(long keep, @Nullable StreamId before, long most, Consumer<StreamId> gone) {
+    /** Trims like {@link #trim} if only a few entries are affected, and otherwise deletes nothing. */
+    private long trimFew(long keep, @Nullable StreamId before, long max, Consumer<StreamId> gone) {
         StreamFront front = StreamFront.of(this);
         List<StreamId> few = new ArrayList<>();
         StreamId first = firstId;
-        while (length - few.size() > keep && few.size() < most && (before == null || first.isBefore(before))) {
+        while (length - few.size() > keep && few.size() < max && (before == null || first.isBefore(before))) {
             if (few.size() == FEW) {
                 return 0;
             }
@@ -305,20 +311,20 @@ public final class StoredStream {
     }
 
     /**
-     * Deletes entries from the front on that pass a test, and leaves the others: until {@code keep} are left, none comes
-     * before {@code before}, if that is given, or {@code most} are deleted.
+     * Deletes the oldest entries that satisfy a predicate and keeps the others. It stops when {@code keep} entries are
+     * left, {@code before} (if given) is reached, or {@code max} are deleted.
      *
-     * @return how many were deleted
+     * @return the number of deleted entries
      */
-    public long trimWhere(long keep, @Nullable StreamId before, long most, Predicate<StreamId> goes) {
+    public long trimWhere(long keep, @Nullable StreamId before, long max, Predicate<StreamId> shouldDelete) {
         long deleted = 0;
         StreamId first = null;
         try (EntryCursor cursor = range(firstId, StreamId.LAST, false)) {
             boolean more = true;
             while (more && cursor.next()) {
                 StreamId id = cursor.id();
-                more = length > keep && deleted < most && (before == null || id.isBefore(before));
-                if (more && goes.test(id)) {
+                more = length > keep && deleted < max && (before == null || id.isBefore(before));
+                if (more && shouldDelete.test(id)) {
                     batch.deleteRow(Family.ROWS, cursor.key());
                     length--;
                     deleted++;
@@ -335,10 +341,10 @@ public final class StoredStream {
         return deleted;
     }
 
-    /** Whether the next block may be deleted by its size: known without a look at any row. */
-    private boolean mayGo(int block, long keep, long most) {
+    /** Returns whether the counts allow the next block to be deleted. This reads no rows. */
+    private boolean mayDeleteBlock(int block, long keep, long max) {
         long size = Math.min(block, length);
-        return size > 0 && length > keep && length - size >= keep && size <= most;
+        return size > 0 && length > keep && length - size >= keep && size <= max;
     }
 
     private StreamId lost() {
@@ -375,7 +381,7 @@ public final class StoredStream {
         return all;
     }
 
-    /** Makes a group that is not there; of what it is said to have read no more counts than was ever added. */
+    /** Creates a group that does not exist yet. Its read count is capped at the number of entries ever added. */
     public StreamGroup createGroup(byte[] name, StreamId last, long entriesRead) {
         long read = Math.min(entriesRead, entriesAdded);
         StreamGroup group = new StreamGroup(this, name, StreamRows.group(last, read, 0, 0));
@@ -386,7 +392,7 @@ public final class StoredStream {
         return group;
     }
 
-    /** Deletes a group with all that belongs to it. */
+    /** Deletes a group with its consumers and pending entries. */
     public void destroy(StreamGroup group) {
         group.destroy();
         groups--;

@@ -13,7 +13,7 @@ import java.util.function.BiConsumer;
 import java.util.function.LongSupplier;
 
 /**
- * Values of whatever type as they are stored: out of a view into a sink, and in bulk into a batch.
+ * Type-independent access to stored values: draining them from a view into a sink, and bulk-loading them into a batch.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -44,14 +44,14 @@ public final class StoredValues {
         }
     }
 
-    /** Sends a key's value to the sink, as the batch sees it; its stripe must be held if it is in rows. */
+    /** Sends a key's value to the sink as the batch sees it. The key's stripe must be held if the value is in rows. */
     public static void drain(CommandBatch batch, int db, byte[] key, byte[] row, EntrySink sink) throws IOException {
         drain(db, key, row, new BatchElements(batch), sink);
     }
 
     /**
-     * Sends a stream to the sink as if it had no entries yet, and none were pending: groups with their consumers, and producers. Entries and
-     * claims that are added afterwards, and the state set again, make it the same.
+     * Sends only a stream's groups, consumers and producers to the sink, with no entries or pending entries. Adding the
+     * entries and claims afterwards and setting the state again reproduces the stream.
      */
     public static void drainGroups(CommandBatch batch, int db, byte[] key, byte[] row, EntrySink sink)
             throws IOException {
@@ -63,7 +63,7 @@ public final class StoredValues {
         return Strings.load(rowBatch, versions, expireAtMillis, value);
     }
 
-    /** The meta row of a long string, whose chunks, key and row, go to {@code chunks} as they are read. */
+    /** Returns the meta row of a long string. Each chunk's key and value are passed to {@code chunks} as it is read. */
     public static byte[] longString(
             long expireAtMillis, int length, InputStream value, long version, BiConsumer<byte[], byte[]> chunks)
             throws IOException {
@@ -74,7 +74,7 @@ public final class StoredValues {
     public static CollectionLoader loader(
             ValueType type, long count, long expireAtMillis, Limits limits, RowBatch rowBatch, LongSupplier versions) {
         return switch (type) {
-            case STRING -> throw new IllegalArgumentException("a string is no collection");
+            case STRING -> throw new IllegalArgumentException("a string is not a collection");
             case LIST -> Lists.loader(count, expireAtMillis, limits, rowBatch, versions);
             case SET -> Sets.loader(count, expireAtMillis, limits, rowBatch, versions);
             case ZSET -> SortedSets.loader(count, expireAtMillis, limits, rowBatch, versions);

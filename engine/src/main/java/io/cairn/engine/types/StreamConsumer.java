@@ -4,7 +4,7 @@ import io.cairn.engine.entry.StreamPart;
 import java.nio.ByteBuffer;
 
 /**
- * A consumer of a group while a command works with it.
+ * A consumer of a group, as loaded by the current command.
  *
  * <p><i>Confined to the batch's thread.</i>
  */
@@ -23,33 +23,33 @@ public final class StreamConsumer {
         activeMillis = bytes.hasRemaining() ? bytes.getLong() : seenMillis;
     }
 
-    /** Its name. */
+    /** Returns the consumer's name. */
     public byte[] name() {
         return name;
     }
 
-    /** When it last did something, Unix milliseconds. */
+    /** Returns the time of the last interaction in Unix milliseconds. */
     public long seenMillis() {
         return seenMillis;
     }
 
-    /** When it was last given an entry, Unix milliseconds; {@link StreamPart.Consumer#NEVER} if it never was. */
+    /** Returns the time of the last delivery in Unix milliseconds, or {@link StreamPart.Consumer#NEVER}. */
     public long activeMillis() {
         return activeMillis;
     }
 
-    /** Number of entries that are pending with it. */
+    /** Returns the number of the consumer's pending entries. */
     public long pending() {
         return pending;
     }
 
-    /** It does something now. */
+    /** Records an interaction. */
     public void seen(long nowMillis) {
         changed |= seenMillis != nowMillis;
         seenMillis = nowMillis;
     }
 
-    /** It is given an entry now. */
+    /** Records a delivery. */
     public void active(long nowMillis) {
         changed |= activeMillis != nowMillis;
         activeMillis = nowMillis;

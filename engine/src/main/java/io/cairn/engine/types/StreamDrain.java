@@ -37,28 +37,28 @@ final class StreamDrain {
         sink.begin(db, key, MetaRow.expireAtMillis(row), ValueType.STREAM, state.length());
         StreamDrain drain = new StreamDrain(view, sink, MetaRow.version(row), true);
         ProducerState producers = StreamMeta.producers(row);
-        boolean remembers = !producers.equals(ProducerState.NONE);
-        sink.part(new StreamPart.Head(StreamMeta.widestBytes(row), drain.isPlain(state), remembers));
+        boolean hasProducers = !producers.equals(ProducerState.NONE);
+        sink.part(new StreamPart.Head(StreamMeta.widestBytes(row), drain.isPlain(state), hasProducers));
         drain.entries(state);
         sink.part(state);
         drain.groups(state);
-        if (remembers) {
+        if (hasProducers) {
             drain.producers(producers);
         }
         sink.end();
     }
 
-    /** Sends all but the entries, and that some are pending, as that of a stream that never had any. */
+    /** Sends the groups, consumers and producers as those of a stream that never had entries or pending entries. */
     static void drainGroups(int db, byte[] key, byte[] row, RowView view, EntrySink sink) throws IOException {
         StreamPart.State state = StreamMeta.state(row);
         StreamDrain drain = new StreamDrain(view, sink, MetaRow.version(row), false);
         ProducerState producers = StreamMeta.producers(row);
-        boolean remembers = !producers.equals(ProducerState.NONE);
+        boolean hasProducers = !producers.equals(ProducerState.NONE);
         sink.begin(db, key, MetaRow.NO_EXPIRY, ValueType.STREAM, 0);
-        sink.part(new StreamPart.Head(0, false, remembers));
+        sink.part(new StreamPart.Head(0, false, hasProducers));
         sink.part(new StreamPart.State(0, StreamId.ZERO, StreamId.ZERO, StreamId.ZERO, 0, state.groups()));
         drain.groups(state);
-        if (remembers) {
+        if (hasProducers) {
             drain.producers(producers);
         }
         sink.end();
@@ -121,7 +121,7 @@ final class StreamDrain {
         sink.part(new StreamPart.Consumers(consumers));
         scope = StreamRows.scope(version, StreamRows.CONSUMER, name);
         sent = 0;
-        try (RowCursor cursor = cursor(scope, StreamRows.behind(scope))) {
+        try (RowCursor cursor = cursor(scope, StreamRows.prefixEnd(scope))) {
             for (cursor.seekToFirst(); cursor.valid(); cursor.next()) {
                 byte[] key = cursor.key();
                 consumer(name, Arrays.copyOfRange(key, scope.length, key.length), cursor.value());
@@ -151,7 +151,7 @@ final class StreamDrain {
     }
 
     private RowCursor pending(byte[] scope) {
-        return cursor(scope, hasEntries ? StreamRows.behind(scope) : scope);
+        return cursor(scope, hasEntries ? StreamRows.prefixEnd(scope) : scope);
     }
 
     private void producers(ProducerState state) throws IOException {
@@ -174,7 +174,7 @@ final class StreamDrain {
         sink.part(new StreamPart.Producer(name, messages));
         byte[] scope = StreamRows.scope(version, StreamRows.ORDER, name);
         long sent = 0;
-        try (RowCursor cursor = cursor(scope, StreamRows.behind(scope))) {
+        try (RowCursor cursor = cursor(scope, StreamRows.prefixEnd(scope))) {
             for (cursor.seekToFirst(); cursor.valid(); cursor.next()) {
                 ByteBuffer row = ByteBuffer.wrap(cursor.value());
                 StreamId id = new StreamId(row.getLong(), row.getLong());
@@ -194,7 +194,7 @@ final class StreamDrain {
     private void expect(String what, long counted, long found) {
         if (counted != found) {
             throw new StorageException(
-                    "stream of version " + version + " has " + found + " " + what + " and counts " + counted);
+                    "stream of version " + version + " has " + found + " " + what + " but a count of " + counted);
         }
     }
 }

@@ -6,11 +6,11 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The next ids at a stream's front, read ahead for the commands of one batch: a stream that is kept at a length loses its
- * first entry with each one that it gets, and must know which is the first then.
+ * A per-batch read-ahead buffer of the oldest IDs of a stream. A capped stream loses its first entry with every append
+ * and needs to know the next one.
  *
- * <p>Ids stand here as they follow each other in the stream, without a gap. The batch forgets them when it is committed or
- * takes something back; a caller that deletes entries in the middle must say so ({@link #forget}).
+ * <p>The buffer holds consecutive IDs. The batch drops it on commit or rollback. A caller that deletes entries from the
+ * middle must call {@link #forget}.
  *
  * <p><i>Confined to the batch's thread.</i>
  */
@@ -21,13 +21,13 @@ final class StreamFront {
     private final StoredStream stream;
     private List<StreamId> ids = new ArrayList<>();
     private int at;
-    private int ahead = 1; // more each time, since nobody knows how many commands will follow
+    private int ahead = 1; // grows with each read, as the number of trims is unknown
 
     private StreamFront(StoredStream stream) {
         this.stream = stream;
     }
 
-    /** What is known of the stream. */
+    /** Returns the stream's buffer. */
     static StreamFront of(StoredStream stream) {
         StreamFront known = (StreamFront) stream.batch.ahead().get(stream.version);
         StreamFront front = new StreamFront(stream);
@@ -40,12 +40,12 @@ final class StreamFront {
         return front;
     }
 
-    /** Entries of the stream other than the first were deleted. */
+    /** Invalidates the buffer after entries other than the first were deleted. */
     static void forget(StoredStream stream) {
         stream.batch.ahead().remove(stream.version);
     }
 
-    /** The id of the entry behind one that is there; null if it is the last. */
+    /** Returns the ID that follows an existing entry, or null if that entry is the last. */
     @Nullable
     StreamId next(StreamId id) {
         while (at < ids.size() && !ids.get(at).equals(id)) {

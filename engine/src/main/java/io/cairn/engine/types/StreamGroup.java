@@ -15,8 +15,8 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A group of consumers while a command works with it: pending entries change at once, {@link #store} writes the rows of
- * the group and of its consumers.
+ * A consumer group, as loaded by the current command. Pending entries change immediately, and {@link #store} writes the
+ * rows of the group and its consumers.
  *
  * <p><i>Confined to the batch's thread.</i>
  */
@@ -40,12 +40,12 @@ public final class StreamGroup {
         consumerCount = bytes.getLong();
     }
 
-    /** Its name. */
+    /** Returns the group's name. */
     public byte[] name() {
         return name;
     }
 
-    /** The id that was delivered last. */
+    /** Returns the last delivered ID. */
     public StreamId lastId() {
         return lastId;
     }
@@ -65,14 +65,14 @@ public final class StreamGroup {
         return consumerCount;
     }
 
-    /** Sets what was delivered last. */
+    /** Sets the last delivered ID and the read count. */
     public void lastId(StreamId id, long read) {
         lastId = id;
         entriesRead = read;
         changed = true;
     }
 
-    /** Writes what has changed of the group and of its consumers. */
+    /** Writes the changed rows of the group and its consumers. */
     public void store() {
         for (StreamConsumer consumer : known.values()) {
             if (consumer.hasChanged()) {
@@ -95,7 +95,7 @@ public final class StreamGroup {
     }
 
     private void deleteAll(byte[] scope) {
-        try (RowCursor cursor = stream.batch.cursor(Family.ROWS, scope, StreamRows.behind(scope))) {
+        try (RowCursor cursor = stream.batch.cursor(Family.ROWS, scope, StreamRows.prefixEnd(scope))) {
             for (cursor.seekToFirst(); cursor.valid(); cursor.next()) {
                 stream.batch.deleteRow(Family.ROWS, cursor.key());
             }
@@ -117,7 +117,7 @@ public final class StreamGroup {
         return found;
     }
 
-    /** Makes a consumer that is not there. */
+    /** Creates a consumer that does not exist yet. */
     public StreamConsumer createConsumer(byte[] consumer, long nowMillis) {
         StreamConsumer created =
                 new StreamConsumer(consumer, StreamRows.consumer(nowMillis, StreamPart.Consumer.NEVER, 0));
@@ -132,7 +132,7 @@ public final class StreamGroup {
     public List<StreamConsumer> consumers() {
         List<StreamConsumer> all = new ArrayList<>();
         byte[] scope = StreamRows.scope(stream.version, StreamRows.CONSUMER, name);
-        try (RowCursor cursor = stream.batch.cursor(Family.ROWS, scope, StreamRows.behind(scope))) {
+        try (RowCursor cursor = stream.batch.cursor(Family.ROWS, scope, StreamRows.prefixEnd(scope))) {
             for (cursor.seekToFirst(); cursor.valid(); cursor.next()) {
                 byte[] key = cursor.key();
                 all.add(new StreamConsumer(Arrays.copyOfRange(key, scope.length, key.length), cursor.value()));
@@ -173,15 +173,15 @@ public final class StreamGroup {
         byte[] consumer = named ? StreamRows.consumerOf(row) : stream.batch.row(Family.ROWS, key(StreamRows.OWNER, id));
         if (consumer == null) {
             throw new StorageException(
-                    "stream of version " + stream.version + " has a pending entry of nobody at " + id);
+                    "stream of version " + stream.version + " has a pending entry without a consumer at " + id);
         }
         return new PendingEntry(id, consumer, StreamRows.deliveredMillis(row), StreamRows.deliveries(row), named);
     }
 
     /**
-     * Makes an entry pending with a consumer.
+     * Assigns a pending entry to a consumer.
      *
-     * @param before what it was before, or null if it was not pending
+     * @param before the entry's previous state, or null if it was not pending
      */
     public void claim(
             @Nullable PendingEntry before, StreamId id, StreamConsumer consumer, long millis, long deliveries) {
@@ -202,7 +202,7 @@ public final class StreamGroup {
         }
     }
 
-    /** Ends that an entry is pending. */
+    /** Removes an entry from the pending entries list. */
     public void release(PendingEntry entry) {
         remove(entry.id(), entry.consumer());
         owner(entry).pending(-1);
@@ -228,7 +228,7 @@ public final class StreamGroup {
         stream.batch.deleteRow(Family.ROWS, claimKey(id, consumer));
     }
 
-    /** Shows the pending entries between two ids, both inclusive, until the visitor says false. */
+    /** Visits the pending entries between two IDs, both inclusive, until the visitor returns false. */
     public void visitPending(StreamId from, StreamId to, Predicate<PendingEntry> visitor) {
         byte[] scope = StreamRows.scope(stream.version, StreamRows.PENDING, name);
         try (RowCursor cursor = pending == 0 || from.isAfter(to) ? null : between(scope, from, to)) {
@@ -243,7 +243,7 @@ public final class StreamGroup {
         }
     }
 
-    /** As {@link #visitPending}, those of one consumer. */
+    /** Like {@link #visitPending}, for the entries of one consumer. */
     public void visitClaimed(StreamConsumer consumer, StreamId from, StreamId to, Predicate<PendingEntry> visitor) {
         byte[] scope = StreamRows.claims(stream.version, name, consumer.name());
         try (RowCursor cursor = consumer.pending() == 0 || from.isAfter(to) ? null : between(scope, from, to)) {
@@ -254,8 +254,8 @@ public final class StreamGroup {
                 StreamId id = StreamRows.id(cursor.key());
                 PendingEntry entry = pending(id);
                 if (entry == null) {
-                    throw new StorageException(
-                            "stream of version " + stream.version + " has a claim to what is not pending: " + id);
+                    throw new StorageException("stream of version " + stream.version
+                            + " has a claim on an entry that is not pending: " + id);
                 }
                 if (!visitor.test(entry)) {
                     return;
@@ -264,7 +264,7 @@ public final class StreamGroup {
         }
     }
 
-    /** The first pending entry's id, or the last one's; only if there are any. */
+    /** Returns the ID of the first or last pending entry. There must be at least one. */
     public StreamId edge(boolean last) {
         byte[] scope = StreamRows.scope(stream.version, StreamRows.PENDING, name);
         try (RowCursor cursor = between(scope, StreamId.ZERO, StreamId.LAST)) {
@@ -278,7 +278,7 @@ public final class StreamGroup {
     }
 
     private RowCursor between(byte[] scope, StreamId from, StreamId to) {
-        byte[] end = to.isLast() ? StreamRows.behind(scope) : StreamRows.at(scope, to.next());
+        byte[] end = to.isLast() ? StreamRows.prefixEnd(scope) : StreamRows.at(scope, to.next());
         return stream.batch.cursor(Family.ROWS, StreamRows.at(scope, from), end);
     }
 

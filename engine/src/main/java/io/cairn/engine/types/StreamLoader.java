@@ -10,8 +10,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Builds a stream in bulk.
  *
- * <p>A group's pending entries come before it is known to which consumer they belong. They are kept until then, if there are no more
- * than {@link #KEPT_MAX}; else their rows are written without the consumer, which gets a row of its own.
+ * <p>A group's pending entries arrive before the consumers that own them. Up to {@link #KEPT_MAX} of them are buffered
+ * until the owner is known. If there are more, their rows are written without the consumer, which is stored in a
+ * separate row.
  *
  * <p><i>Confined to the loading thread.</i>
  */
@@ -29,7 +30,7 @@ final class StreamLoader implements CollectionLoader {
     private boolean keeps;
     private StreamPart.Pending[] kept = {};
     private int keptCount;
-    private long strangers;
+    private long invalidClaims;
     private ProducerState producers = ProducerState.NONE;
     private byte[] producer = ElementRows.NOTHING;
     private int producersSeen;
@@ -128,7 +129,7 @@ final class StreamLoader implements CollectionLoader {
             int at = Arrays.binarySearch(
                     kept, 0, keptCount, wanted, (one, other) -> one.id().compareTo(other.id()));
             if (at < 0) {
-                strangers++;
+                invalidClaims++;
                 return;
             }
             byte[] row = StreamRows.pending(kept[at].deliveredMillis(), kept[at].deliveries(), consumer, true);
@@ -147,8 +148,8 @@ final class StreamLoader implements CollectionLoader {
     @Override
     public byte[] row() {
         StreamPart.State stated = state;
-        if (stated == null || strangers > 0) {
-            throw new IllegalStateException("a stream without its state, or with claims to what is not pending");
+        if (stated == null || invalidClaims > 0) {
+            throw new IllegalStateException("stream has no state, or claims entries that are not pending");
         }
         return StreamMeta.row(version, expireAtMillis, stated, widestBytes, producers);
     }

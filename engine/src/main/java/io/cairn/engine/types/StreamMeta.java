@@ -7,22 +7,24 @@ import io.cairn.engine.keyspace.Encoding;
 import io.cairn.engine.keyspace.MetaRow;
 
 /**
- * The meta row of a stream, whose rows stand under its version (see {@link StreamRows}).
+ * The meta row of a stream. The stream's other rows are stored under its version (see {@link StreamRows}).
  *
  * <pre>
  *   payload   := version(8) length(8) last(16) first(16) deleted(16) added(8) groups(8) widest(4) [producers]
  *   producers := duration(8) most(8) count(8) added(8) duplicates(8)                  {@link ProducerState}
  * </pre>
  *
- * {@code last}: the id that was given last; {@code first}: the first entry's, zero if there is none; {@code deleted}: the
- * greatest id that XDEL ever took; {@code added}: how many entries there ever were; {@code widest}: bytes of the longest
- * value that an entry ever had, which tells a snapshot how many entries it may put together.
- *
- * <p>{@code producers} is missing where nothing differs from {@link ProducerState#NONE}, as in streams from before there were any. The number
- * of duplicates is written without a log record.
- *
- * <p>{@code first} spares a cursor the rows that were deleted in front of it: a stream that is trimmed for ever stays as
- * quick as it was.
+ * <ul>
+ *   <li>{@code last}: the last generated ID.
+ *   <li>{@code first}: the first entry's ID, or zero if there is none. It lets a cursor skip the tombstones of trimmed
+ *       entries, so a continuously trimmed stream does not slow down.
+ *   <li>{@code deleted}: the greatest ID that XDEL has removed.
+ *   <li>{@code added}: the number of entries ever added.
+ *   <li>{@code widest}: the size of the largest entry ever added, from which a snapshot determines how many entries it
+ *       can pack together.
+ *   <li>{@code producers}: omitted if it equals {@link ProducerState#NONE}, as in streams written before idempotent
+ *       producers existed. The duplicate count is updated without a WAL record.
+ * </ul>
  *
  * <p><i>Immutable.</i>
  */

@@ -11,24 +11,25 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The producers of a stream that name their messages: one that is sent again is found here, with the entry that it became.
+ * Tracks the message IDs of a stream's idempotent producers, so that a retried message maps to the entry that it
+ * originally created.
  *
- * <p>A message is remembered for a time, and only the last ones of each producer are. What is over is deleted as the producer
- * sends more; of producers that send no more, some are looked at whenever a new one comes. Until then it stays and is not
- * found.
+ * <p>A message is tracked for a limited time, and only the latest messages of each producer are. A producer's expired
+ * messages are deleted as it sends more. Inactive producers are checked a few at a time whenever a new producer
+ * appears. Until then, expired messages remain stored but are not found.
  *
  * <p><i>Confined to the batch's thread.</i>
  */
 public final class StreamProducers {
-    /** So many other producers are looked at for each new one, so that those do not pile up that are over. */
+    /** The number of other producers checked for each new one, so that expired producers do not accumulate. */
     private static final int OTHERS = 2;
 
     private static final int NAME = StreamRows.ID_BYTES;
 
-    /** What is counted of producers and messages that are not over. */
+    /** The numbers of unexpired producers and messages. */
     public record Tracked(long producers, long messages) {}
 
-    /** A message that is remembered, and the entry that it became. */
+    /** A tracked message and the ID of its entry. */
     public record Message(byte[] producer, byte[] name, StreamId id) {}
 
     private record Producer(byte[] name, long first, long next, StreamId last) {
@@ -54,7 +55,7 @@ public final class StreamProducers {
     private final StoredStream stream;
     private final long nowMillis;
 
-    /** Of a stream, at a time in Unix milliseconds. */
+    /** Opens a stream's producers at the given time in Unix milliseconds. */
     public StreamProducers(StoredStream stream, long nowMillis) {
         this.stream = stream;
         this.nowMillis = nowMillis;
@@ -64,7 +65,7 @@ public final class StreamProducers {
         return Producer.row(0, messages, last);
     }
 
-    /** Value of a message by its number. */
+    /** Encodes the value of the row that is keyed by message number. */
     static byte[] order(StreamId id, byte[] name) {
         return ByteBuffer.allocate(NAME + name.length)
                 .putLong(id.millis())
@@ -73,18 +74,18 @@ public final class StreamProducers {
                 .array();
     }
 
-    /** Value of a message by its name. */
+    /** Encodes the value of the row that is keyed by message name. */
     static byte[] message(StreamId id) {
         return order(id, ElementRows.NOTHING);
     }
 
-    /** The id of the entry that a message became, or null if none is remembered. */
+    /** Returns the ID of a message's entry, or null if the message is not tracked. */
     public @Nullable StreamId find(byte[] producer, byte[] message) {
         StreamId id = stored(producer, message);
-        return id == null || isOver(id) ? null : id;
+        return id == null || isExpired(id) ? null : id;
     }
 
-    /** The message that a row holds, of those in the order in which they were sent; null if it is forgotten. */
+    /** Returns the message in a row that is keyed by message number, or null if it is no longer tracked. */
     public @Nullable Message message(byte[] rowKey) {
         byte[] ordered = stream.batch.row(Family.ROWS, rowKey);
         return ordered == null
@@ -101,22 +102,25 @@ public final class StreamProducers {
         return row == null ? null : StreamRows.id(row);
     }
 
-    private boolean isOver(StreamId id) {
+    private boolean isExpired(StreamId id) {
         long latest = nowMillis - 1000 * stream.producers().durationSeconds();
         return latest >= 0 && Long.compareUnsigned(id.millis(), latest) <= 0;
     }
 
-    /** Sets how many messages there ever were, and how many were not added, since they had been. */
+    /** Sets the total numbers of added messages and of rejected duplicates. */
     public void counts(long added, long duplicates) {
         stream.producers(stream.producers().withCounts(added, duplicates));
     }
 
-    /** Counts a message that was not added, since it had been. */
+    /** Counts a message that was rejected as a duplicate. */
     public void duplicate() {
         stream.producers(stream.producers().withDuplicate());
     }
 
-    /** Remembers what a message became. One of that name is forgotten, with all of the producer before it. */
+    /**
+     * Tracks a message and its entry ID. An earlier message with the same name is dropped, together with all older
+     * messages of the producer.
+     */
     public void add(byte[] name, byte[] message, StreamId id) {
         StreamId same = stored(name, message);
         byte[] row = stream.producers().producers() == 0
@@ -128,7 +132,7 @@ public final class StreamProducers {
             byte[] ordered = ordered(name, first);
             StreamId oldest = id(ordered);
             boolean stays =
-                    same == null && producer.next() - first < stream.producers().most() && !isOver(oldest);
+                    same == null && producer.next() - first < stream.producers().most() && !isExpired(oldest);
             if (stays) {
                 break;
             }
@@ -168,7 +172,7 @@ public final class StreamProducers {
         stream.batch.deleteRow(Family.ROWS, StreamRows.orderKey(stream.version, producer, number));
     }
 
-    /** Looks at the producers behind this one, and at the first ones if there are no more. */
+    /** Checks the producers that follow this one, wrapping around to the first, and deletes those that have expired. */
     private void forgetOthers(byte[] name) {
         byte[] key = StreamRows.producerKey(stream.version, name);
         List<Producer> others = producers(Arrays.copyOf(key, key.length + 1), OTHERS);
@@ -176,7 +180,7 @@ public final class StreamProducers {
             others = producers(StreamRows.start(stream.version, StreamRows.PRODUCER), OTHERS);
         }
         for (Producer other : others) {
-            if (isOver(other.last())) {
+            if (isExpired(other.last())) {
                 for (long number = other.first(); number < other.next(); number++) {
                     forget(other.name(), number, ordered(other.name(), number));
                 }
@@ -198,14 +202,14 @@ public final class StreamProducers {
         return found;
     }
 
-    /** Counts what is remembered. */
+    /** Counts the tracked producers and messages. */
     public Tracked tracked() {
         long producers = 0;
         long messages = 0;
         if (stream.producers().producers() > 0) {
             for (Producer one : producers(StreamRows.start(stream.version, StreamRows.PRODUCER), Long.MAX_VALUE)) {
                 long first = one.first();
-                while (first < one.next() && isOver(id(ordered(one.name(), first)))) {
+                while (first < one.next() && isExpired(id(ordered(one.name(), first)))) {
                     first++;
                 }
                 producers += first < one.next() ? 1 : 0;
@@ -215,7 +219,7 @@ public final class StreamProducers {
         return new Tracked(producers, messages);
     }
 
-    /** Sets for how long and how many messages are remembered; if that is a change, all are forgotten. */
+    /** Sets the tracking duration and size. If they change, all tracked messages are dropped and true is returned. */
     public boolean configure(long durationSeconds, long most) {
         ProducerState before = stream.producers();
         if (before.durationSeconds() == durationSeconds && before.most() == most) {

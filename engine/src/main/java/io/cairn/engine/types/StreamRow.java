@@ -4,24 +4,24 @@ import io.cairn.engine.entry.StreamId;
 import java.util.Arrays;
 
 /**
- * What a stream's row is about: for listeners that are told of rows that were written.
+ * The decoded key of a stream's row, for listeners that are notified of written rows.
  *
  * <p><i>Immutable.</i>
  *
- * @param group name of the group, empty for an entry
- * @param consumer name of the consumer, empty but for one
- * @param id of the entry, or of the entry that is pending; else zero
+ * @param group the group's name, or empty for an entry
+ * @param consumer the consumer's name, or empty unless this is a consumer row
+ * @param id the ID of the entry or pending entry, otherwise zero
  */
 public record StreamRow(Kind kind, byte[] group, byte[] consumer, StreamId id) {
-    /** What rows there are. */
+    /** The kinds of rows. */
     public enum Kind {
         ENTRY,
         GROUP,
         CONSUMER,
         PENDING,
-        /** {@link StreamProducers#message(byte[])} has what it says. */
+        /** A tracked message, which {@link StreamProducers#message(byte[])} decodes. */
         MESSAGE,
-        /** One that is written together with another that says the same. */
+        /** A redundant row that is always written together with one of the other kinds. */
         OTHER
     }
 
@@ -34,7 +34,7 @@ public record StreamRow(Kind kind, byte[] group, byte[] consumer, StreamId id) {
             case StreamRows.GROUP -> new StreamRow(Kind.GROUP, StreamRows.groupName(key), NONE, StreamId.ZERO);
             case StreamRows.CONSUMER -> {
                 byte[] group = StreamRows.scopeName(key);
-                byte[] consumer = Arrays.copyOfRange(key, StreamRows.behindScope(key), key.length);
+                byte[] consumer = Arrays.copyOfRange(key, StreamRows.scopeEnd(key), key.length);
                 yield new StreamRow(Kind.CONSUMER, group, consumer, StreamId.ZERO);
             }
             case StreamRows.PENDING -> new StreamRow(Kind.PENDING, StreamRows.scopeName(key), NONE, StreamRows.id(key));

@@ -8,23 +8,25 @@ import java.util.Arrays;
  * The keys and values of a stream's rows, all in ROWS.
  *
  * <pre>
- *   entry     := version 00 id -> words                            words: {@link Packed}, field and value in turn
+ *   entry     := version 00 id -> words                            words: {@link Packed} fields and values
  *   group     := version 01 name -> last:id read:i64 pending:u64 consumers:u64
  *   consumer  := version 02 str(group) name -> seen:i64 pending:u64 [active:i64]
  *   pending   := version 03 str(group) id -> named:u8 delivered:i64 deliveries:i64 [consumer]
  *   claimed   := version 04 str(group) str(consumer) id -> empty
- *   owner     := version 05 str(group) id -> consumer              only where the pending entry is not named
- *   producer  := version 06 name -> first:u64 next:u64 last:id       its messages are numbered
+ *   owner     := version 05 str(group) id -> consumer              only if the pending row has no consumer
+ *   producer  := version 06 name -> first:u64 next:u64 last:id     first, next: its range of message numbers
  *   message   := version 07 str(producer) name -> id
  *   order     := version 08 str(producer) number:u64 -> id name
  *   id        := millis:u64 sequence:u64
  * </pre>
  *
- * Integers are big endian, so ids sort as numbers. A group that was loaded with very many pending entries has their
- * consumers in rows of their own, since they become known only when all entries have passed by ({@link StreamLoader#KEPT_MAX}).
+ * <p>Integers are big-endian, so IDs sort numerically. A group that was loaded with very many pending entries stores
+ * their consumers in owner rows, because the consumers are known only after all entries have been read
+ * ({@link StreamLoader#KEPT_MAX}).
  *
- * <p>{@code seen} and {@code active} are Unix milliseconds; {@code active} is missing where it equals {@code seen}, and in rows of older
- * versions. Both are written without a log record, as in Redis, so replicas do not learn them. {@code read} is -1 if it is not known.
+ * <p>{@code seen} and {@code active} are Unix milliseconds. {@code active} is omitted when it equals {@code seen}, and
+ * in rows written by older versions. As in Redis, both are updated without a WAL record and are not replicated.
+ * {@code read} is -1 if unknown.
  *
  * <p><i>Immutable.</i>
  */
@@ -54,7 +56,7 @@ final class StreamRows {
                 .array();
     }
 
-    /** The lowest key behind all rows of a kind. */
+    /** The lowest key after all rows of a kind. */
     static byte[] end(long version, byte kind) {
         return prefix(version, (byte) (kind + 1), 0).array();
     }
@@ -86,7 +88,7 @@ final class StreamRows {
         return key;
     }
 
-    /** Key under which a producer's message stands by its number. */
+    /** Key of the row that stores a producer's message by number. */
     static byte[] orderKey(long version, byte[] producer, long number) {
         byte[] head = scope(version, ORDER, producer);
         return ByteBuffer.allocate(head.length + Long.BYTES)
@@ -102,26 +104,26 @@ final class StreamRows {
         return key;
     }
 
-    /** Where all keys of a kind that belong to a group begin. */
+    /** Returns the key prefix of all rows of a kind that belong to a group. */
     static byte[] scope(long version, byte kind, byte[] group) {
         byte[] key = prefix(version, kind, Packed.elementBytes(group)).array();
         Packed.putElement(key, PREFIX, group);
         return key;
     }
 
-    /** The name that a {@link #scope} is of, from a key in it. */
+    /** Extracts the name of the {@link #scope} from a key. */
     static byte[] scopeName(byte[] key) {
-        int end = behindScope(key);
+        int end = scopeEnd(key);
         return Arrays.copyOfRange(key, end - new Packed(key, PREFIX).count(), end);
     }
 
-    /** Index behind the {@link #scope} of a key. */
-    static int behindScope(byte[] key) {
-        int length = new Packed(key, PREFIX).count(); // a length in front, as a count is there
+    /** Returns the index after the {@link #scope} of a key. */
+    static int scopeEnd(byte[] key) {
+        int length = new Packed(key, PREFIX).count(); // a length prefix is encoded like a count
         return PREFIX + Packed.varintBytes(length) + length;
     }
 
-    /** Where all claims of a consumer begin. */
+    /** Returns the key prefix of a consumer's claims. */
     static byte[] claims(long version, byte[] group, byte[] consumer) {
         byte[] head = scope(version, CLAIMED, group);
         byte[] key = Arrays.copyOf(head, head.length + Packed.elementBytes(consumer));
@@ -135,8 +137,8 @@ final class StreamRows {
         return key.put(scope).putLong(id.millis()).putLong(id.sequence()).array();
     }
 
-    /** The lowest key behind all that begin with {@code scope}, which does not consist of FF alone. */
-    static byte[] behind(byte[] scope) {
+    /** Returns the lowest key after all keys with the prefix {@code scope}, which must not consist only of FF bytes. */
+    static byte[] prefixEnd(byte[] scope) {
         int last = scope.length - 1;
         while (scope[last] == -1) {
             last--;
@@ -156,7 +158,7 @@ final class StreamRows {
         return ByteBuffer.allocate(PREFIX + more).putLong(version).put(kind);
     }
 
-    /** Value of an entry: the words from an index on. */
+    /** Encodes an entry's value from the fields and values that start at index {@code from}. */
     static byte[] words(byte[][] words, int from) {
         int count = (words.length - from) / 2;
         int bytes = Packed.varintBytes(count);
@@ -171,7 +173,7 @@ final class StreamRows {
         return value;
     }
 
-    /** The words of an entry. */
+    /** Decodes an entry's fields and values. */
     static byte[][] words(byte[] value) {
         Packed packed = new Packed(value, 0);
         byte[][] words = new byte[packed.count() * 2][];
@@ -192,7 +194,7 @@ final class StreamRows {
                 .array();
     }
 
-    /** Value of a consumer; without the time at which it was last given an entry if it was last seen then. */
+    /** Encodes a consumer's value. The active time is omitted if it equals the seen time. */
     static byte[] consumer(long seenMillis, long activeMillis, long pending) {
         boolean differs = activeMillis != seenMillis;
         ByteBuffer value = ByteBuffer.allocate((differs ? 3 : 2) * Long.BYTES);
@@ -200,7 +202,7 @@ final class StreamRows {
         return differs ? value.putLong(activeMillis).array() : value.array();
     }
 
-    /** Value of a pending entry; without a consumer if that stands in a row of its own. */
+    /** Encodes a pending entry's value. The consumer is omitted if it is stored in an owner row. */
     static byte[] pending(long deliveredMillis, long deliveries, byte[] consumer, boolean named) {
         ByteBuffer value = ByteBuffer.allocate(PENDING_FIXED + (named ? consumer.length : 0));
         value.put((byte) (named ? 1 : 0)).putLong(deliveredMillis).putLong(deliveries);
@@ -219,7 +221,7 @@ final class StreamRows {
         return ByteBuffer.wrap(pending).getLong(1 + Long.BYTES);
     }
 
-    /** The consumer of a pending entry that is named. */
+    /** Returns the consumer of a pending row that includes one. */
     static byte[] consumerOf(byte[] pending) {
         return Arrays.copyOfRange(pending, PENDING_FIXED, pending.length);
     }

@@ -6,7 +6,7 @@ import java.nio.ByteBuffer;
 import java.util.Arrays;
 
 /**
- * The bytes of a string that is stored in chunks, of which one at a time is on the heap. What no chunk has is zeroes.
+ * Reads a chunked string with only one chunk on the heap at a time. Ranges without a chunk read as zeros.
  *
  * <p><i>Confined to the calling thread.</i>
  */
@@ -17,7 +17,9 @@ final class StringStream extends InputStream {
     private byte[] chunk = {};
     private long chunkStart = -1;
 
-    /** @param chunks those of the string */
+    /**
+     * @param chunks a cursor over the string's chunks
+     */
     StringStream(RowCursor chunks, long length) {
         this.chunks = chunks;
         this.length = length;
@@ -38,9 +40,9 @@ final class StringStream extends InputStream {
     }
 
     @Override
-    public int read(byte[] into, int offset, int most) {
-        if (most == 0 || position == length) {
-            return most == 0 ? 0 : -1;
+    public int read(byte[] into, int offset, int max) {
+        if (max == 0 || position == length) {
+            return max == 0 ? 0 : -1;
         }
         while (chunkStart < length && position >= chunkStart + chunk.length) {
             chunks.next();
@@ -48,11 +50,11 @@ final class StringStream extends InputStream {
         }
         int count;
         if (position < chunkStart) {
-            count = (int) Math.min(most, chunkStart - position);
+            count = (int) Math.min(max, chunkStart - position);
             Arrays.fill(into, offset, offset + count, (byte) 0);
         } else {
             int at = (int) (position - chunkStart);
-            count = (int) Math.min(Math.min(most, chunk.length - at), length - position);
+            count = (int) Math.min(Math.min(max, chunk.length - at), length - position);
             System.arraycopy(chunk, at, into, offset, count);
         }
         position += count;

@@ -22,25 +22,26 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Strings: the whole value in the meta row while it is small, else chunks of a fixed size in rows.
+ * Operations on strings. A small value is stored in the meta row, and a larger one in rows as fixed-size chunks.
  *
  * <pre>
- *   inline   meta payload = the bytes, digits too (the encoding says whether they are a canonical integer)
+ *   inline   meta payload = the bytes, also for integers (the encoding records whether they are canonical)
  *   chunked  meta payload = version(8) length(8)
  *            ROWS: version(8) chunk index(8) = at most {@value #CHUNK_BYTES} bytes
  * </pre>
  *
- * Integers are big endian. A chunk may be shorter than its part of the value, or absent: what is missing is zeroes, so a
- * bit far out costs one row. A value that is set whole is chunked above {@value #INLINE_MAX_BYTES} bytes; one that is
- * changed in part already above one chunk, and from then on, until it is set whole again, a change rewrites only the
- * chunks it touches.
+ * <p>Integers are big-endian. A chunk may be short or absent, and the missing bytes are zeros, so setting a bit at a
+ * large offset costs one row. A value that is set as a whole is chunked above {@value #INLINE_MAX_BYTES} bytes. A value
+ * that is partially modified is chunked as soon as it exceeds one chunk. From then on, until it is set as a whole
+ * again, a change rewrites only the chunks that it touches.
  *
- * <p>Operations take the meta row that the batch gave, null for none. A reader of a chunked value holds its key's stripe.
+ * <p>Operations take the meta row that the batch returned, or null if the key does not exist. A reader of a chunked
+ * value must hold the key's stripe.
  *
  * <p><i>Immutable.</i>
  */
 public final class Strings {
-    /** Longest value that is kept in the meta row when it is set whole. */
+    /** The longest value that is kept in the meta row when it is set as a whole. */
     public static final int INLINE_MAX_BYTES = 64 << 10;
 
     /** Bytes of a chunk. */
@@ -55,14 +56,14 @@ public final class Strings {
 
     private Strings() {}
 
-    /** Is shown a value part by part. */
+    /** Visits a value part by part. */
     @FunctionalInterface
     public interface PartVisitor {
         /**
-         * The next part: it stands at byte {@code offset} of the value, and in {@code bytes} from {@code from}
-         * (inclusive) to {@code to} (exclusive). The array must not be changed.
+         * Visits {@code bytes[from, to)}, which starts at byte {@code offset} of the value. The array must not be
+         * modified.
          *
-         * @return whether to go on
+         * @return whether to continue
          */
         boolean visit(long offset, byte[] bytes, int from, int to);
     }
@@ -70,11 +71,17 @@ public final class Strings {
     /** Computes a value part by part. */
     @FunctionalInterface
     public interface PartSource {
-        /** The {@code length} bytes of the value from byte {@code from} on, an array that is given away. */
+        /**
+         * Returns {@code length} bytes of the value starting at byte {@code from}. The caller takes ownership of the
+         * array.
+         */
         byte[] part(long from, int length);
     }
 
-    /** The encoding of a value that is set whole: int for a canonical 64-bit integer, embstr up to 44 bytes, raw. */
+    /**
+     * Returns the encoding of a newly set value: int for a canonical 64-bit integer, embstr up to 44 bytes, otherwise
+     * raw.
+     */
     public static Encoding encodingOf(byte[] value) {
         if (CanonicalInteger.isCanonical(value)) {
             return Encoding.INT;
@@ -82,14 +89,14 @@ public final class Strings {
         return value.length <= EMBSTR_MAX_BYTES ? Encoding.EMBSTR : Encoding.RAW;
     }
 
-    // ---- whole values
+    // ---- complete values
 
     /** Sets a key to a value. */
     public static void set(CommandBatch batch, int db, byte[] key, byte[] value, long expireAtMillis) {
         set(batch, db, key, value, encodingOf(value), expireAtMillis);
     }
 
-    /** Sets a key to a value whose encoding its command decides. */
+    /** Sets a key to a value with an encoding chosen by the command. */
     public static void set(
             CommandBatch batch, int db, byte[] key, byte[] value, Encoding encoding, long expireAtMillis) {
         if (value.length <= INLINE_MAX_BYTES) {
@@ -102,8 +109,8 @@ public final class Strings {
     }
 
     /**
-     * Sets a key to a value without expiry that is computed part by part, in order; its encoding is raw. What is not
-     * chunked is one part. Chunks of zeroes are left out.
+     * Sets a key to a raw value without a TTL that is computed part by part, in order. An inline value is a single
+     * part. All-zero chunks are not stored.
      */
     public static void compose(CommandBatch batch, int db, byte[] key, long length, PartSource source) {
         if (length <= INLINE_MAX_BYTES) {
@@ -134,12 +141,12 @@ public final class Strings {
         return true;
     }
 
-    /** The row of the same value with the encoding raw; one whose value stands in chunks has it. */
+    /** Returns the meta row of the same inline value with the raw encoding. Chunked values are always raw. */
     public static byte[] raw(byte[] row) {
         return MetaRow.of(ValueType.STRING, Encoding.RAW, false, MetaRow.expireAtMillis(row), MetaRow.payload(row));
     }
 
-    /** Where in the value the chunk begins that a row holds. */
+    /** Returns the offset in the value at which the chunk with this key starts. */
     public static long offset(byte[] chunkKey) {
         return ByteBuffer.wrap(chunkKey).getLong(8) * CHUNK_BYTES;
     }
@@ -184,8 +191,8 @@ public final class Strings {
     }
 
     /**
-     * Shows the bytes from {@code from} (inclusive) to {@code to} (exclusive), which must lie within the value, part by
-     * part and in order, one chunk on the heap at a time. What is not shown is zeroes.
+     * Visits the bytes in {@code [from, to)}, which must lie within the value, in order and with one chunk on the heap
+     * at a time. Ranges that are not visited are zeros.
      */
     public static void scan(CommandBatch batch, byte[] row, long from, long to, PartVisitor visitor) {
         if (from >= to) {
@@ -213,10 +220,10 @@ public final class Strings {
     }
 
     /**
-     * Writes {@code bytes} at {@code offset}; the value grows as needed, a gap is filled with zeroes. A key that does
-     * not exist is created. Without bytes the value only grows, if it must, and is raw then.
+     * Writes {@code bytes} at {@code offset}, creating the key and growing the value as needed. A gap is filled with
+     * zeros. With empty {@code bytes}, the value is only extended if necessary and becomes raw.
      *
-     * @param row meta row of the key, or null
+     * @param row the key's meta row, or null
      */
     public static void writeRange(
             CommandBatch batch, int db, byte[] key, byte @Nullable [] row, long offset, byte[] bytes) {
@@ -269,7 +276,7 @@ public final class Strings {
         }
     }
 
-    // ---- in and out of a keyspace as a whole
+    // ---- draining and bulk loading
 
     /** Sends a stored string to a sink. */
     public static void drain(RowView view, int db, byte[] key, byte[] row, EntrySink sink) throws IOException {
@@ -302,14 +309,14 @@ public final class Strings {
         return chunkedRow(version, value.length, expireAtMillis);
     }
 
-    /** The same for a string that is read in parts: each chunk goes to {@code chunks} with its key. */
+    /** Bulk-loads a string that is read in parts, passing each chunk and its key to {@code chunks}. */
     static byte[] load(
             long version, int length, InputStream value, long expireAtMillis, BiConsumer<byte[], byte[]> chunks)
             throws IOException {
         for (int from = 0; from < length; from += CHUNK_BYTES) {
             byte[] chunk = value.readNBytes(Math.min(CHUNK_BYTES, length - from));
             if (chunk.length < Math.min(CHUNK_BYTES, length - from)) {
-                throw new EOFException("a string ends before its length");
+                throw new EOFException("string is shorter than its declared length");
             }
             chunks.accept(chunkKey(version, from / CHUNK_BYTES), chunk);
         }
@@ -340,7 +347,7 @@ public final class Strings {
         }
     }
 
-    /** Copies what the chunks under a cursor hold of the range that begins at byte {@code from} of the value. */
+    /** Copies from the chunks under a cursor into {@code range}, which starts at byte {@code from} of the value. */
     private static void copyChunks(Supplier<RowCursor> chunks, long from, byte[] range) {
         try (RowCursor cursor = chunks.get()) {
             for (cursor.seekToFirst(); cursor.valid(); cursor.next()) {

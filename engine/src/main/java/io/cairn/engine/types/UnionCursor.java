@@ -10,20 +10,21 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Goes once over the members that any of some sets has, in the order of their rows: each comes once, and nobody has to remember which came before.
+ * Iterates over the union of several sets by merging them in row order. Each member is returned once, without tracking
+ * the members already seen.
  *
- * <p>Must be closed. The sets must not be changed meanwhile.
+ * <p>The sets must not be modified meanwhile, and the cursor must be closed.
  *
  * <p><i>Confined to the calling thread.</i>
  */
 public final class UnionCursor implements AutoCloseable {
-    /** For more sets it costs less to look up which members came before. */
+    /** With more sets than this, tracking the members already seen is cheaper than merging. */
     public static final int SETS_MOST = 8;
 
     private final List<Source> sources = new ArrayList<>();
     private @Nullable Source current;
 
-    /** Over the sets behind these meta rows. */
+    /** Opens a cursor over the sets with these meta rows. */
     public UnionCursor(CommandBatch batch, List<byte[]> sets) {
         try {
             for (byte[] set : sets) {
@@ -32,47 +33,47 @@ public final class UnionCursor implements AutoCloseable {
                 sources.add(source);
                 source.next();
             }
-        } catch (RuntimeException | Error e) { // on event loops whenever a row is not in memory
+        } catch (RuntimeException | Error e) { // routine on an event loop, when a row is not in memory
             close();
             throw e;
         }
     }
 
-    /** Moves to the next member; false behind the last. */
+    /** Advances to the next member and returns false after the last. */
     public boolean next() {
         Source last = current;
-        Source least = null;
+        Source lowest = null;
         byte[] lastKey = last == null ? null : last.key;
         for (Source source : sources) {
             if (lastKey != null && (source == last || isSame(source.key, lastKey))) {
                 source.next();
             }
-            if (source.key != null && (least == null || compare(source.key, least.key) < 0)) {
-                least = source;
+            if (source.key != null && (lowest == null || compare(source.key, lowest.key) < 0)) {
+                lowest = source;
             }
         }
-        current = least;
-        return least != null;
+        current = lowest;
+        return lowest != null;
     }
 
     private static boolean isSame(byte @Nullable [] one, byte[] other) {
         return one != null && one.length == other.length && compare(one, other) == 0;
     }
 
-    /** By what is behind the versions. */
+    /** Compares row keys, ignoring their versions. */
     private static int compare(byte @Nullable [] one, byte @Nullable [] other) {
         if (one == null || other == null) {
-            throw new IllegalStateException("a set that has ended is not compared");
+            throw new IllegalStateException("cannot compare an exhausted cursor");
         }
         return Arrays.compareUnsigned(
                 one, ElementRows.HASH_START, one.length, other, ElementRows.HASH_START, other.length);
     }
 
-    /** The member that the cursor is on. */
+    /** Returns the current member. */
     public byte[] member() {
         Source on = current;
         if (on == null) {
-            throw new IllegalStateException("cursor is on no member");
+            throw new IllegalStateException("cursor is not on a member");
         }
         return on.member();
     }
@@ -84,7 +85,7 @@ public final class UnionCursor implements AutoCloseable {
 
     /** One of the sets. */
     private abstract static class Source {
-        /** Of the member's row, or as that would have it; null behind the last. */
+        /** The current member's row key (computed for a packed set), or null after the last member. */
         byte @Nullable [] key;
 
         abstract void next();
@@ -117,7 +118,7 @@ public final class UnionCursor implements AutoCloseable {
         byte[] member() {
             byte[] on = key;
             if (on == null) {
-                throw new IllegalStateException("set has ended");
+                throw new IllegalStateException("cursor is exhausted");
             }
             return ElementRows.member(rows, on).member();
         }

@@ -12,15 +12,16 @@ import java.io.InputStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Builds one value of whatever type within a batch: RESTORE, results that are stored as new keys.
+ * Builds one value of any type within a batch, for RESTORE and for results that are stored as new keys.
  *
- * <p>Takes one key by the grammar of {@link EntrySink}, whatever its name and expiry; then {@link #row} is its meta row,
- * for the turn to set. Rows of its own are where {@link NewRows} puts them by then, under a new version.
+ * <p>It accepts one key in the grammar of {@link EntrySink} and ignores the key's name and expiry. {@link #row} then
+ * returns the meta row for the caller to set. By then, any element rows have been written through {@link NewRows} under
+ * a new version.
  *
  * <p><i>Confined to the batch's thread.</i>
  */
 public final class ValueBuilder implements EntrySink, AutoCloseable {
-    /** What a row of a large value has at least, mostly. */
+    /** A typical lower bound on the row size of a large value. */
     private static final int ROW_BYTES = 256;
 
     private final CommandBatch batch;
@@ -29,7 +30,7 @@ public final class ValueBuilder implements EntrySink, AutoCloseable {
     private @Nullable CollectionLoader open;
     private byte @Nullable [] row;
 
-    /** A builder in a batch, for a value of about so many bytes. */
+    /** Creates a builder for a value of about {@code bytes} bytes. */
     public ValueBuilder(CommandBatch batch, long bytes) {
         this.batch = batch;
         this.bytes = bytes;
@@ -44,7 +45,7 @@ public final class ValueBuilder implements EntrySink, AutoCloseable {
 
     @Override
     public void longString(int db, byte[] key, long expireAtMillis, int length, InputStream value) throws IOException {
-        LargeRows.reading(length); // a few bytes of a payload may stand for many
+        LargeRows.reading(length); // a small payload may expand to a large value
         EntrySink.super.longString(db, key, expireAtMillis, length, value);
     }
 
@@ -55,7 +56,7 @@ public final class ValueBuilder implements EntrySink, AutoCloseable {
 
     /** Opens a collection of {@code count} elements. */
     public void begin(ValueType type, long count) {
-        // In a listpack a row may be put once more.
+        // A sorted set listpack may rewrite a row, so it must not take the write-once bulk path.
         boolean once = type != ValueType.ZSET || !SortedSetEdit.isListpack(batch.limits(), count, 0);
         NewRows target = open(once, count);
         open = StoredValues.loader(
@@ -117,7 +118,7 @@ public final class ValueBuilder implements EntrySink, AutoCloseable {
         return loader;
     }
 
-    /** The meta row of the value, without an expiry, or null if there came none. */
+    /** Returns the value's meta row without an expiry, or null if no value was received. */
     public byte @Nullable [] row() {
         return row;
     }

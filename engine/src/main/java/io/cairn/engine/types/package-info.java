@@ -1,12 +1,12 @@
 /**
- * The six types of values over a batch: what their rows look like, packed and in rows of their own, and every operation
- * that commands need on them.
+ * The six value types: their row layouts, both packed into the meta row and spread over element rows, and the
+ * operations that commands need.
  *
- * <p>One class a type (Strings, Hashes, Lists, Sets, SortedSets), each with static operations on a {@link
- * io.cairn.engine.keyspace.CommandBatch}, a {@code drain} that sends a stored value to an {@link
- * io.cairn.engine.entry.EntrySink}, and a {@link io.cairn.engine.types.CollectionLoader} that builds one in bulk. {@link
- * io.cairn.engine.types.Packed} is the layout that small collections share. A stream is an object instead, {@link
- * io.cairn.engine.types.StoredStream}, since one command does several things to it.
+ * <p>Each type has one class (Strings, Hashes, Lists, Sets, SortedSets) with static operations on a
+ * {@link io.cairn.engine.keyspace.CommandBatch}, a {@code drain} method that sends a stored value to an
+ * {@link io.cairn.engine.entry.EntrySink}, and a {@link io.cairn.engine.types.CollectionLoader} for bulk loads.
+ * {@link io.cairn.engine.types.Packed} is the layout shared by small collections. A stream is instead an object,
+ * {@link io.cairn.engine.types.StoredStream}, because one command performs several operations on it.
  */
 @NullMarked
 package io.cairn.engine.types;
