@@ -1,5 +1,9 @@
 package io.cairn.server.tool;
 
+import java.nio.file.Path;
+import java.nio.channels.SocketChannel;
+import java.nio.channels.Channels;
+import java.net.UnixDomainSocketAddress;
 import java.io.BufferedInputStream;
 import java.io.BufferedOutputStream;
 import java.io.Closeable;
@@ -17,72 +21,104 @@ import javax.net.ssl.SSLSocketFactory;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A connection to a server, which answers one command after another.
+ * A blocking RESP connection to a server.
  *
  * <p><i>Confined to the calling thread.</i>
  */
 public final class Connection implements Closeable {
     private static final int CONNECT_MILLIS = 10_000;
 
-    /** Commands that may wait for their answers: a server far away would else be asked a few hundred times a second. */
-    private static final int UNANSWERED_MOST = 100;
+    /** The pipeline depth of {@link #sendOneOfMany}. */
+    private static final int MAX_UNANSWERED = 100;
 
-    private final Socket socket;
+    private final Closeable transport;
     private final InputStream in;
     private final OutputStream out;
     private int unanswered;
 
-    private Connection(Socket socket) throws IOException {
-        this.socket = socket;
-        this.in = new BufferedInputStream(socket.getInputStream());
-        this.out = new BufferedOutputStream(socket.getOutputStream());
+    private Connection(Closeable transport, InputStream in, OutputStream out) {
+        this.transport = transport;
+        this.in = new BufferedInputStream(in);
+        this.out = new BufferedOutputStream(out);
     }
 
     /**
-     * Connects.
+     * Connects over TCP.
      *
      * @param tls null for a connection without TLS
-     * @param login what follows AUTH; empty for no login
+     * @param login the arguments of AUTH; empty for no authentication
      */
     static Connection open(String host, int port, @Nullable SSLSocketFactory tls, List<String> login)
             throws IOException {
+        String address = host + ":" + port;
         Socket socket = new Socket();
+        String failure = "no server at ";
+        Connection connection;
         try {
             socket.connect(new InetSocketAddress(host, port), CONNECT_MILLIS);
             socket.setTcpNoDelay(true);
-            Connection connection = new Connection(tls == null ? socket : secured(tls, socket, host, port));
+            failure = "TLS handshake failed with ";
+            Socket ready = tls == null ? socket : secured(tls, socket, host, port);
+            connection = new Connection(ready, ready.getInputStream(), ready.getOutputStream());
+        } catch (IOException e) {
+            socket.close();
+            throw new IOException(failure + address + ": " + e.getMessage(), e);
+        }
+        return connection.authenticate(address, login);
+    }
+
+    /** Connects to a Unix socket. */
+    static Connection open(Path socket, List<String> login) throws IOException {
+        SocketChannel channel;
+        try {
+            channel = SocketChannel.open(UnixDomainSocketAddress.of(socket));
+        } catch (IOException e) {
+            throw new IOException("cannot connect to " + socket + ": " + e.getMessage(), e);
+        }
+        return new Connection(channel, Channels.newInputStream(channel), Channels.newOutputStream(channel))
+                .authenticate(socket.toString(), login);
+    }
+
+    private Connection authenticate(String address, List<String> login) throws IOException {
+        try {
             if (!login.isEmpty()) {
                 List<String> command = new ArrayList<>(List.of("AUTH"));
                 command.addAll(login);
-                connection.call(command.toArray(String[]::new));
+                call(command.toArray(String[]::new));
             }
-            return connection;
+            return this;
+        } catch (RefusedException e) {
+            close();
+            String cause = e.error().startsWith("WRONGPASS") ? "wrong password or user name for " : "authentication failed at ";
+            throw new IOException(cause + address + ": " + e.error(), e);
         } catch (IOException e) {
-            socket.close();
-            throw new IOException("no server at " + host + ":" + port + ": " + e.getMessage(), e);
+            close();
+            throw new IOException("the connection to " + address + " failed during AUTH: " + e.getMessage(), e);
         }
     }
 
     private static Socket secured(SSLSocketFactory tls, Socket socket, String host, int port) throws IOException {
         SSLSocket secured = (SSLSocket) tls.createSocket(socket, host, port, true);
-        socket.setSoTimeout(CONNECT_MILLIS); // a server without TLS may wait for more
+        socket.setSoTimeout(CONNECT_MILLIS); // a server without TLS may never answer
         secured.startHandshake();
         socket.setSoTimeout(0);
         return secured;
     }
 
-    /** For how long an answer is waited for from now on; 0 for ever. */
+    /** Sets the reply timeout of a TCP connection; 0 waits indefinitely. */
     public void patience(int millis) throws IOException {
-        socket.setSoTimeout(millis);
+        if (transport instanceof Socket socket) {
+socket.setSoTimeout(millis);
+}
     }
 
-    /** Sends a command and waits for its answer, which is a text or a number. */
+    /** Sends a command and returns its reply, which must be a string or an integer. */
     public String call(String... words) throws IOException {
         send(words);
         return receive();
     }
 
-    /** Sends a command; its answer comes in its turn. */
+    /** Sends a command without waiting for its reply. */
     public void send(String... words) throws IOException {
         byte[][] args = new byte[words.length][];
         for (int i = 0; i < words.length; i++) {
@@ -91,27 +127,27 @@ public final class Connection implements Closeable {
         send(args);
     }
 
-    /** Sends a command; its answer comes in its turn. */
+    /** Sends a command without waiting for its reply. */
     public void send(byte[]... args) throws IOException {
         write(out, args);
     }
 
-    /** Sends a command that is to succeed, one of many; {@link #awaitAnswers} follows the last. */
+    /** Pipelines a command that must succeed. Call {@link #awaitAnswers} after the last one. */
     public void sendOneOfMany(byte[]... args) throws IOException {
         send(args);
-        if (++unanswered == UNANSWERED_MOST) {
+        if (++unanswered == MAX_UNANSWERED) {
             awaitAnswers();
         }
     }
 
-    /** Reads the answers to {@link #sendOneOfMany}. */
+    /** Reads the replies to {@link #sendOneOfMany}. */
     public void awaitAnswers() throws IOException {
         for (; unanswered > 0; unanswered--) {
             receive();
         }
     }
 
-    /** Writes a command as clients send it. */
+    /** Encodes a command in RESP. */
     public static void write(OutputStream out, byte[]... args) throws IOException {
         line(out, '*', args.length);
         for (byte[] arg : args) {
@@ -127,7 +163,7 @@ public final class Connection implements Closeable {
     }
 
     /**
-     * The next answer, which is a text or a number.
+     * Reads the next reply, which must be a string or an integer.
      *
      * @throws RefusedException if it is an error
      */
@@ -138,9 +174,9 @@ public final class Connection implements Closeable {
     }
 
     /**
-     * The next answer, which is an array.
+     * Reads the next reply, which must be an array.
      *
-     * @return {@code byte[]}, or lists of the same; null in them is an empty text
+     * @return {@code byte[]}, or nested lists; a null element becomes an empty string
      * @throws RefusedException if it is an error
      */
     public List<Object> receiveAll() throws IOException {
@@ -179,27 +215,27 @@ public final class Connection implements Closeable {
     }
 
     private static String wrong(String line) throws IOException {
-        throw new IOException("the server says what nobody has asked for: " + line);
+        throw new IOException("unexpected reply: " + line);
     }
 
     private String line() throws IOException {
         StringBuilder line = new StringBuilder();
         for (int next = in.read(); next != '\n'; next = in.read()) {
             if (next < 0) {
-                throw new EOFException("the server has ended the connection");
+                throw new EOFException("the server closed the connection");
             }
             if (next != '\r') {
                 line.append((char) next);
             }
         }
         if (line.isEmpty()) {
-            throw new IOException("the server says nothing");
+            throw new IOException("unexpected empty reply");
         }
         return line.toString();
     }
 
     @Override
     public void close() throws IOException {
-        socket.close();
+transport.close();
     }
 }

@@ -6,14 +6,14 @@ import java.nio.charset.StandardCharsets;
 import java.util.Locale;
 
 /**
- * Where a tool writes: what was asked for, and what there is to say besides.
+ * The output of a tool: results on standard output, messages on standard error.
  *
  * <p><i>Thread-safe.</i>
  *
  * @param tool its name
  */
 public record Console(String tool, PrintStream out, PrintStream messages) {
-    /** Where the process writes. */
+    /** A console that writes UTF-8 to two streams. */
     public static Console of(String tool, OutputStream out, OutputStream messages) {
         return new Console(
                 tool,
@@ -21,17 +21,17 @@ public record Console(String tool, PrintStream out, PrintStream messages) {
                 new PrintStream(messages, true, StandardCharsets.UTF_8));
     }
 
-    /** Writes a line of what was asked for. */
+    /** Prints a line of the result. */
     public void line(String format, Object... values) {
         out.println(values.length == 0 ? format : String.format(Locale.ROOT, format, values));
     }
 
-    /** Says something besides. */
+    /** Prints a message. */
     public void say(String text) {
         messages.println(tool + ": " + text);
     }
 
-    /** Bytes for a reader. */
+    /** Formats a size. */
     public static String size(long bytes) {
         return bytes < 10_000 ? bytes + " B" : String.format(Locale.ROOT, "%,.1f MB", (double) bytes / 1e6);
     }

@@ -5,7 +5,7 @@ import java.util.Locale;
 import java.util.function.Supplier;
 
 /**
- * Shows how far something is: on a terminal one line that changes, elsewhere a line now and then.
+ * Displays progress: one updating line on a terminal, otherwise a new line every few seconds.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -13,7 +13,7 @@ public final class ProgressLine implements AutoCloseable {
     private static final long TERMINAL_MILLIS = 200;
     private static final long LINES_MILLIS = 5000;
     private static final int BAR_WIDTH = 10;
-    private static final int TERMINAL_WIDTH = 79; // a longer line could not be written over
+    private static final int TERMINAL_WIDTH = 79; // a wrapped line cannot be overwritten
 
     private final PrintStream out;
     private final boolean terminal = isTerminal();
@@ -22,9 +22,9 @@ public final class ProgressLine implements AutoCloseable {
     private int shown; // guarded by this
 
     /**
-     * Begins to show it.
+     * Starts the display.
      *
-     * @param text how far it is now; empty if there is nothing to tell yet
+     * @param text the current progress; empty if there is nothing to report yet
      */
     public ProgressLine(PrintStream out, Supplier<String> text) {
         this.out = out;
@@ -33,19 +33,19 @@ public final class ProgressLine implements AutoCloseable {
         thread.start();
     }
 
-    /** Whether there is someone to see a line that changes: the launcher says so. */
+    /** Whether the output is a terminal, as determined by the launcher. */
     public static boolean isTerminal() {
         return "yes".equals(System.getProperty("cairn.terminal"));
     }
 
-    /** The part that is done, as a bar if there is a terminal and as a number. */
+    /** Formats a fraction as a percentage, with a bar on a terminal. */
     public static String share(double done) {
         int full = (int) (done * BAR_WIDTH);
         String bar = isTerminal() ? "[" + "#".repeat(full) + ".".repeat(BAR_WIDTH - full) + "] " : "";
         return String.format(Locale.ROOT, "%s%3d %%", bar, (int) (100 * done));
     }
 
-    /** A duration for a reader. */
+    /** Formats a duration. */
     public static String duration(double seconds) {
         long all = Math.round(seconds);
         return all < 3600
@@ -60,7 +60,7 @@ public final class ProgressLine implements AutoCloseable {
                 show();
             }
         } catch (InterruptedException e) {
-            // it has ended
+            // closed
         }
     }
 
@@ -79,7 +79,7 @@ public final class ProgressLine implements AutoCloseable {
         }
     }
 
-    /** Adds a line that stays. */
+    /** Prints a permanent line. */
     public synchronized void line(String line) {
         clear();
         out.println(line);
@@ -93,7 +93,7 @@ public final class ProgressLine implements AutoCloseable {
         }
     }
 
-    /** Shows nothing more. */
+    /** Stops the display. */
     @Override
     public void close() {
         thread.interrupt();

@@ -13,11 +13,11 @@ public final class RefusedException extends IOException {
     private final String error;
 
     RefusedException(String error) {
-        super("the server says: " + error);
+        super("the server replied: " + error + (error.startsWith("NOAUTH") ? " Give the password with --pass or REDISCLI_AUTH." : ""));
         this.error = error;
     }
 
-    /** The error as it came, without its dash. */
+    /** The error reply without its leading dash. */
     public String error() {
         return error;
     }

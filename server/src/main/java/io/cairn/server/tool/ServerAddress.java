@@ -1,5 +1,6 @@
 package io.cairn.server.tool;
 
+import java.nio.file.Path;
 import io.cairn.server.tls.ClientTls;
 import java.io.IOException;
 import java.util.List;
@@ -8,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
 /**
- * Options that say which server is meant, as redis-cli has them.
+ * The connection options of the tools, named as in redis-cli.
  *
  * <p><i>Confined to the main thread.</i>
  */
@@ -27,13 +28,16 @@ public final class ServerAddress {
             description = "Its port. Default: ${DEFAULT-VALUE}")
     private int port;
 
-    @Option(names = "--user", paramLabel = "USER", description = "Whom to log in as. Default: default")
+    @Option(names = {"-s", "--socket"}, paramLabel = "FILE", description = "Its Unix socket, instead of host and port")
+    private @Nullable Path socket;
+
+    @Option(names = "--user", paramLabel = "USER", description = "The ACL user. Default: default")
     private @Nullable String user;
 
     @Option(
             names = {"-a", "--pass"},
             paramLabel = "PASSWORD",
-            description = "Its password. Default: that of REDISCLI_AUTH, where others on this machine do not see it")
+            description = "The password. Default: the variable REDISCLI_AUTH, which other users cannot see")
     private @Nullable String password;
 
     @Option(names = "--tls", description = "Connect with TLS")
@@ -42,41 +46,45 @@ public final class ServerAddress {
     @Option(
             names = "--cacert",
             paramLabel = "FILE",
-            description = "Authorities that may have signed the server's certificate. Default: those that Java knows")
+            description = "CA certificates to verify the server with. Default: Java's trust store")
     private String authorities = "";
 
-    @Option(names = "--cert", paramLabel = "FILE", description = "A certificate to show to the server")
+    @Option(names = "--cert", paramLabel = "FILE", description = "The client certificate")
     private String certificate = "";
 
-    @Option(names = "--key", paramLabel = "FILE", description = "The key of that certificate")
+    @Option(names = "--key", paramLabel = "FILE", description = "Its private key")
     private String key = "";
 
     private @Nullable SSLSocketFactory tls;
 
-    /** The host that was named. */
+    /** The value of {@code --host}. */
     public String host() {
         return host;
     }
 
-    /** Connects to the server that is meant. */
+    /** Connects to the selected server. */
     public Connection connect() throws IOException {
-        return connect(host, port);
+        return socket == null ? connect(host, port) : Connection.open(socket, login());
     }
 
-    /** Connects to another server in the same way: with the same login and certificate. */
+    /** Connects to another server with the same credentials and certificate. */
     public Connection connect(String otherHost, int otherPort) throws IOException {
-        String known = password == null ? System.getenv("REDISCLI_AUTH") : password;
+        List<String> login = login();
         if (!isSecure && !(authorities + certificate + key).isEmpty()) {
             throw new IllegalArgumentException("--cacert, --cert and --key go with --tls");
-        }
-        if (user != null && known == null) {
-            throw new IllegalArgumentException("--user needs a password: --pass, or REDISCLI_AUTH");
         }
         if (isSecure && tls == null) {
             tls = ClientTls.sockets(authorities, certificate, key);
         }
-        List<String> login =
-                known == null || known.isEmpty() ? List.of() : user == null ? List.of(known) : List.of(user, known);
         return Connection.open(otherHost, otherPort, tls, login);
+    }
+
+    /** The arguments of AUTH. */
+    private List<String> login() {
+        String known = password == null ? System.getenv("REDISCLI_AUTH") : password;
+        if (user != null && known == null) {
+            throw new IllegalArgumentException("--user needs a password: --pass, or REDISCLI_AUTH");
+        }
+        return known == null || known.isEmpty() ? List.of() : user == null ? List.of(known) : List.of(user, known);
     }
 }

@@ -1,6 +1,6 @@
 /**
- * What the tools at the command line share: which server is meant ({@link io.cairn.server.tool.ServerAddress}), a connection to it, and what they
- * say.
+ * Code shared by the command-line tools: the connection options ({@link io.cairn.server.tool.ServerAddress}), a blocking client, and console
+ * output.
  */
 @NullMarked
 package io.cairn.server.tool;

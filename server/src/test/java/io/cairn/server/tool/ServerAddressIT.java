@@ -69,7 +69,20 @@ class ServerAddressIT {
             assertTrue(server.port() > 0);
             IOException refused = assertThrows(
                     IOException.class, () -> address("-p", port, "--tls").connect());
-            assertTrue(String.valueOf(refused.getMessage()).contains("no server at 127.0.0.1:" + port));
+            assertTrue(String.valueOf(refused.getMessage()).contains("TLS handshake failed with 127.0.0.1:" + port));
+        }
+    }
+
+    @Test
+    void reportsAWrongOrMissingPasswordAsSuch() throws IOException {
+        try (RunningServer server = RunningServer.inMemory("--requirepass", "secret")) {
+            String plain = Integer.toString(server.port());
+            IOException wrong = assertThrows(IOException.class, () -> address("-p", plain, "-a", "guess").connect());
+            assertTrue(wrong.getMessage().startsWith("wrong password or user name for 127.0.0.1:"), wrong.getMessage());
+            try (Connection connection = address("-p", plain, "-a", "").connect()) {
+                IOException missing = assertThrows(RefusedException.class, () -> connection.call("PING"));
+                assertTrue(missing.getMessage().contains("--pass"), missing.getMessage());
+            }
         }
     }
 
