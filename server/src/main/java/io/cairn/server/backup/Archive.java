@@ -7,29 +7,31 @@ import java.nio.channels.FileLock;
 import java.nio.channels.OverlappingFileLockException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.BasicFileAttributes;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
-import java.util.Map;
-import java.util.TreeMap;
+import java.util.function.Predicate;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A folder with backups.
+ * A directory of backups.
  *
  * <pre>
- *   CAIRN-BACKUP                        'cairn backup 1' LF
- *   bases/2026-12-19T140321.123Z        a base's {@link Manifest}
- *   rows/SHA-256                        a file of rows, of one base or several
- *   log/HISTORY/POSITION.log.lz4        a {@link LogPart}
- *   LOCK                                locked by whoever takes a base into it or prunes it
+ *   CAIRN-BACKUP                          'cairn backup 1' LF
+ *   bases/TIME-CHECKSUM                   the {@link Manifest} of a base backup
+ *   rows/SHA-256                          a data file of one or more base backups
+ *   log/HISTORY/OFFSET-CHECKSUM.log.lz4   a {@link LogPart}
+ *   pending/SEQUENCE                      announces a base backup that is sent by archive-command, which cannot take the lock
+ *   LOCK                                  locked while a base backup is written or the archive is pruned
  * </pre>
  *
- * A file gets its name once it is whole, and is never written again. A history is a log without a gap: each part begins where the one before
- * ends.
+ * <p>A name identifies the contents of its file, so a destination that overwrites files loses nothing. Names of format version 1 lack the checksum.
+ * Files with any other name, such as the temporary files of rsync, are neither read nor deleted.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -37,17 +39,23 @@ public final class Archive {
     static final String BASES = "bases";
     static final String ROWS = "rows";
     static final String LOG = "log";
+    static final String PENDING = "pending";
 
     static final String MARK = "CAIRN-BACKUP";
     private static final String KIND = "cairn backup";
     private static final int VERSION = 1;
     private static final String LOCK = "LOCK";
 
-    /** What the file {@link #MARK} says. */
+    /** The contents of the file {@link #MARK}. */
     static final String MARK_TEXT = KIND + " " + VERSION + "\n";
 
-    /** What a copy that is under way is called. */
+    /** The suffix of a file that is still being written. */
     static final String UNFINISHED = ".unfinished";
+
+    private static final Pattern BASE_NAME = Pattern.compile(Moments.FILE_NAME_REGEX + "(-[0-9a-f]{8})?");
+    private static final Pattern HISTORY_NAME = Pattern.compile(Moments.FILE_NAME_REGEX + "-[0-9a-f]{8}");
+    private static final Pattern ROWS_NAME = Pattern.compile("[0-9a-f]{64}");
+    private static final Pattern PENDING_NAME = Pattern.compile("[0-9]{1,18}");
 
     private final Path root;
 
@@ -55,14 +63,14 @@ public final class Archive {
         this.root = root;
     }
 
-    /** The archive that is in a folder. */
+    /** Opens an existing archive. */
     public static Archive open(Path root) throws IOException {
         Path mark = root.resolve(MARK);
-        if (!Files.exists(mark)) {
-            throw new IOException("folder " + root
-                    + (Files.exists(root) ? " holds no backups of Cairn: there is no file " + MARK : " is not there"));
+        if (!exists(mark)) {
+            throw new IOException("directory " + root
+                    + (Files.exists(root) ? " holds no backups: it has no file " + MARK : " does not exist"));
         }
-        String text = Files.readString(mark, StandardCharsets.ISO_8859_1); // takes whatever damage made of it
+        String text = Files.readString(mark, StandardCharsets.ISO_8859_1); // decodes corrupt bytes too
         Lines.parse(mark, text, KIND, VERSION);
         if (!text.equals(MARK_TEXT)) {
             throw new DamagedBackupException(mark, "is damaged");
@@ -70,25 +78,35 @@ public final class Archive {
         return new Archive(root);
     }
 
-    /** The same; an empty folder becomes one. */
+    /** Opens an archive, or creates one in a directory that is empty apart from hidden files. */
     public static Archive make(Path root) throws IOException {
-        if (!Files.exists(root.resolve(MARK))) {
+        if (!exists(root.resolve(MARK))) {
             Files.createDirectories(root);
-            try (Stream<Path> files = Files.list(root)) {
-                if (files.anyMatch(file -> !file.endsWith("lost+found") && !file.endsWith(MARK + Progress.NEXT))) {
-                    throw new IOException(
-                            "folder " + root + " is not empty, and holds no backups of Cairn: choose another one");
-                }
+            if (!list(root, name -> !name.matches("[.].*|lost[+]found|" + MARK + Progress.NEXT))
+                    .isEmpty()) {
+                throw new IOException("directory " + root + " is not empty, and holds no backups: choose another one");
             }
             Progress.write(root.resolve(MARK), MARK_TEXT);
         }
         return open(root);
     }
 
-    /** The folder. */
+    /** Unlike {@link Files#exists}, this does not mistake a permission or I/O error for a missing file. */
+    static boolean exists(Path file) throws IOException {
+        try {
+            Files.readAttributes(file, BasicFileAttributes.class);
+            return true;
+        } catch (NoSuchFileException e) {
+            return false;
+        }
+    }
+
+    /** The directory. */
     public Path root() {
         return root;
     }
+
+    // ---- names
 
     Path manifest(String base) {
         return root.resolve(BASES).resolve(base);
@@ -106,98 +124,120 @@ public final class Archive {
         return ROWS + "/" + sum;
     }
 
-    static String partName(String history, long from) {
-        return LOG + "/" + history + "/" + LogPart.fileName(from);
+    static String partName(String history, long from, String checksum) {
+        return LOG + "/" + history + "/" + LogPart.fileName(from, checksum);
     }
 
-    /** Files of a folder in it, by their names; none if it is not there. */
-    List<Path> files(String folder) throws IOException {
-        return files(folder, false);
+    static String name(Path file) {
+        return String.valueOf(file.getFileName());
     }
 
-    /** What copies that are under way, or were when a process ended, have left in a folder. */
-    List<Path> unfinished(String folder) throws IOException {
-        return files(folder, true);
+    // ---- listings, sorted by name
+
+    List<Path> manifests() throws IOException {
+        return list(root.resolve(BASES), BASE_NAME.asMatchPredicate());
     }
 
-    private List<Path> files(String folder, boolean unfinished) throws IOException {
-        Path there = root.resolve(folder);
-        if (!Files.exists(there)) {
+    List<Path> rowFiles() throws IOException {
+        return list(root.resolve(ROWS), ROWS_NAME.asMatchPredicate());
+    }
+
+    /** Data files whose copy is in progress or was interrupted. */
+    List<Path> unfinishedRowFiles() throws IOException {
+        return list(root.resolve(ROWS), name -> name.matches(ROWS_NAME.pattern() + Pattern.quote(UNFINISHED)));
+    }
+
+    List<Path> pending() throws IOException {
+        return list(root.resolve(PENDING), PENDING_NAME.asMatchPredicate());
+    }
+
+    List<String> histories() throws IOException {
+        return list(root.resolve(LOG), HISTORY_NAME.asMatchPredicate()).stream()
+                .map(Archive::name)
+                .toList();
+    }
+
+    List<Path> partFiles(String history) throws IOException {
+        return list(root.resolve(LOG).resolve(history), LogPart.NAME.asMatchPredicate());
+    }
+
+    /** The files in the archive's subdirectories that are not part of it. */
+    List<Path> strayFiles() throws IOException {
+        List<Path> stray = new ArrayList<>();
+        stray.addAll(list(root.resolve(BASES), BASE_NAME.asMatchPredicate().negate()));
+        stray.addAll(list(root.resolve(ROWS), ROWS_NAME.asMatchPredicate().negate()));
+        stray.addAll(list(root.resolve(LOG), HISTORY_NAME.asMatchPredicate().negate()));
+        for (String history : histories()) {
+            stray.addAll(list(
+                    root.resolve(LOG).resolve(history),
+                    LogPart.NAME.asMatchPredicate().negate()));
+        }
+        stray.removeIf(file -> name(file).endsWith(UNFINISHED));
+        return stray;
+    }
+
+    private static List<Path> list(Path directory, Predicate<String> names) throws IOException {
+        try (Stream<Path> files = Files.list(directory)) {
+            return files.filter(file -> names.test(name(file))).sorted().toList();
+        } catch (NoSuchFileException e) {
             return List.of();
         }
-        try (Stream<Path> files = Files.list(there)) {
-            return files.filter(file -> file.toString().endsWith(UNFINISHED) == unfinished)
-                    .sorted()
-                    .toList();
-        }
     }
 
-    /** All bases, the oldest first. */
-    public List<Manifest> bases() throws IOException {
-        List<Manifest> bases = new ArrayList<>();
-        for (Path file : files(BASES)) {
-            bases.add(base(file));
-        }
-        bases.sort(Comparator.comparingLong(Manifest::takenMillis));
-        return bases;
-    }
+    // ---- reading
 
-    /** A base by its manifest. */
+    /** Reads a manifest and checks that it has the right name. */
     Manifest base(Path manifest) throws IOException {
         Manifest base = Manifest.read(manifest);
-        if (!base.name().equals(String.valueOf(manifest.getFileName()))) {
-            throw new DamagedBackupException(manifest, "is another one: it is " + base.name());
+        if (!base.name().equals(name(manifest))) {
+            throw new DamagedBackupException(manifest, "has the wrong contents: it describes " + base.name());
         }
         return base;
     }
 
-    /** The archived log of each history, in its order. */
-    Map<String, List<LogPart>> log() throws IOException {
-        Map<String, List<LogPart>> log = new TreeMap<>();
-        for (Path history : files(LOG)) {
-            log.put(String.valueOf(history.getFileName()), parts(String.valueOf(history.getFileName())));
-        }
-        return log;
-    }
-
-    /** The archived log of a history, in its order. */
-    List<LogPart> parts(String history) throws IOException {
-        List<LogPart> parts = new ArrayList<>();
-        for (Path file : files(LOG + "/" + history)) {
-            parts.add(part(history, file));
-        }
-        return parts;
-    }
-
-    /** A part at its place. */
+    /** Reads the header of a WAL part and checks that it has the right name. */
     LogPart part(String history, Path file) throws IOException {
-        LogPart part = LogPart.read(file);
-        if (!part.history().equals(history)
-                || !LogPart.fileName(part.from()).equals(String.valueOf(file.getFileName()))) {
+        LogPart part = LogPart.read(file, LogPart.checksumOf(file));
+        if (!part.history().equals(history) || part.from() != LogPart.fromOf(file)) {
             throw new DamagedBackupException(
-                    file, "is another one: it holds " + part.history() + " from " + part.from());
+                    file, "has the wrong contents: it holds history " + part.history() + " from offset " + part.from());
         }
         return part;
     }
 
+    /** Checks that the data files of a base backup exist. */
+    void requireFiles(Manifest base) throws IOException {
+        for (Manifest.RowFile file : base.files()) {
+            if (!exists(rows(file))) {
+                throw missing(file, base);
+            }
+        }
+    }
+
+    DamagedBackupException missing(Manifest.RowFile file, Manifest base) {
+        return new DamagedBackupException(rows(file), "is missing: base backup " + base.name() + " needs it");
+    }
+
     /**
-     * Has it for oneself; null if somebody else does.
+     * Locks the archive against base backups and pruning.
      *
-     * @throws IOException if the folder cannot be written to
+     * @throws IOException if it is locked already, or is not writable
      */
-    @Nullable
-    Closeable tryLock() throws IOException {
+    Closeable lock() throws IOException {
         FileChannel channel = FileChannel.open(root.resolve(LOCK), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
         @Nullable FileLock lock = null;
         try {
             lock = channel.tryLock();
         } catch (OverlappingFileLockException e) {
-            // somebody in this process
+            // locked by this process; reported below
         } finally {
             if (lock == null) {
                 channel.close();
             }
         }
-        return lock == null ? null : channel;
+        if (lock == null) {
+            throw new IOException("directory " + root + " is in use: a base backup or a prune is in progress");
+        }
+        return channel;
     }
 }

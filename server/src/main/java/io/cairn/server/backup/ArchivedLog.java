@@ -9,7 +9,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The stream that an archive holds from one position of a history to another. Each part is compared with its sum before anything of it is read.
+ * Reads a range of the archived WAL. Each part is verified before any of its bytes are returned.
  *
  * <p><i>Confined to the reading thread.</i>
  */
@@ -21,11 +21,11 @@ final class ArchivedLog implements StreamInput {
     private @Nullable InputStream open;
     private long openEnd;
 
-    // The clock: the part in which the last position was that somebody asked about.
+    // The part that contains the last offset passed to millisAt.
     private int timed = -1;
     private @Nullable RecordTimes times;
 
-    /** @param parts that follow each other without a gap, and hold all between the positions */
+    /** @param parts consecutive parts that cover the range */
     ArchivedLog(List<LogPart> parts, long from, long end) {
         this.parts = parts;
         this.position = from;
@@ -60,17 +60,17 @@ final class ArchivedLog implements StreamInput {
             openEnd = part.to();
             in.skipNBytes(position - part.from());
         }
-        int most = (int) Math.min(into.remaining(), Math.min(end, openEnd) - position);
-        int read = in.read(into.array(), into.arrayOffset() + into.position(), most);
+        int max = (int) Math.min(into.remaining(), Math.min(end, openEnd) - position);
+        int read = in.read(into.array(), into.arrayOffset() + into.position(), max);
         if (read < 0) {
-            throw new EOFException("file " + parts.get(next - 1).file() + " ends too early");
+            throw new EOFException("file " + parts.get(next - 1).file() + " is truncated");
         }
         into.position(into.position() + read);
         position += read;
         return read;
     }
 
-    /** When the record was logged that the byte before a position belongs to; positions never fall. */
+    /** The timestamp of the record that contains the byte before an offset. Offsets must not decrease between calls. */
     long millisAt(long ofPosition) throws IOException {
         RecordTimes known = times;
         while (known == null || parts.get(timed).to() < ofPosition) {

@@ -15,75 +15,85 @@ import java.io.InterruptedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Comparator;
-import java.util.concurrent.CountDownLatch;
+import java.util.Objects;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
-import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sends the log to an archive, part by part, on its thread {@code archiver}.
+ * Sends the WAL to an archive, part by part, on the thread {@code archiver}.
  *
  * <pre>
- *   archive/progress     {@link Progress}: how far it is
+ *   archive/progress     the {@link Progress}
  *   archive/part         the part that is being sent; {@code part.new} while it is written
- *   archive/rest/        the rest of a log that a full synchronization has replaced (hard links)
+ *   archive/rest/        hard links to the unarchived rest of a WAL that a full resync has replaced
  * </pre>
  *
- * <p>What must stay true:
+ * <p>Invariants:
  *
  * <ul>
- *   <li>Parts of a history follow each other without a gap, and hold only what is durable here.
- *   <li>Retention keeps what is not archived yet, up to a limit, and as long as the disk of the data has room. Beyond that, and whenever the
- *       log is another one, a new history begins, which wants a base.
- *   <li>Whatever ends the process, the next one sends the same part again, or the next one.
+ *   <li>The parts of a history are consecutive, each names the checksum of its predecessor, and they hold only bytes that are durable locally.
+ *   <li>Unarchived WAL is retained up to a limit, and while the disk has free space. Beyond that, and whenever the WAL is replaced, a new history
+ *       starts, which needs a new base backup.
+ *   <li>After a crash the next process sends either the same part again or the next one.
  * </ul>
  *
  * <p><i>Thread-safe.</i>
  */
-final class Archiver implements CheckpointCopy.Histories {
+final class Archiver {
     private static final Logger LOG = LoggerFactory.getLogger(Archiver.class);
-    private static final long LOOK_MILLIS = 250;
-    private static final long RETRY_MILLIS_MOST = 15_000;
+    private static final long POLL_MILLIS = 250;
+    private static final long MAX_RETRY_MILLIS = 15_000;
 
-    /** Segments that are kept for the archive even if the disk is short: one is being filled, another one sent. */
-    private static final int SEGMENTS_LEAST = 4;
+    /** Segments that are retained even if disk space is low: one is being filled, another one sent. */
+    private static final int MIN_SEGMENTS = 4;
+
+    /**
+     * The settings, which can change at run time.
+     *
+     * @param timeoutMillis the time after which a part is sent although it is not full; 0 for never
+     * @param maxBytes the amount of unarchived WAL that is retained
+     * @param stallMillis the time after which a transfer that is still in progress is reported as a failure
+     */
+    record Settings(long timeoutMillis, long maxBytes, long stallMillis) {}
 
     private final Engine engine;
     private final Destination destination;
     private final Path folder;
-    private final LongSupplier timeoutMillis;
-    private final LongSupplier bytesMost;
+    private final Supplier<Settings> settings;
     private final Thread thread = new Thread(this::run, "archiver");
-    private final CountDownLatch ended = new CountDownLatch(1);
+    private final Semaphore wakeUp = new Semaphore(0);
     private volatile boolean closed;
-    private boolean isLeftBehind; // its thread may still be there, and changes nothing any more
+    private boolean isAbandoned; // its thread may still be blocked, and must not change anything
     private volatile @Nullable Progress progress;
     private volatile @Nullable Pin pin;
-    private volatile boolean isGivenUp; // what is being sent, since the log is not kept any more
+    private volatile boolean isReleased; // the WAL was released, so the current transfer is cancelled
     private volatile @Nullable String failure;
     private final LongAdder gaps = new LongAdder();
     private final LongAdder sentBytes = new LongAdder();
-    private long sentNanos = System.nanoTime(); // by a clock that nobody sets
+    private long sentNanos = System.nanoTime(); 
     private @Nullable Wal pinned;
-    private long retryMillis = LOOK_MILLIS;
+    private long retryMillis = POLL_MILLIS;
+    private boolean isArchiveChecked;
+    private volatile boolean isBusy;
+    private volatile long busySinceNanos;
 
-    /**
-     * Of an engine's log.
-     *
-     * @param folder for its own files
-     * @param timeoutMillis after which a part is sent that is not full; 0 for never
-     * @param bytesMost log that retention keeps for it
-     */
-    Archiver(Engine engine, Destination destination, Path folder, LongSupplier timeoutMillis, LongSupplier bytesMost) {
+    // Flush requests are numbered; guarded by this.
+    private long flushRequested;
+    private long flushDone;
+    private long flushFailed;
+
+    /** @param folder the directory for its own files */
+    Archiver(Engine engine, Destination destination, Path folder, Supplier<Settings> settings) {
         this.engine = engine;
         this.destination = destination;
         this.folder = folder;
-        this.timeoutMillis = timeoutMillis;
-        this.bytesMost = bytesMost;
+        this.settings = settings;
         thread.setDaemon(true);
     }
 
@@ -92,14 +102,14 @@ final class Archiver implements CheckpointCopy.Histories {
         try {
             known = Progress.read(progressFile());
         } catch (DamagedBackupException e) {
-            LOG.warn("how far the log is archived is not known any more, so the archive begins anew", e);
+            LOG.warn("the archiving progress is unreadable; starting a new history", e);
         }
         progress = known != null && known.place().equals(destination.place()) ? known : null;
         hold(engine.wal());
         thread.start();
     }
 
-    /** Has retention keep what is to be archived, before anything is sent: the destination may not answer for long. */
+    /** Pins the unarchived WAL. This precedes any transfer, because the destination may block for a long time. */
     private void hold(@Nullable Wal wal) {
         Progress known = progress;
         if (wal != null && known != null && known.continuesIn(wal)) {
@@ -115,38 +125,91 @@ final class Archiver implements CheckpointCopy.Histories {
         return folder.resolve("rest");
     }
 
-    // ---- what others ask
+    // ---- called by other threads
 
-    /** How far it is; null before anything is archived. */
+    /** The progress; null until a history has started. */
     @Nullable
     Progress progress() {
         return progress;
     }
 
-    /** Why the last part was not sent, or null. */
+    /** Why archiving is failing or stalled, or null. */
     @Nullable
     String failure() {
-        return failure;
+        String stall = stall();
+        return stall != null ? stall : failure;
     }
 
-    /** How often the archive lacks a piece of the log. */
+    /** Describes a transfer that takes too long, or returns null. */
+    @Nullable
+    String stall() {
+        long millis = settings.get().stallMillis();
+        return isBusy && System.nanoTime() - busySinceNanos >= TimeUnit.MILLISECONDS.toNanos(millis)
+                ? "the archive has not responded for " + millis / 1000 + " seconds"
+                : null;
+    }
+
+    /** The number of gaps in the archived WAL since the start of the process. */
     long gaps() {
         return gaps.sum();
     }
 
-    /** Bytes of the log that were archived since the start. */
+    /** The WAL bytes archived since the start of the process. */
     long sentBytes() {
         return sentBytes.sum();
     }
 
     /**
-     * The history that leads on from a checkpoint.
+     * Archives everything that has been written so far, and waits for that.
      *
-     * @throws IOException if none does: a base without log would hide what older ones lead to
+     * @param failsOnStall whether to stop waiting when the destination is reported as stalled
+     * @throws IOException if the attempt fails
      */
-    @Override
-    public String historyOf(Checkpoint checkpoint) throws IOException {
+    synchronized Progress flush(boolean failsOnStall) throws IOException {
+        long request = ++flushRequested;
+        wakeUp.release();
+        while (flushDone < request) {
+            if (closed) {
+                throw new InterruptedIOException("the server is shutting down");
+            }
+            String reason = flushFailed >= request ? failure : failsOnStall ? stall() : null;
+            if (reason != null) {
+                throw new IOException("the WAL could not be archived: " + reason);
+            }
+            try {
+                wait(POLL_MILLIS);
+            } catch (InterruptedException e) {
+                throw new IOException("interrupted while waiting for the archive", e);
+            }
+        }
         Progress known = progress;
+        if (known == null) {
+            throw new IOException("there is nothing to archive: this replica has not received any data yet");
+        }
+        return known;
+    }
+
+    /** Archives the WAL up to a checkpoint, so that its base backup can be tied to the checksum of a part. */
+    Manifest.Lineage anchor(Checkpoint checkpoint) throws IOException {
+        requireContinued(checkpoint, progress);
+        Progress known = requireContinued(checkpoint, flush(false));
+        if (known.position() < checkpoint.state().offset()) {
+            throw notArchivedYet();
+        }
+        return new Manifest.Lineage(
+                known.history(),
+                known.end(),
+                known.baseMillis() == 0 ? "" : Moments.fileName(known.baseMillis()),
+                sequenceAfter(known.sequence()));
+    }
+
+    /** The next value of the logical clock that orders histories and base backups, even if the wall clock was set back. */
+    static long sequenceAfter(long previous) {
+        return Math.max(System.currentTimeMillis(), previous + 1);
+    }
+
+    /** Fails unless the history passes through the checkpoint. */
+    private Progress requireContinued(Checkpoint checkpoint, @Nullable Progress known) throws IOException {
         Wal wal = engine.wal();
         AppliedState state = checkpoint.state();
         if (known == null
@@ -154,20 +217,17 @@ final class Archiver implements CheckpointCopy.Histories {
                 || known.start() > state.offset()
                 || !known.continuesIn(wal)
                 || !wal.identity().isValid(state.identity().id(), state.offset())) {
-            throw new IOException("the log that leads on from this base is not archived yet: try again later");
+            throw notArchivedYet();
         }
-        return known.history();
+        return known;
     }
 
-    @Override
-    public void requireStill(Checkpoint checkpoint, String history) throws IOException {
-        Progress known = progress;
-        if (known != null && known.history().equals(history)) { // one that has ended does not go on another way
-            historyOf(checkpoint);
-        }
+    private IOException notArchivedYet() {
+        String reason = failure();
+        return new IOException("the WAL of this base backup is not archived yet: " + (reason == null ? "try again later" : reason));
     }
 
-    /** Notes that a history has a base. */
+    /** Records that a history has a new base backup. */
     synchronized void hasBase(Manifest base) throws IOException {
         Progress known = progress;
         if (known != null && known.history().equals(base.history())) {
@@ -176,27 +236,27 @@ final class Archiver implements CheckpointCopy.Histories {
     }
 
     private synchronized void progress(Progress next) throws IOException {
-        if (isLeftBehind) {
-            throw new InterruptedIOException("the next process goes on");
+        if (isAbandoned) {
+            throw new InterruptedIOException("the server has shut down");
         }
         next.write(progressFile());
         progress = next;
     }
 
-    /** Lets retention go on where the archive is too far behind; the archiver may be waiting for its destination meanwhile. */
+    /** Releases the WAL if the archive lags too far. The archiver thread may be blocked on its destination meanwhile. */
     synchronized void limit() {
         Pin held = pin;
         Wal wal = engine.wal();
-        if (held == null || wal == null || pinned != wal) { // positions of another log say nothing about this one
+        if (held == null || wal == null || pinned != wal) { // the offsets of different WALs are not comparable
             return;
         }
         long bytes = wal.end() - held.position();
-        if (bytes > bytesMost.getAsLong() || bytes > leastBytes() && isDiskShort()) {
-            isGivenUp = true;
+        if (bytes > settings.get().maxBytes() || bytes > minBytes() && isDiskShort()) {
+            isReleased = true;
             held.close();
             pin = null;
             LOG.error(
-                    "the archive is too far behind, the log is not kept for it any more: a gap, and then a new base archived={}"
+                    "archive lag exceeds the limit; releasing the WAL and starting a new base backup archived={}"
                             + " log_end={} disk_spare_bytes={} reason=\"{}\"",
                     held.position(),
                     wal.end(),
@@ -205,16 +265,16 @@ final class Archiver implements CheckpointCopy.Histories {
         }
     }
 
-    private long leastBytes() {
-        return SEGMENTS_LEAST * engine.options().wal().segmentBytes();
+    private long minBytes() {
+        return MIN_SEGMENTS * engine.options().wal().segmentBytes();
     }
 
-    /** Whether old log has to give way, or writes are refused soon. */
+    /** Whether writes will soon be refused unless old WAL is deleted. */
     private boolean isDiskShort() {
         return engine.janitor().spareBytes() < engine.janitor().leastBytes() / 8;
     }
 
-    /** Keeps the rest of a log that is about to be replaced. */
+    /** Preserves the unarchived rest of a WAL that is about to be replaced. */
     void replaced(Wal wal) {
         Progress known = progress;
         if (known == null || !known.continuesIn(wal) || Files.exists(rest())) {
@@ -226,74 +286,113 @@ final class Archiver implements CheckpointCopy.Histories {
             wal.copyTo(FsDirectory.open(making), wal.end(), wal.streamDbAt(wal.end()), wal.identity());
             Files.move(making, rest());
         } catch (IOException | RuntimeException e) {
-            LOG.error("the rest of a log that is replaced cannot be archived end={}", wal.end(), e);
+            LOG.error("could not preserve the rest of the replaced WAL for archiving end={}", wal.end(), e);
         }
     }
 
-    // ---- the thread
+    // ---- the archiver thread
 
     private void run() {
         while (!closed) {
+            long request = pendingFlush();
+            busySinceNanos = System.nanoTime();
+            isBusy = true;
             try {
-                round();
-                failure = null;
-                retryMillis = LOOK_MILLIS;
+                succeeded(round(request > 0) ? request : 0);
             } catch (IOException | RuntimeException e) {
-                failed(e);
+                failed(request, e);
+            } finally {
+                isBusy = false;
             }
-            try { // nobody interrupts it: that would close the files of the log that it reads and syncs
-                ended.await(retryMillis, TimeUnit.MILLISECONDS);
+            try { // never interrupted: that would close the WAL files that this thread reads and syncs
+                if (wakeUp.tryAcquire(retryMillis, TimeUnit.MILLISECONDS)) {
+                    wakeUp.drainPermits();
+                }
             } catch (InterruptedException e) {
                 return;
             }
         }
     }
 
-    private void failed(Exception e) {
+    /** The number of the latest flush request if it is unanswered, or 0. */
+    private synchronized long pendingFlush() {
+        return flushRequested > flushDone ? flushRequested : 0;
+    }
+
+    private synchronized void succeeded(long request) {
+        if (failure != null) {
+            LOG.info("WAL archiving has resumed");
+        }
+        failure = null;
+        retryMillis = POLL_MILLIS;
+        flushDone = Math.max(flushDone, request);
+        notifyAll();
+    }
+
+    private synchronized void failed(long request, Exception e) {
         if (closed) {
             return;
         }
-        String reason = String.valueOf(e.getMessage());
+        String reason = BackupService.reason(e);
         if (!reason.equals(failure)) {
-            LOG.warn("the log is not archived, it will be tried again reason=\"{}\"", reason);
-            LOG.debug("where that was found", e);
+            LOG.warn("WAL archiving failed and will be retried reason=\"{}\"", reason);
+            LOG.debug("stack trace", e);
         }
         failure = reason;
-        retryMillis = Math.min(2 * retryMillis, RETRY_MILLIS_MOST);
+        retryMillis = Math.min(2 * retryMillis, MAX_RETRY_MILLIS);
+        flushFailed = Math.max(flushFailed, request);
+        notifyAll();
     }
 
-    private void round() throws IOException {
-        Wal wal = engine.wal(); // asked for first: a log that is replaced leaves its rest before there is another one
+    /** Sends what is due, or everything for a flush. Returns false if it stopped early, for example to start a new history. */
+    private boolean round(boolean isFlush) throws IOException {
+        Wal wal = engine.wal(); // read first: the rest of a replaced WAL is preserved before the new WAL appears
         hold(wal);
         resend();
+        if (wal != null && hasDiverged()) {
+begin(wal, null);
+        }
+        isArchiveChecked = true;
         if (Files.exists(rest())) {
             sendRest();
         }
         if (wal == null || wal.end() == 0 && !engine.handle().primary()) {
-            return; // a replica that has nothing yet
+            return true; // a replica that has no data yet
         }
         Progress known = progress;
         if (known == null || !known.continuesIn(wal) || !isPinned(wal, known.position())) {
             begin(wal, known);
-            return;
+return false;
         }
         long end = wal.end();
         try {
-            sendNew(wal, known);
-        } catch (CorruptLogException e) {
+            sendNew(wal, known, isFlush);
+return !closed;
+} catch (CorruptLogException e) {
             if (engine.applied() < end) {
-                throw e; // what the rows lack may be damaged, too
+                throw e; // a new base backup would not cover the corrupt range yet
             }
-            LOG.error("the log is damaged, and cannot be archived up to offset={} reason=\"{}\"", end, e.getMessage());
+            LOG.error("the WAL is corrupt and cannot be archived up to offset={} reason=\"{}\"", end, e.getMessage());
             begin(wal, progress);
+            return false;
         }
     }
 
-    /** Sends what is durable: the log is synced at the end of each segment in any case, and more often would hold up writers. */
-    private void sendNew(Wal wal, Progress from) throws IOException {
+    /** Whether the archive is ahead of the data directory, which was therefore reset to a snapshot or cloned. Checked once per process. */
+    private boolean hasDiverged() throws IOException {
+        Progress known = progress;
+        if (isArchiveChecked || known == null || !destination.hasWalAfter(known.history(), known.position())) {
+            return false;
+        }
+        LOG.warn("the archive is ahead of this server, which was reset to an earlier state or cloned history={} archived={}", known.history(), known.position());
+        return true;
+    }
+
+    /** Sends the durable WAL. It syncs only for a timeout or a flush, because extra syncs slow down writers. */
+    private void sendNew(Wal wal, Progress from, boolean isFlush) throws IOException {
         Progress known = from;
-        long timeout = timeoutMillis.getAsLong();
-        boolean isTime = timeout > 0 && System.nanoTime() - sentNanos >= TimeUnit.MILLISECONDS.toNanos(timeout);
+        long timeout = settings.get().timeoutMillis();
+        boolean isTime = isFlush || timeout > 0 && System.nanoTime() - sentNanos >= TimeUnit.MILLISECONDS.toNanos(timeout);
         if (isTime && wal.end() > known.position()) {
             wal.sync();
         }
@@ -307,13 +406,13 @@ final class Archiver implements CheckpointCopy.Histories {
         }
     }
 
-    /** Sends what a process that ended has left half sent. */
+    /** Sends the part whose transfer failed or was interrupted. */
     private void resend() throws IOException {
         Path left = folder.resolve("part");
         Progress known = progress;
-        if (Files.exists(left) && known != null && !isGivenUp) {
-            LogPart part = whole(left);
-            if (part != null && part.history().equals(known.history()) && part.from() == known.position()) {
+        if (Files.exists(left) && known != null && !isReleased) {
+            LogPart part = intact(left);
+            if (part != null && part.history().equals(known.history()) && part.start().equals(known.end())) {
                 put(part, known);
                 return;
             }
@@ -321,51 +420,38 @@ final class Archiver implements CheckpointCopy.Histories {
         Files.deleteIfExists(left);
     }
 
-    private static @Nullable LogPart whole(Path left) throws IOException {
+    private static @Nullable LogPart intact(Path left) throws IOException {
         try {
-            LogPart part = LogPart.read(left);
-            part.check();
-            return part;
+            return LogPart.readStaged(left);
         } catch (DamagedBackupException e) {
-            LOG.warn("a part of the log is made anew, since it was damaged before it was archived", e);
+            LOG.warn("a staged WAL part is corrupt and will be written again", e);
             return null;
         }
     }
 
-    /** Where a part ends that begins at a position: at the end of a record. */
+    /** The end of a part of about the given size, at a record boundary. */
     private static long partEnd(Wal wal, long from, long bytes) throws IOException {
         long end = wal.boundaryBefore(from + bytes);
         if (end > from) {
             return end;
         }
-        try (RecordClock clock = wal.clock()) { // a record may be larger than that
+        try (RecordClock clock = wal.clock()) { // a single record is larger than that size
             clock.millisAt(from + 1);
             return clock.recordEnd();
         }
     }
 
     private Progress send(Wal wal, Progress known, long to) throws IOException {
-        Path making = folder.resolve("part.new");
-        LogPart.write(making, wal, known.history(), known.position(), to);
-        Path whole = folder.resolve("part");
-        Files.move(making, whole);
-        return put(LogPart.read(whole), known);
+        LogPart part = LogPart.write(folder.resolve("part.new"), wal, known.history(), known.end(), to);
+        Path staged = Files.move(part.file(), folder.resolve("part"));
+        Progress.sync(folder); // a different part for the same offset after a power loss would fork the history
+        return put(part.at(staged, part.checksum()), known);
     }
 
     private Progress put(LogPart part, Progress known) throws IOException {
-        try {
-            destination.put(part.file(), Archive.partName(part.history(), part.from()), () -> !closed && !isGivenUp);
-        } catch (NameTakenException e) {
-            LOG.warn("somebody else has archived this log, or the server was set back: a new history begins", e);
-            Files.delete(part.file());
-            Wal wal = engine.wal();
-            if (wal != null) {
-                begin(wal, null);
-            }
-            throw e;
-        }
-        Progress next = known.at(part.to(), part.identity().id());
-        progress(next);
+        destination.put(part.file(), part.name(), () -> !closed && !isReleased);
+        busySinceNanos = System.nanoTime();
+        Progress next = advance(known, part);
         Files.delete(part.file());
         Pin held = pin;
         if (held != null) {
@@ -376,10 +462,17 @@ final class Archiver implements CheckpointCopy.Histories {
         return next;
     }
 
-    /** Archives the rest of a log that was replaced. */
+    /** Records an archived part, without losing a base backup that was recorded during its transfer. */
+    private synchronized Progress advance(Progress known, LogPart part) throws IOException {
+        Progress next = Objects.requireNonNullElse(progress, known).at(part.end(), part.identity().id());
+        progress(next);
+        return next;
+    }
+
+    /** Archives the rest of a replaced WAL. */
     private void sendRest() throws IOException {
         Progress known = progress;
-        if (known != null && !isGivenUp) {
+        if (known != null && !isReleased) {
             EngineOptions options = engine.options();
             try (Wal rest = Wal.open(
                     FsDirectory.open(rest()), options.wal(), options.wallMillis(), known.position(), options.newId())) {
@@ -389,7 +482,7 @@ final class Archiver implements CheckpointCopy.Histories {
                     known = send(rest, known, isLast ? rest.end() : partEnd(rest, known.position(), bytes));
                 }
             } catch (CorruptLogException e) {
-                LOG.error("the rest of a log that was replaced is damaged, and not archived", e);
+                LOG.error("the rest of the replaced WAL is corrupt and was not archived", e);
             }
         }
         delete(rest());
@@ -403,7 +496,7 @@ final class Archiver implements CheckpointCopy.Histories {
         long position = engine.applied();
         pin = wal.pin(position, false);
         pinned = wal;
-        isGivenUp = false;
+        isReleased = false;
         return position;
     }
 
@@ -424,26 +517,30 @@ final class Archiver implements CheckpointCopy.Histories {
         }
     }
 
-    /** Begins a history where the rows stand: whatever base is taken from now on, the log leads on from it. */
+    /**
+     * Starts a history at the applied offset, so that it continues any base backup taken from now on.
+     *
+     * @param before the history that ends, if this server has written all of it
+     */
     private void begin(Wal wal, @Nullable Progress before) throws IOException {
         if (before == null) {
             destination.prepare(() -> !closed);
         }
+        Progress last = progress;
+        long sequence = sequenceAfter(Math.max(last == null ? 0 : last.sequence(), destination.sequence()));
         long position = pinApplied(wal);
         if (before != null) {
             boolean isSame = before.isOf(wal.identity()) && before.position() <= wal.end();
             gaps.add(isSame ? 1 : 0);
             LOG.warn(
-                    "{}, a new one begins with a new base history={} archived={} position={}",
-                    isSame ? "the archive lacks a piece of the log" : "the archived history has ended",
+                    "{}; starting a new history with a new base backup history={} archived={} position={}",
+                    isSame ? "the archived WAL has a gap" : "the archived history has ended",
                     before.history(),
                     before.position(),
                     position);
         }
-        String name = Moments.fileName(System.currentTimeMillis()) + "-"
-                + EngineOptions.randomId().substring(0, 8);
-        progress(Progress.from(
-                destination.place(), name, position, wal.identity().id()));
+        String name = Moments.fileName(sequence) + "-" + EngineOptions.randomId().substring(0, 8);
+        progress(Progress.from(destination.place(), name, position, wal.identity().id()));
     }
 
     private static void delete(Path directory) throws IOException {
@@ -456,17 +553,17 @@ final class Archiver implements CheckpointCopy.Histories {
         }
     }
 
-    /** Has the thread end. What is not sent yet the next process sends. */
+    /** Asks the thread to stop. The next process sends the remaining WAL. */
     void end() {
         closed = true;
-        ended.countDown();
+        wakeUp.release();
     }
 
-    /** Waits for its end, but not for ever: the destination may not answer. Returns false if the thread was left behind. */
+    /** Waits a bounded time for the thread, because the destination may block. Returns false if the thread was abandoned. */
     boolean awaitEnd(long millis) {
         boolean hasEnded = hasEnded(thread, millis);
         synchronized (this) {
-            isLeftBehind = true;
+            isAbandoned = true;
             Pin held = pin;
             if (held != null) {
                 held.close();
@@ -475,7 +572,7 @@ final class Archiver implements CheckpointCopy.Histories {
         return hasEnded;
     }
 
-    /** Whether a thread ends within a time; an interrupt is kept, and ends the waiting. */
+    /** Whether a thread terminates within a time. An interrupt stops the wait and stays set. */
     static boolean hasEnded(Thread thread, long millis) {
         try {
             thread.join(Math.max(1, millis));

@@ -1,5 +1,7 @@
 package io.cairn.server.backup;
 
+import java.nio.file.FileSystemException;
+import java.nio.file.AccessDeniedException;
 import io.cairn.engine.Engine;
 import io.cairn.engine.keyspace.Keyspace;
 import io.cairn.engine.rows.StorageException;
@@ -35,20 +37,23 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Backups of a server that works: the command BACKUP, bases as {@code backup-interval} asks for them, and the archived log.
+ * Online backups: the BACKUP command, scheduled base backups and WAL archiving.
  *
- * <p>A base is taken on a thread of its own ({@code base}), or on that of the command. The thread {@code backup-watch} looks once a second what is
- * due, and whether the archive is too far behind.
+ * <p>A base backup runs on its own thread, {@code base}. The thread {@code backup-watch} checks once per second whether one is due, and whether the
+ * archive is stalled or lags too far.
  *
  * <p><i>Thread-safe.</i>
  */
 public final class BackupService implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(BackupService.class);
-    private static final long LOOK_MILLIS = 1000;
-    private static final long RETRY_MILLIS_MOST = TimeUnit.MINUTES.toMillis(10);
+    private static final long POLL_MILLIS = 1000;
+    private static final long MAX_RETRY_MILLIS = TimeUnit.MINUTES.toMillis(10);
 
-    /** An archive that does not answer, such as a network folder, holds up the end of the server for so long. */
-    private static final long END_MILLIS_MOST = 5000;
+    /** A transfer is reported as stalled after {@code archive-timeout}, but not sooner than this. */
+private static final long MIN_STALL_MILLIS = 20_000;
+
+/** How long an unresponsive archive, such as a network file system, can delay a shutdown. */
+    private static final long MAX_SHUTDOWN_MILLIS = 5000;
 
     private static final String FOLDER = "archive";
 
@@ -58,22 +63,22 @@ public final class BackupService implements AutoCloseable {
     private final Path folder;
     private final @Nullable Destination destination;
     private final @Nullable Archiver archiver;
-    private final Semaphore idle = new Semaphore(1); // its holder takes a base
+    private final Semaphore idle = new Semaphore(1); // held while a base backup is in progress
     private final Thread watch = new Thread(this::watch, "backup-watch");
     private final CountDownLatch ended = new CountDownLatch(1);
     private volatile boolean closed;
-    private volatile @Nullable Thread taking; // the last one that took a base
+    private volatile @Nullable Thread taking; // the thread of the latest base backup
     private volatile @Nullable Manifest last;
-    private volatile @Nullable String failure; // of the last base for the archive
+    private volatile @Nullable String failure; // of the last base backup to the archive
     private volatile long notBeforeNanos = System.nanoTime();
-    private volatile long retryMillis = LOOK_MILLIS;
+    private volatile long retryMillis = POLL_MILLIS;
     private volatile long lastSeconds = -1;
 
     /**
-     * Of a server's data.
+     * Creates the service for a server.
      *
-     * @param version of Cairn
-     * @throws IOException if what is configured cannot be
+     * @param version the Cairn version
+     * @throws IOException if the directives contradict each other
      */
     public BackupService(Configuration configuration, Engine engine, String version) throws IOException {
         this.configuration = configuration;
@@ -81,15 +86,24 @@ public final class BackupService implements AutoCloseable {
         this.version = version;
         this.folder = engine.options().directory().resolve(FOLDER);
         this.destination = destination();
-        this.archiver = destination == null
-                ? null
-                : new Archiver(
-                        engine,
-                        destination,
-                        folder,
-                        () -> TimeUnit.SECONDS.toMillis(configuration.number(BackupDirectives.ARCHIVE_TIMEOUT)),
-                        () -> configuration.number(BackupDirectives.ARCHIVE_LOG_MAX));
+        this.archiver = destination == null ? null : new Archiver(engine, destination, folder, this::settings);
         watch.setDaemon(true);
+    }
+
+    private Archiver.Settings settings() {
+        long timeoutMillis = TimeUnit.SECONDS.toMillis(configuration.number(BackupDirectives.ARCHIVE_TIMEOUT));
+        return new Archiver.Settings(
+                timeoutMillis,
+                configuration.number(BackupDirectives.ARCHIVE_LOG_MAX),
+                Math.max(MIN_STALL_MILLIS, Math.min(timeoutMillis, MAX_RETRY_MILLIS)));
+    }
+
+    /** The message of an error. For a file system error Java's own message is only the file name. */
+    static String reason(Throwable e) {
+        if (e instanceof AccessDeniedException denied) {
+            return "permission denied for " + denied.getFile() + ": the server runs as user " + System.getProperty("user.name");
+        }
+        return e instanceof FileSystemException failed && failed.getReason() == null ? e.toString() : String.valueOf(e.getMessage());
     }
 
     private @Nullable Destination destination() throws IOException {
@@ -99,19 +113,19 @@ public final class BackupService implements AutoCloseable {
             return null;
         }
         if (!directory.isEmpty() && !command.isEmpty()) {
-            throw new IOException("archive-dir and archive-command are both set: there is one archive");
+            throw new IOException("archive-dir and archive-command cannot both be set");
         }
         if (!configuration.isYes(Directives.WAL)) {
             throw new IOException(
-                    "with wal no there is no log to archive: leave archive-dir and archive-command out, or set wal yes");
+                    "archive-dir and archive-command need the WAL, and this server runs with wal no");
         }
         if (directory.isEmpty()) {
-            return new CommandDestination(command, engine.options().directory(), folder.resolve("base"));
+            return new CommandDestination(command, engine.options().directory(), folder, () -> configuration.number(BackupDirectives.ARCHIVE_COMMAND_TIMEOUT));
         }
         return new FolderDestination(configuration.path(BackupDirectives.ARCHIVE_DIR));
     }
 
-    /** Begins, once the data is there. */
+    /** Starts archiving. Call this after the data is loaded. */
     public void start() throws IOException {
         Archiver running = archiver;
         if (running != null) {
@@ -130,20 +144,26 @@ public final class BackupService implements AutoCloseable {
         }
     }
 
-    // ---- bases
+    // ---- base backups
 
     private void watch() {
-        while (!closed) {
+boolean wasStalled = false;
+while (!closed) {
             Archiver running = archiver;
             Progress progress = running == null ? null : running.progress();
             if (running != null) {
                 running.limit();
+                String stall = running.stall();
+                if (stall != null && !wasStalled) {
+                    LOG.warn("WAL archiving is stalled reason=\"{}\"", stall);
+                }
+                wasStalled = stall != null;
             }
             if (progress != null && isDue(progress) && idle.tryAcquire()) {
-                aside(this::takeDue);
+                startBase(this::takeDue);
             }
             try {
-                ended.await(LOOK_MILLIS, TimeUnit.MILLISECONDS);
+                ended.await(POLL_MILLIS, TimeUnit.MILLISECONDS);
             } catch (InterruptedException e) {
                 return;
             }
@@ -159,8 +179,8 @@ public final class BackupService implements AutoCloseable {
                                 && Math.abs(now - progress.baseMillis()) >= interval); // the clock may be set back
     }
 
-    /** Has a base taken on a thread of its own, which gives the permit back: nobody can say how long an archive takes to answer. */
-    private Future<Manifest> aside(Callable<Manifest> work) {
+    /** Runs a base backup on a new thread, which releases the permit. The archive may block that thread indefinitely. */
+    private Future<Manifest> startBase(Callable<Manifest> work) {
         FutureTask<Manifest> task = new FutureTask<>(() -> {
             try {
                 return work.call();
@@ -174,69 +194,81 @@ public final class BackupService implements AutoCloseable {
         try {
             thread.start();
             return task;
-        } catch (OutOfMemoryError e) { // perhaps only for a while
+        } catch (OutOfMemoryError e) { // the thread limit may be reached only temporarily
             idle.release();
-            LOG.error("no base is taken, since no thread can be had reason=\"{}\"", e.getMessage());
-            return CompletableFuture.failedFuture(new IOException("the system has no thread for it", e));
+            LOG.error("could not start a thread for a base backup reason=\"{}\"", e.getMessage());
+            return CompletableFuture.failedFuture(new IOException("could not start a thread", e));
         }
     }
 
     private Manifest takeDue() throws IOException {
         try {
             Manifest base = take(null);
-            retryMillis = LOOK_MILLIS;
+            retryMillis = POLL_MILLIS;
             return base;
         } catch (IOException | RuntimeException | Error e) {
             notBeforeNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(retryMillis);
-            retryMillis = Math.min(2 * retryMillis, RETRY_MILLIS_MOST);
+            retryMillis = Math.min(2 * retryMillis, MAX_RETRY_MILLIS);
             throw e;
         }
     }
 
-    /** Takes a base into a folder, or into the archive if that is null. */
+    /** Takes a base backup to a directory, or to the archive if that is null. */
     private Manifest take(@Nullable Path named) throws IOException {
         if (closed) {
-            throw new InterruptedIOException("given up");
+            throw new InterruptedIOException("the server is shutting down");
         }
-        long started = System.currentTimeMillis();
+        long started = System.nanoTime();
         Path elsewhere = named == null || isArchive(named) ? null : named;
         try {
             Files.createDirectories(folder);
-            CheckpointCopy taker = new CheckpointCopy(engine, folder, version, () -> !closed);
-            Manifest base = elsewhere == null
-                    ? takeIntoArchive(taker)
-                    : taker.take(new FolderDestination(elsewhere), checkpoint -> "", "");
-            last = base;
+            CheckpointCopy copy = new CheckpointCopy(engine, folder, version, () -> !closed);
+            Manifest base = elsewhere == null ? takeIntoArchive(copy) : takeStandalone(copy, elsewhere);
+            if (elsewhere == null || archiver == null) { // a standalone backup must not hide a failing archive
+                last = base;
+            }
+            long millis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - started);
             LOG.info(
-                    "base taken name={} offset={} keys={} bytes={} millis={}",
+                    "base backup completed name={} offset={} keys={} bytes={} millis={}",
                     base.name(),
                     base.offset(),
                     base.keys(),
                     base.bytes(),
-                    System.currentTimeMillis() - started);
-            lastSeconds = (System.currentTimeMillis() - started) / 1000;
+                    millis);
+            lastSeconds = millis / 1000;
             return base;
         } catch (InterruptedIOException e) {
-            LOG.info("a base is given up, since the server ends");
+            LOG.info("base backup cancelled by shutdown");
             throw e;
         } catch (IOException | RuntimeException | Error e) {
-            String reason = String.valueOf(e.getMessage());
-            failure = elsewhere == null ? reason : failure; // else whoever named the folder is told, and nobody else
-            LOG.error("no base could be taken reason=\"{}\"", reason);
-            LOG.debug("where that was found", e);
+            String reason = reason(e);
+            failure = elsewhere == null ? reason : failure; // a standalone backup reports to its caller only
+            LOG.error("base backup failed reason=\"{}\"", reason);
+            LOG.debug("stack trace", e);
             throw e;
         }
     }
 
-    private Manifest takeIntoArchive(CheckpointCopy taker) throws IOException {
+    private Manifest takeIntoArchive(CheckpointCopy copy) throws IOException {
         Archiver running = Objects.requireNonNull(archiver);
-        Progress known = running.progress();
-        String before = known == null || known.baseMillis() == 0 ? "" : Moments.fileName(known.baseMillis());
-        Manifest base = taker.take(Objects.requireNonNull(destination), running, before);
+        Manifest base = copy.take(Objects.requireNonNull(destination), running::anchor);
         running.hasBase(base);
         failure = null;
         prune();
         return base;
+    }
+
+    private Manifest takeStandalone(CheckpointCopy copy, Path directory) throws IOException {
+        Progress progress = archiver == null ? null : archiver.progress();
+        Archive archive = Archive.open(directory);
+        if (progress != null
+                && Catalog.read(archive).timelines().stream()
+                        .anyMatch(timeline -> timeline.history().equals(progress.history()))) {
+            throw new IOException("directory " + directory + " holds this server's archive or a copy of it, where a"
+                    + " standalone base backup would hide later WAL: take the base backup without naming a directory");
+        }
+        Destination target = new FolderDestination(directory);
+        return copy.take(target, checkpoint -> new Manifest.Lineage("", null, "", Archiver.sequenceAfter(target.sequence())));
     }
 
     private void prune() {
@@ -248,22 +280,22 @@ public final class BackupService implements AutoCloseable {
                         keep,
                         System.currentTimeMillis() - keepMillis(keep));
                 if (pruned.bases() > 0) {
-                    LOG.info("old bases deleted bases={} bytes={}", pruned.bases(), pruned.bytes());
+                    LOG.info("pruned the archive bases={} bytes={}", pruned.bases(), pruned.bytes());
                 }
             } catch (IOException e) {
-                LOG.warn("old bases could not be deleted reason=\"{}\"", e.getMessage());
+                LOG.warn("could not prune the archive reason=\"{}\"", reason(e));
             }
         }
     }
 
-    /** How old a base gets in any case: those that were taken besides the schedule push none out. */
+    /** The minimum age of a pruned base backup, so that unscheduled ones do not shorten the retention period. */
     private long keepMillis(int keep) {
         return (long) (1000.0 * keep * configuration.number(BackupDirectives.BACKUP_INTERVAL));
     }
 
-    // ---- what clients see
+    // ---- commands and INFO
 
-    /** The declaration. */
+    /** The BACKUP command. */
     public List<Command> commands() {
         return List.of(Command.of("backup", -1, this::backup)
                 .flags(Flag.ADMIN, Flag.NOSCRIPT, Flag.NO_ASYNC_LOADING, Flag.NO_MULTI, Flag.OFF_LOOP)
@@ -272,44 +304,65 @@ public final class BackupService implements AutoCloseable {
     }
 
     private Reply backup(Call call) {
+        if (call.count() == 2 && call.is(1, "flush")) {
+            return flush(call);
+        }
         if (call.count() != 1 && (call.count() != 3 || !call.is(1, "to"))) {
             throw CommandException.syntax();
         }
         Path folder = call.count() == 1 ? null : Path.of(new String(call.arg(2), StandardCharsets.UTF_8));
         if (folder != null && !folder.isAbsolute()) {
-            throw new CommandException("ERR the folder must be named from the root on");
+            throw new CommandException("ERR the directory must be an absolute path");
         }
         if (folder == null && destination == null) {
-            throw new CommandException("ERR there is no archive: set archive-dir, or name a folder");
+            throw new CommandException("ERR there is no archive: set archive-dir, or name a directory");
         }
-        call.batch().commit(); // it is not to hold the world up
+        call.batch().commit(); // releases its locks before waiting
         if (!idle.tryAcquire()) {
-            throw new CommandException("ERR a base is being taken already");
+            throw new CommandException("ERR a base backup is already in progress");
         }
-        return Reply.bulk(await(aside(() -> take(folder))).name());
+        return Reply.bulk(await(startBase(() -> take(folder))).name());
     }
 
-    /** Waits for a base as long as the server works. */
+    /** BACKUP FLUSH: replies with the offset up to which the archive can be restored. */
+    private Reply flush(Call call) {
+        Archiver running = archiver;
+        if (running == null) {
+            throw new CommandException("ERR there is no archive: set archive-dir or archive-command");
+        }
+        call.batch().commit(); // releases its locks before waiting
+        try {
+            Progress progress = running.flush(true);
+            if (progress.baseMillis() == 0) {
+                throw new CommandException("ERR the WAL is archived, but its base backup is not complete yet");
+            }
+            return Reply.integer(progress.position());
+        } catch (IOException e) {
+            throw new CommandException("ERR " + reason(e));
+        }
+    }
+
+    /** Waits for a base backup until the server shuts down. */
     private Manifest await(Future<Manifest> base) {
         while (!closed) {
             try {
-                return base.get(LOOK_MILLIS, TimeUnit.MILLISECONDS);
+                return base.get(POLL_MILLIS, TimeUnit.MILLISECONDS);
             } catch (TimeoutException e) {
-                // it is being taken
+                // still in progress
             } catch (ExecutionException e) {
                 if (e.getCause() instanceof IOException || e.getCause() instanceof StorageException) {
-                    throw new CommandException("ERR " + e.getCause().getMessage());
+                    throw new CommandException("ERR " + reason(e.getCause()));
                 }
-                throw new IllegalStateException("no base could be taken", e.getCause());
+                throw new IllegalStateException("base backup failed", e.getCause());
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
                 break;
             }
         }
-        throw new CommandException("ERR the server ends");
+        throw new CommandException("ERR the server is shutting down");
     }
 
-    /** Whether a folder is the archive itself, whose bases belong to its log. */
+    /** Whether a directory is {@code archive-dir}. */
     private boolean isArchive(Path named) throws IOException {
         return destination instanceof FolderDestination
                 && Files.exists(named)
@@ -317,7 +370,7 @@ public final class BackupService implements AutoCloseable {
                 && Files.isSameFile(named, configuration.path(BackupDirectives.ARCHIVE_DIR));
     }
 
-    /** Adds fields of the section Persistence, behind those of others. */
+    /** Appends the backup fields to the Persistence section of INFO. */
     public Consumer<InfoSection.Fields> figuresBehind(Consumer<InfoSection.Fields> others) {
         return others.andThen(this::figures);
     }
@@ -328,22 +381,24 @@ public final class BackupService implements AutoCloseable {
         Manifest taken = last;
         long takenMillis =
                 Math.max(progress == null ? 0 : progress.baseMillis(), taken == null ? 0 : taken.takenMillis());
+        boolean isArchiveFailing = running != null && running.failure() != null;
+        boolean lacksBase = progress == null || progress.baseMillis() == 0;
         fields.add("backup_in_progress", idle.availablePermits() == 0 ? 1 : 0)
                 .add("backup_last_time", takenMillis / 1000)
-                .add("backup_last_status", failure == null ? "ok" : "err")
+                .add("backup_last_status", failure != null || isArchiveFailing && lacksBase ? "err" : "ok")
                 .add("backup_last_time_sec", lastSeconds)
                 .add("archive_enabled", running == null ? 0 : 1);
         if (running != null) {
             long position = progress == null ? -1 : progress.position();
             fields.add("archive_position", position)
-                    .add("archive_lag_bytes", progress == null ? 0 : Math.max(0, engine.offset() - position))
-                    .add("archive_last_status", running.failure() == null ? "ok" : "err")
+                    .add("archive_lag_bytes", Math.max(0, engine.offset() - Math.max(0, position)))
+                    .add("archive_last_status", isArchiveFailing ? "err" : "ok")
                     .add("archive_gaps", running.gaps())
                     .total("archive_total_bytes", running.sentBytes());
         }
     }
 
-    /** Gives up what is under way. Threads that wait for an archive are left behind after a while: the process ends with them. */
+    /** Cancels the work in progress. Threads that are blocked on the archive are abandoned after a few seconds. */
     @Override
     public void close() {
         closed = true;
@@ -354,13 +409,13 @@ public final class BackupService implements AutoCloseable {
             running.end();
         }
         Thread base = taking;
-        boolean hasEnded = base == null || Archiver.hasEnded(base, END_MILLIS_MOST);
+        boolean hasEnded = base == null || Archiver.hasEnded(base, MAX_SHUTDOWN_MILLIS);
         if (running != null) {
             long spent = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - started);
-            hasEnded &= running.awaitEnd(END_MILLIS_MOST - spent);
+            hasEnded &= running.awaitEnd(MAX_SHUTDOWN_MILLIS - spent);
         }
         if (!hasEnded) {
-            LOG.warn("the archive does not answer, the next start goes on with what it has not taken");
+            LOG.warn("the archive is not responding; archiving resumes at the next start");
         }
     }
 }

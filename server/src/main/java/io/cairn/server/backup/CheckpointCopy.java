@@ -12,28 +12,21 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Takes a base: the files of a checkpoint that are not there yet, and then the manifest.
+ * Takes a base backup: sends the files of a checkpoint that the destination lacks, then the manifest.
  *
- * <p>It rests as long as it works, so that clients have the other half of a processor and of the disk.
+ * <p>It sleeps for as long as it works, which leaves half of a core and of the disk bandwidth to clients.
  *
- * <p><i>Confined to the thread that takes it.</i>
+ * <p><i>Confined to the thread that takes the backup.</i>
  */
 final class CheckpointCopy {
     private static final int STEP_BYTES = 4 << 20;
-    private static final long REST_MILLIS_MOST = 1000;
+    private static final long MAX_PAUSE_MILLIS = 1000;
 
-    /** Knows the archived log. */
+    /** Places a base backup in its archive. */
     @FunctionalInterface
-    interface Histories {
-        /** The one that leads on from a checkpoint, or an empty text. */
-        String historyOf(Checkpoint checkpoint) throws IOException;
-
-        /**
-         * Asked once all rows are there.
-         *
-         * @throws IOException if it goes on from an earlier position now, and not through the checkpoint
-         */
-        default void requireStill(Checkpoint checkpoint, String history) throws IOException {}
+    interface Placement {
+        /** The lineage of a base backup of the given checkpoint. */
+        Manifest.Lineage of(Checkpoint checkpoint) throws IOException;
     }
 
     private final Engine engine;
@@ -44,10 +37,8 @@ final class CheckpointCopy {
     private long stepNanos = System.nanoTime();
 
     /**
-     * Of an engine's data.
-     *
-     * @param folder for files that are being made
-     * @param version of Cairn
+     * @param folder a directory for temporary files
+     * @param version the Cairn version
      */
     CheckpointCopy(Engine engine, Path folder, String version, Destination.Wanted wanted) {
         this.engine = engine;
@@ -56,44 +47,39 @@ final class CheckpointCopy {
         this.wanted = wanted;
     }
 
-    /**
-     * Takes one.
-     *
-     * @param before name of the last base that was taken there, or an empty text
-     */
-    Manifest take(Destination destination, Histories histories, String before) throws IOException {
+    Manifest take(Destination destination, Placement placement) throws IOException {
         Wal wal = engine.wal();
         if (wal == null) {
-            throw new IOException("with wal no there is no log that a backup could stand at: SAVE writes a dump file");
+            throw new IOException("a base backup needs the WAL, and this server runs with wal no: use SAVE");
         }
-        Closeable lock = destination.lock();
         try (Checkpoint checkpoint = engine.checkpoint()) {
             long now = System.currentTimeMillis();
             long recordMillis = wal.millisAt(checkpoint.state().offset());
-            checkpoint.giveUpLog(); // whoever archives it has a pin of his own
-            String history = histories.historyOf(checkpoint);
-            List<Manifest.RowFile> files = copy(checkpoint, destination);
-            histories.requireStill(checkpoint, history);
-            Manifest base = Manifest.of(checkpoint, now, recordMillis, history, before, version, files);
-            Path manifest = folder.resolve("manifest");
-            Progress.write(manifest, base.text());
-            destination.put(manifest, Archive.manifestName(base), wanted);
-            destination.taken(base);
-            Files.delete(manifest);
-            return base;
-        } catch (IOException | RuntimeException e) {
-            if (wanted.isWanted()) { // else the next process goes on with what is there
-                giveUp(destination, e);
+            checkpoint.giveUpLog(); // the archiver has its own pin
+            Manifest.Lineage lineage = placement.of(checkpoint);
+            Closeable protection = destination.beginBase(lineage.sequence(), wanted);
+            try {
+                Manifest base = Manifest.of(checkpoint, now, recordMillis, lineage, version, copy(checkpoint, destination));
+                Path manifest = folder.resolve("manifest");
+                Progress.write(manifest, base.text());
+                destination.put(manifest, Archive.manifestName(base), wanted);
+                destination.taken(base);
+                Files.delete(manifest);
+                return base;
+            } catch (IOException | RuntimeException e) {
+                if (wanted.isWanted()) { // at a shutdown the files stay, for the next process to reuse
+                    abort(destination, e);
+                }
+                throw e;
+            } finally {
+                protection.close();
             }
-            throw e;
-        } finally {
-            lock.close();
         }
     }
 
-    private static void giveUp(Destination destination, Exception cause) {
+    private static void abort(Destination destination, Exception cause) {
         try {
-            destination.givenUp();
+            destination.aborted();
         } catch (IOException | RuntimeException e) {
             cause.addSuppressed(e);
         }
@@ -113,9 +99,9 @@ final class CheckpointCopy {
         return files;
     }
 
-    /** As long as it worked; but a destination that did not answer for long has cost nobody anything, and the server may have to end. */
-    static long restMillis(long workedNanos) {
-        return Math.min(workedNanos / 1_000_000, REST_MILLIS_MOST);
+    /** The pause is bounded, because waiting for a slow destination costs clients nothing and a shutdown waits for this thread. */
+    static long pauseMillis(long workedNanos) {
+        return Math.min(workedNanos / 1_000_000, MAX_PAUSE_MILLIS);
     }
 
     private void read(int bytes) throws IOException {
@@ -124,13 +110,13 @@ final class CheckpointCopy {
             return;
         }
         if (!wanted.isWanted()) {
-            throw new InterruptedIOException("given up");
+            throw new InterruptedIOException("cancelled");
         }
         stepBytes = 0;
         try {
-            Thread.sleep(restMillis(System.nanoTime() - stepNanos));
+            Thread.sleep(pauseMillis(System.nanoTime() - stepNanos));
         } catch (InterruptedException e) {
-            throw new InterruptedIOException("given up");
+            throw new InterruptedIOException("cancelled");
         }
         stepNanos = System.nanoTime();
     }

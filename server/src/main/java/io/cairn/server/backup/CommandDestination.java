@@ -3,115 +3,174 @@ package io.cairn.server.backup;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.InterruptedIOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
- * Has an operator's command take each file: a shell runs it in the data directory, with {@code %p} replaced by the file's path and {@code %f} by
- * its name in an {@link Archive}. Only if it ends with status 0 the file counts as taken.
+ * Passes each file to {@code archive-command}. A shell runs the command in the data directory, and only exit status 0 counts as success.
  *
- * <p>What it has taken for the last base need not be sent again: the manifest of that is kept.
+ * <p>The files of the last base backup are not sent again, because pruning always keeps them. That knowledge is not persisted: a data directory
+ * that was reset to a snapshot would rely on a base backup that may have been pruned since.
  *
  * <p><i>Thread-safe.</i>
  */
 final class CommandDestination implements Destination {
-    private static final int MESSAGE_BYTES_MOST = 400;
+    private static final int MAX_MESSAGE_BYTES = 400;
+    private static final long POLL_MILLIS = 250;
+    private static final Pattern PLACEHOLDER = Pattern.compile("%[pf%]");
+
+    /** The timeout grows by a second for this many bytes of the file. */
+    private static final long MIN_BYTES_PER_SECOND = 1 << 20;
+
+    /** Environment variables that hold the server's passwords, or let a process speak for the server. */
+    private static final List<String> PRIVATE_VARIABLES =
+            List.of("CAIRN_SECRETS", "REDISCLI_AUTH", "VALKEYCLI_AUTH", "NOTIFY_SOCKET");
 
     private final String command;
     private final Path data;
-    private final Path last;
+    private final Path scratch;
+    private final LongSupplier timeoutSeconds;
+    private volatile Set<String> stored = Set.of();
 
     /**
-     * Runs a command.
-     *
-     * @param data the data directory, which it runs in
-     * @param last where the manifest of the last base is kept
+     * @param data the data directory
+     * @param scratch a directory in it for temporary files
+     * @param timeoutSeconds the time after which a command is killed; 0 for never
      */
-    CommandDestination(String command, Path data, Path last) {
+    CommandDestination(String command, Path data, Path scratch, LongSupplier timeoutSeconds) {
         this.command = command;
         this.data = data;
-        this.last = last;
+        this.scratch = scratch;
+        this.timeoutSeconds = timeoutSeconds;
+    }
+
+    /** Replaces {@code %p}, {@code %f} and {@code %%} in one pass, as PostgreSQL does. */
+    static String expand(String command, String path, String name) {
+        return PLACEHOLDER
+                .matcher(command)
+                .replaceAll(found -> Matcher.quoteReplacement(
+                        switch (found.group()) {
+                            case "%p" -> path;
+                            case "%f" -> name;
+                            default -> "%";
+                        }));
+    }
+
+    /** Minimal container images have bash for the launcher, but no sh. */
+    private static String shell() {
+        return Files.isExecutable(Path.of("/bin/sh")) ? "/bin/sh" : "bash";
+    }
+
+    static ProcessBuilder withoutSecrets(ProcessBuilder builder) {
+        builder.environment().keySet().removeAll(PRIVATE_VARIABLES);
+        return builder;
     }
 
     @Override
     public void put(Path file, String name, Wanted wanted) throws IOException {
-        String line = command.replace("%p", data.relativize(file).toString())
-                .replace("%f", name)
-                .replace("%%", "%");
-        Path messages = Files.createTempFile(last.resolveSibling(""), "command", ".log");
+        long extraSeconds = Files.size(file) / MIN_BYTES_PER_SECOND;
+        Path output = Files.createTempFile(scratch, "command", ".log");
         try {
-            Process process = new ProcessBuilder("/bin/sh", "-c", line)
+            String line = expand(command, data.relativize(file).toString(), name);
+Process process = withoutSecrets(new ProcessBuilder(shell(), "-c", line))
                     .directory(data.toFile())
                     .redirectErrorStream(true)
-                    .redirectOutput(messages.toFile())
+                    .redirectOutput(output.toFile())
                     .start();
             process.getOutputStream().close();
-            await(process, wanted);
+            if (!await(process, extraSeconds, wanted)) {
+                throw new IOException(
+                        "archive-command was killed after archive-command-timeout for " + name + text(output));
+            }
             if (process.exitValue() != 0) {
                 throw new IOException(
-                        "archive-command ended with status " + process.exitValue() + " for " + name + text(messages));
+                        "archive-command exited with status " + process.exitValue() + " for " + name + text(output));
             }
         } finally {
-            Files.deleteIfExists(messages);
+            Files.deleteIfExists(output);
         }
     }
 
-    private static void await(Process process, Wanted wanted) throws IOException {
+    /** Waits for a process; returns false if it timed out. */
+    private boolean await(Process process, long extraSeconds, Wanted wanted) throws IOException {
+        long startNanos = System.nanoTime();
         try {
-            while (!process.waitFor(1, TimeUnit.SECONDS)) {
+            while (!process.waitFor(POLL_MILLIS, TimeUnit.MILLISECONDS)) {
                 if (!wanted.isWanted()) {
-                    throw new IOException("archive-command was ended: it took too long");
+                    throw new InterruptedIOException("archive-command was cancelled");
+                }
+                long timeout = timeoutSeconds.getAsLong();
+                long elapsed = TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - startNanos);
+                if (timeout > 0 && elapsed >= timeout + extraSeconds) {
+                    return false;
                 }
             }
+            return true;
         } catch (InterruptedException e) {
-            throw new IOException("archive-command was ended with the server", e);
+            throw new IOException("archive-command was interrupted", e);
         } finally {
-            process.descendants().forEach(ProcessHandle::destroyForcibly);
-            process.destroyForcibly();
+            List<ProcessHandle> children = process.descendants().toList();
+            process.destroyForcibly(); // first, or the shell would continue with its next command
+            children.forEach(ProcessHandle::destroyForcibly);
         }
     }
 
-    private static String text(Path messages) throws IOException {
-        try (InputStream in = Files.newInputStream(messages)) {
-            String text = new String(in.readNBytes(MESSAGE_BYTES_MOST), StandardCharsets.UTF_8).strip();
+    private static String text(Path output) throws IOException {
+        try (InputStream in = Files.newInputStream(output)) {
+            String text = new String(in.readNBytes(MAX_MESSAGE_BYTES), StandardCharsets.UTF_8).strip();
             return text.isEmpty() ? "" : ": " + text.replace('\n', ' ');
         }
     }
 
     @Override
-    public boolean has(Manifest.RowFile rows) throws IOException {
-        return Files.exists(last) && sums().contains(rows.sum());
-    }
-
-    private Set<String> sums() throws IOException {
-        return Manifest.read(last).files().stream().map(Manifest.RowFile::sum).collect(Collectors.toSet());
+    public boolean has(Manifest.RowFile rows) {
+        return stored.contains(rows.sum());
     }
 
     @Override
-    public void taken(Manifest base) throws IOException {
-        Progress.write(last, base.text());
+    public Closeable beginBase(long sequence, Wanted wanted) throws IOException {
+        putText("pending", "cairn pending 1\n", Archive.PENDING + "/" + sequence, wanted);
+        return () -> {}; // the manifest supersedes the announcement
+    }
+
+    @Override
+    public void taken(Manifest base) {
+        stored = sums(base);
+    }
+
+    /** A command that failed may have stored the manifest all the same, which lets the preceding base backup be pruned. */
+    @Override
+    public void aborted() {
+        stored = Set.of();
+    }
+
+    private static Set<String> sums(Manifest base) {
+        return base.files().stream().map(Manifest.RowFile::sum).collect(Collectors.toUnmodifiableSet());
     }
 
     @Override
     public void prepare(Wanted wanted) throws IOException {
-        Files.deleteIfExists(last); // what another command has taken is not there
-        Path mark = last.resolveSibling("mark");
-        Progress.write(mark, Archive.MARK_TEXT);
-        put(mark, Archive.MARK, wanted);
-        Files.delete(mark);
+        putText("mark", Archive.MARK_TEXT, Archive.MARK, wanted);
+    }
+
+    private void putText(String temporary, String text, String name, Wanted wanted) throws IOException {
+        Path file = scratch.resolve(temporary);
+        Progress.write(file, text);
+        put(file, name, wanted);
+        Files.delete(file);
     }
 
     @Override
     public String place() {
         return command.replace('\n', ' ');
-    }
-
-    @Override
-    public Closeable lock() {
-        return () -> {}; // whoever prunes there keeps the files of the last base
     }
 }

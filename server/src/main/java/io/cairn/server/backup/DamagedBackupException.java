@@ -4,7 +4,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 
 /**
- * A file of a backup is missing, or is not what was written.
+ * A file of an archive is missing or corrupt.
  *
  * <p><i>Immutable.</i>
  */
@@ -17,5 +17,9 @@ public final class DamagedBackupException extends IOException {
 
     DamagedBackupException(Path file, String found, Throwable cause) {
         super("file " + file + " " + found, cause);
+    }
+
+    static DamagedBackupException checksumMismatch(Path file) {
+        return new DamagedBackupException(file, "is damaged: checksum mismatch");
     }
 }

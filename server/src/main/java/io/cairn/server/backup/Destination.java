@@ -5,40 +5,46 @@ import java.io.IOException;
 import java.nio.file.Path;
 
 /**
- * Where files of backups go, one after another: a folder, or whatever an operator's command makes of them.
+ * Where the files of an {@link Archive} are sent: a directory, or the operator's {@code archive-command}. A command cannot be asked what it has
+ * stored, so the defaults describe a destination that is write-only.
  *
  * <p><i>Thread-safe.</i>
  */
 interface Destination {
-    /** Whether a file is still wanted there. */
+    /** Lets the caller cancel a transfer. */
     interface Wanted {
-        /** Asked now and then. */
+        /** Polled during the transfer. */
         boolean isWanted();
     }
 
-    /**
-     * Takes a file, durably, unless it is there already.
-     *
-     * @param name its name in an {@link Archive}
-     * @throws IOException if it could not, or another file has the name
-     */
-    void put(Path file, String name, Wanted wanted) throws IOException;
-
-    /** Whether it has a file of rows of that length; asked before the file is copied. */
-    boolean has(Manifest.RowFile rows) throws IOException;
-
-    /** Says that a base is whole there. */
-    default void taken(Manifest base) throws IOException {}
-
-    /** Says that a base does not become whole; called by whoever has the lock. */
-    default void givenUp() throws IOException {}
-
-    /** Makes the archive, before anything was put there; later it must be there. */
-    default void prepare(Wanted wanted) throws IOException {}
-
-    /** Which archive it is, in words that are the same only if it is the same. */
+    /** Identifies the destination across restarts. */
     String place();
 
-    /** Keeps others from deleting what a base that is being taken will need. */
-    Closeable lock() throws IOException;
+    /** Creates the archive if it does not exist. */
+    void prepare(Wanted wanted) throws IOException;
+
+    /** Stores a file durably under its name in the archive. */
+    void put(Path file, String name, Wanted wanted) throws IOException;
+
+    /** Whether a data file is stored already. */
+    boolean has(Manifest.RowFile rows) throws IOException;
+
+    /** Protects the files of a base backup from pruning until its manifest is stored or the result is closed. */
+    Closeable beginBase(long sequence, Wanted wanted) throws IOException;
+
+    /** Called when a base backup is complete. */
+    default void taken(Manifest base) {}
+
+    /** Called when a base backup has failed, before the result of {@link #beginBase} is closed. */
+    default void aborted() throws IOException {}
+
+    /** The greatest {@link Manifest.Lineage#sequence} that the archive is known to contain. */
+    default long sequence() throws IOException {
+        return 0;
+    }
+
+    /** Whether the archive is known to contain WAL of a history beyond an offset. */
+    default boolean hasWalAfter(String history, long offset) throws IOException {
+        return false;
+    }
 }

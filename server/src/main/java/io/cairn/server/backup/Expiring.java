@@ -1,15 +1,15 @@
 package io.cairn.server.backup;
 
 /**
- * What becomes of times to live in restored data: a server that opens it deletes by today's clock what has run out since.
+ * How a restore treats TTLs. A server that opens the restored data deletes the keys that have expired in the meantime.
  *
  * <p><i>Immutable.</i>
  */
 public enum Expiring {
-    /** They stay as they were. */
+    /** Expiry times are unchanged. */
     AS_IT_WAS,
-    /** All are later by as much as the moment lies back: what had an hour left has an hour left from now on. */
+    /** Every key has the TTL that it had at the restored time, counted from now. */
     SHIFTED,
-    /** What has run out since stays for good. */
+    /** Keys that have expired in the meantime become persistent. */
     KEPT
 }

@@ -6,12 +6,15 @@ import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
+import java.util.ArrayList;
+import java.util.List;
 
 /**
- * Puts files into an {@link Archive} that this machine can write to.
+ * Stores files in an {@link Archive} in the local file system.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -24,7 +27,7 @@ final class FolderDestination implements Destination {
         this.root = root;
     }
 
-    /** Looks each time: its disk may not be mounted at the moment. */
+    /** Opens the archive for each operation, because its file system may be unmounted at any time. */
     private Archive archive() throws IOException {
         return Archive.open(root);
     }
@@ -39,18 +42,16 @@ final class FolderDestination implements Destination {
         return root.toString();
     }
 
+    /** Replaces a file of the same name, which can only be an identical or a damaged copy. */
     @Override
-    public synchronized void put(Path file, String name, Wanted wanted) throws IOException {
+    public void put(Path file, String name, Wanted wanted) throws IOException {
         Path target = archive().root().resolve(name);
-        if (Files.exists(target)) {
-            if (Files.mismatch(file, target) < 0) {
-                return; // the process ended before it was noted
-            }
-            throw new NameTakenException(target);
+        if (Files.exists(target) && Files.mismatch(file, target) < 0) {
+            return;
         }
-        Path folder = target.resolveSibling("");
-        boolean isNew = !Files.exists(folder);
-        Files.createDirectories(folder);
+        Path directory = target.resolveSibling("");
+        boolean isNew = !Files.exists(directory);
+        Files.createDirectories(directory);
         Path unfinished = target.resolveSibling(target.getFileName() + Archive.UNFINISHED);
         try (FileChannel from = FileChannel.open(file, StandardOpenOption.READ);
                 FileOutputStream to = new FileOutputStream(unfinished.toFile())) {
@@ -61,49 +62,65 @@ final class FolderDestination implements Destination {
             to.getChannel().force(true);
             requireWanted(wanted);
         } catch (IOException e) {
-            Files.deleteIfExists(unfinished); // or it takes the last room of a folder that is full
+            Files.deleteIfExists(unfinished); // the disk may be full
             throw Unwritten.of(target, e);
         }
         Files.move(unfinished, target, StandardCopyOption.ATOMIC_MOVE);
-        sync(folder);
+        Progress.sync(directory);
         if (isNew) {
-            sync(folder.resolveSibling(""));
+            Progress.sync(directory.resolveSibling(""));
+            Progress.sync(root);
         }
     }
 
-    /** The folder may not have answered for long: whoever goes on with the archive since then has the name. */
+    /** The file system may have blocked for so long that another process has taken over the archive. */
     private static void requireWanted(Wanted wanted) throws InterruptedIOException {
         if (!wanted.isWanted()) {
-            throw new InterruptedIOException("given up");
-        }
-    }
-
-    private static void sync(Path folder) throws IOException {
-        try (FileChannel channel = FileChannel.open(folder, StandardOpenOption.READ)) {
-            channel.force(true);
+            throw new InterruptedIOException("cancelled");
         }
     }
 
     @Override
     public boolean has(Manifest.RowFile rows) throws IOException {
-        Path there = archive().rows(rows);
-        return Files.exists(there) && Files.size(there) == rows.bytes();
-    }
-
-    /** Rows that no base has would take the room of the log. */
-    @Override
-    public void givenUp() throws IOException {
-        Archive archive = archive();
-        Pruning.deleteRows(archive, archive.bases());
+        Path stored = archive().rows(rows);
+        return Files.exists(stored) && Files.size(stored) == rows.bytes();
     }
 
     @Override
-    public Closeable lock() throws IOException {
+    public Closeable beginBase(long sequence, Wanted wanted) throws IOException {
+        return archive().lock();
+    }
+
+    /** Deletes the files of the failed base backup, which would take the space that the WAL needs. */
+    @Override
+    public void aborted() throws IOException {
         Archive archive = archive();
-        Closeable lock = archive.tryLock();
-        if (lock == null) {
-            throw new IOException("folder " + archive.root() + " is in use: a base is taken into it, or it is pruned");
+        List<Manifest> bases = new ArrayList<>();
+        for (Path file : archive.manifests()) {
+            bases.add(archive.base(file));
         }
-        return lock;
+        Pruning.deleteRows(archive, bases, archive.pending());
+    }
+
+    @Override
+    public long sequence() throws IOException {
+        Archive archive = archive();
+        long max = archive.histories().stream()
+                .mapToLong(Moments::ofFileName)
+                .max()
+                .orElse(0);
+        for (Path file : archive.manifests()) {
+            try {
+                max = Math.max(max, Manifest.read(file).lineage().sequence());
+            } catch (DamagedBackupException | NoSuchFileException e) { // must not prevent new backups
+                max = Math.max(max, Moments.ofFileName(Archive.name(file)));
+            }
+        }
+        return max;
+    }
+
+    @Override
+    public boolean hasWalAfter(String history, long offset) throws IOException {
+        return archive().partFiles(history).stream().anyMatch(file -> LogPart.fromOf(file) >= offset);
     }
 }

@@ -9,24 +9,26 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * A text that says something of a file or is one: a first line with its kind and version, then lines of a name and a value.
+ * The text format of manifests and headers: a first line with the kind and version, then lines of a name and a value.
  *
  * <p><i>Confined to the calling thread.</i>
  */
 final class Lines {
     private final Path file;
+private final int version;
     private final Map<String, List<String>> values = new LinkedHashMap<>();
 
-    private Lines(Path file) {
-        this.file = file;
+    private Lines(Path file, int version) {
+this.file = file;
+this.version = version;
     }
 
     /**
-     * Reads a text.
+     * Parses a text.
      *
-     * @param file what it stands in, for messages
-     * @param kind what its first line begins with
-     * @param version the latest that is known
+     * @param file the file that contains it, for error messages
+     * @param kind the expected start of the first line
+     * @param version the latest supported version
      */
     static Lines parse(Path file, String text, String kind, int version) throws IOException {
         String[] lines = text.split("\n", -1);
@@ -41,7 +43,7 @@ final class Lines {
             throw new IOException("file " + file + " has version " + found + ", this Cairn reads up to " + version
                     + ": use the version of Cairn that wrote it, or a later one");
         }
-        Lines parsed = new Lines(file);
+        Lines parsed = new Lines(file, Integer.parseInt(found));
         for (int i = 1; i < lines.length; i++) {
             int space = lines[i].indexOf(' ');
             if (space > 0) {
@@ -51,6 +53,15 @@ final class Lines {
             }
         }
         return parsed;
+    }
+
+    int version() {
+        return version;
+    }
+
+    /** The only value of a name, or an empty string if there is none. */
+    String optional(String name) throws IOException {
+        return all(name).isEmpty() ? "" : one(name);
     }
 
     /** All values of a name. */
@@ -63,7 +74,7 @@ final class Lines {
         List<String> found = all(name);
         if (found.size() != 1) {
             throw new DamagedBackupException(
-                    file, "is damaged: it says " + found.size() + " times what \"" + name + "\" is");
+                    file, "is damaged: it has " + found.size() + " lines \"" + name + "\"");
         }
         return found.get(0);
     }
@@ -77,7 +88,7 @@ final class Lines {
         try {
             return Long.parseLong(text);
         } catch (NumberFormatException e) {
-            throw new DamagedBackupException(file, "is damaged: \"" + text + "\" is no number", e);
+            throw new DamagedBackupException(file, "is damaged: \"" + text + "\" is not a number", e);
         }
     }
 
@@ -95,7 +106,7 @@ final class Lines {
         }
     }
 
-    /** Those, as {@link #identity} reads them. */
+    /** Writes replication ids in the form that {@link #identity} reads. */
     static void write(StringBuilder text, LogIdentity identity) {
         text.append("id ").append(identity.id()).append('\n');
         for (LogIdentity.Former former : identity.formers()) {

@@ -1,5 +1,12 @@
 package io.cairn.server.backup;
 
+import java.util.regex.Pattern;
+import java.util.regex.Matcher;
+import java.util.Objects;
+import java.util.HexFormat;
+import java.security.DigestOutputStream;
+import java.security.DigestInputStream;
+import java.security.MessageDigest;
 import io.cairn.wal.LogIdentity;
 import io.cairn.wal.Wal;
 import io.cairn.wal.WalReader;
@@ -22,61 +29,101 @@ import net.jpountz.lz4.LZ4FrameInputStream;
 import net.jpountz.lz4.LZ4FrameOutputStream;
 
 /**
- * A piece of the log in an archive. {@code lz4 -dc} makes the bytes of the stream of it: what stands around them is in frames that it skips.
+ * A range of the WAL in an archive. {@code lz4 -dc} prints its commands, because the metadata is stored in skippable frames.
  *
  * <pre>
- *   part  = 50 2A 4D 18 length:u32le head times    ; a frame to be skipped
- *           LZ4 frame of the stream's bytes
- *           51 2A 4D 18 04 00 00 00 crc:u32        ; crc32c of all before this frame
- *   head  = 'cairn log 1' LF (name ' ' value LF)* LF
- *   times = {@link RecordTimes}, an LZ4 block; head has both lengths
+ *   part  = 50 2A 4D 18 length:u32le head times    ; a skippable frame
+ *           LZ4 frame of the WAL bytes
+ *           51 2A 4D 18 04 00 00 00 crc:u32        ; CRC32C of everything before this frame
+ *   head  = 'cairn log 2' LF (name ' ' value LF)* LF
+ *   times = {@link RecordTimes} as an LZ4 block; the head has both lengths
  * </pre>
+ *
+ * <p>The checksum of a part is the start of the SHA-256 of its file. It is part of the file name, and of the next part's head. Version 1 has neither.
  *
  * <p><i>Immutable.</i>
  *
- * @param file where it is
- * @param history the unbroken log that it belongs to
- * @param from position before its first byte
- * @param to position behind its last byte
- * @param streamDb database that the stream has selected before it, -1 for none
- * @param firstMillis when its first record was logged
- * @param lastMillis when its last record was logged
- * @param identity replication ids
+ * @param file its location
+ * @param history the history that it belongs to
+ * @param start the end of the preceding part
+ * @param end its own end
+ * @param streamDb the database that the WAL has selected at its start, or -1
+ * @param firstMillis the timestamp of its first record
+ * @param lastMillis the latest timestamp of its records
+ * @param identity the replication ids
  */
 record LogPart(
         Path file,
         String history,
-        long from,
-        long to,
+        Link start,
+        Link end,
         int streamDb,
         long firstMillis,
         long lastMillis,
         LogIdentity identity) {
-    static final String SUFFIX = ".log.lz4";
+    static final Pattern NAME = Pattern.compile("(00[0-9]{18})(?:-([0-9a-f]{16}))?[.]log[.]lz4");
 
     private static final String KIND = "cairn log";
-    private static final int VERSION = 1;
+    private static final int VERSION = 2;
+    private static final int CHECKSUM_BYTES = 8;
     private static final int HEAD = 0x184D2A50;
     private static final int END = 0x184D2A51;
     private static final int END_BYTES = 12;
-    private static final int HEAD_BYTES_MOST = 256 << 20;
+    private static final int MAX_HEAD_BYTES = 256 << 20;
     private static final int BUFFER_BYTES = 256 << 10;
 
-    /** What a part that begins at a position is called. */
-    static String fileName(long from) {
-        return String.format(Locale.ROOT, "%020d%s", from, SUFFIX);
+    static String fileName(long from, String checksum) {
+        return String.format(
+                Locale.ROOT, "%020d%s.log.lz4", from, checksum.equals(Link.UNCHAINED) ? "" : "-" + checksum);
+    }
+
+    /** The start offset in the name of an archived part. */
+    static long fromOf(Path file) {
+        return Long.parseLong(parseName(file).group(1));
+    }
+
+    /** The checksum in the name of an archived part. */
+    static String checksumOf(Path file) {
+        return Objects.requireNonNullElse(parseName(file).group(2), Link.UNCHAINED);
+    }
+
+    private static Matcher parseName(Path file) {
+        Matcher name = NAME.matcher(Archive.name(file));
+        if (!name.matches()) {
+            throw new IllegalArgumentException(file + " is not the name of a WAL part");
+        }
+        return name;
+    }
+
+    long from() {
+        return start.offset();
+    }
+
+    long to() {
+        return end.offset();
+    }
+
+    String checksum() {
+        return end.checksum();
+    }
+
+    /** Its name in the archive. */
+    String name() {
+        return Archive.partName(history, from(), checksum());
     }
 
     // ---- writing
 
-    /** Writes what a log holds between two positions to a file, durably. */
-    static LogPart write(Path file, Wal wal, String history, long from, long to) throws IOException {
+    /** Writes a range of a WAL to a file, durably. */
+    static LogPart write(Path file, Wal wal, String history, Link start, long to) throws IOException {
+        long from = start.offset();
         RecordTimes times = RecordTimes.of(wal, from, to);
-        LogPart part =
-                new LogPart(file, history, from, to, wal.streamDbAt(from), times.first(), times.last(), wal.identity());
+        LogPart part = new LogPart(
+                file, history, start, Link.unchained(to), wal.streamDbAt(from), times.first(), times.last(), wal.identity());
+        MessageDigest digest = Sums.digest();
         CRC32C crc = new CRC32C();
         try (FileOutputStream disk = new FileOutputStream(file.toFile());
-                OutputStream out = new BufferedOutputStream(disk, BUFFER_BYTES)) {
+                OutputStream out = new BufferedOutputStream(new DigestOutputStream(disk, digest), BUFFER_BYTES)) {
             OutputStream summed = new CheckedOutputStream(out, crc);
             byte[] raw = times.encode(from);
             byte[] packed = RecordTimes.pack(raw);
@@ -100,7 +147,16 @@ record LogPart(
             Files.deleteIfExists(file); // its disk may be full
             throw Unwritten.of(file, e);
         }
-        return part;
+        return part.at(file, checksum(digest));
+    }
+
+    /** The same part in another file, or with its checksum. */
+    LogPart at(Path location, String checksum) {
+        return new LogPart(location, history, start, new Link(to(), checksum), streamDb, firstMillis, lastMillis, identity);
+    }
+
+    private static String checksum(MessageDigest digest) {
+        return HexFormat.of().formatHex(digest.digest(), 0, CHECKSUM_BYTES);
     }
 
     private static void copy(Wal wal, long from, long to, OutputStream out) throws IOException {
@@ -109,7 +165,7 @@ record LogPart(
             while (reader.position() < to) {
                 buffer.clear().limit((int) Math.min(buffer.capacity(), to - reader.position()));
                 if (reader.read(buffer) <= 0) {
-                    throw new EOFException("the log ends at " + reader.position() + ", before " + to);
+                    throw new EOFException("the WAL ends at " + reader.position() + ", before " + to);
                 }
                 out.write(buffer.array(), 0, buffer.position());
             }
@@ -125,13 +181,12 @@ record LogPart(
     }
 
     private String head(int timesBytes, int packedBytes) {
-        StringBuilder text = new StringBuilder(KIND + " " + VERSION + "\nhistory " + history + "\nfrom " + from
-                + "\nto " + to + "\ndb " + streamDb + "\nfirst " + firstMillis + "\nlast " + lastMillis + "\n");
+        StringBuilder text = new StringBuilder(KIND + " " + VERSION + "\nhistory " + history + "\nprevious " + start.checksum() + "\nfrom " + from() + "\nto " + to() + "\ndb " + streamDb + "\nfirst " + firstMillis + "\nlast " + lastMillis + "\n");
         Lines.write(text, identity);
         return text + "times " + timesBytes + "\npacked " + packedBytes + "\n\n";
     }
 
-    /** Stays open when what writes to it is closed. */
+    /** Ignores {@code close}. */
     private static final class Open extends OutputStream {
         private final OutputStream out;
 
@@ -152,84 +207,102 @@ record LogPart(
 
     // ---- reading
 
-    /** Reads what a file says of itself. */
-    static LogPart read(Path file) throws IOException {
-        try (InputStream in = new BufferedInputStream(Files.newInputStream(file))) {
-            return of(file, lines(file, in));
+    /** Reads the head of a part whose checksum is known from its name. */
+    static LogPart read(Path file, String checksum) throws IOException {
+        Lines lines = lines(file);
+        boolean isOld = lines.version() == 1;
+        if (isOld != checksum.equals(Link.UNCHAINED) || lines.number("to") <= lines.number("from")) {
+            throw new DamagedBackupException(file, "is damaged: its head is invalid");
         }
-    }
-
-    private static LogPart of(Path file, Lines lines) throws IOException {
         return new LogPart(
                 file,
                 lines.one("history"),
-                lines.number("from"),
-                lines.number("to"),
+                new Link(lines.number("from"), isOld ? Link.UNCHAINED : lines.one("previous")),
+                new Link(lines.number("to"), checksum),
                 (int) lines.number("db"),
                 lines.number("first"),
                 lines.number("last"),
                 lines.identity());
     }
 
-    /** Reads the head; {@code in} stands before the times then. */
+    /** Reads and checks a part that is not archived yet. */
+    static LogPart readStaged(Path file) throws IOException {
+        String checksum = scan(file);
+return read(file, lines(file).version() == 1 ? Link.UNCHAINED : checksum);
+    }
+
+    private static Lines lines(Path file) throws IOException {
+        try (InputStream in = new BufferedInputStream(Files.newInputStream(file))) {
+            return lines(file, in);
+        }
+    }
+
+    /** Reads the head, and leaves the stream at the times. */
     private static Lines lines(Path file, InputStream in) throws IOException {
         byte[] start = in.readNBytes(2 * Integer.BYTES);
         if (start.length < 2 * Integer.BYTES
                 || ByteBuffer.wrap(start).order(ByteOrder.LITTLE_ENDIAN).getInt() != HEAD) {
-            throw new DamagedBackupException(file, "is damaged: it is no part of a log");
+            throw new DamagedBackupException(file, "is damaged: bad magic number");
         }
         StringBuilder text = new StringBuilder();
         for (int before = 0, next = in.read(); before != '\n' || next != '\n'; before = next, next = in.read()) {
             if (next < 0 || text.length() > BUFFER_BYTES) {
-                throw new DamagedBackupException(file, "is damaged: its head does not end");
+                throw new DamagedBackupException(file, "is damaged: its head is truncated");
             }
             text.append((char) next);
         }
         return Lines.parse(file, text.toString(), KIND, VERSION);
     }
 
-    /** When its records were logged. */
+    /** The timestamps of its records. */
     RecordTimes times() throws IOException {
         try (InputStream in = new BufferedInputStream(Files.newInputStream(file), BUFFER_BYTES)) {
             Lines lines = lines(file, in);
             long raw = lines.number("times");
             long packed = lines.number("packed");
-            if (raw > HEAD_BYTES_MOST || packed > HEAD_BYTES_MOST) {
+            if (raw < 0 || packed < 0 || raw > MAX_HEAD_BYTES || packed > MAX_HEAD_BYTES) {
                 throw new DamagedBackupException(file, "is damaged: its head is too long");
             }
-            return RecordTimes.unpack(in.readNBytes((int) packed), (int) raw, from);
+            return RecordTimes.unpack(in.readNBytes((int) packed), (int) raw, from());
         }
     }
 
-    /** The bytes of the stream. */
+    /** The WAL bytes. */
     InputStream stream() throws IOException {
         return new LZ4FrameInputStream(new BufferedInputStream(Files.newInputStream(file), BUFFER_BYTES));
     }
 
-    /** Compares all of it with its sum. */
+    /** Verifies the file against its checksums. */
     void check() throws IOException {
+        if (!scan(file).equals(checksum()) && end.isChained()) {
+            throw DamagedBackupException.checksumMismatch(file);
+        }
+    }
+
+    /** Verifies the CRC of a file and returns its checksum. */
+    private static String scan(Path file) throws IOException {
+        MessageDigest digest = Sums.digest();
         long length = Files.size(file) - END_BYTES;
         if (length <= 0) {
-            throw new DamagedBackupException(file, "is cut off");
+            throw new DamagedBackupException(file, "is truncated");
         }
         CRC32C crc = new CRC32C();
         byte[] buffer = new byte[BUFFER_BYTES];
-        try (InputStream in = Files.newInputStream(file)) {
-            for (long left = length; left > 0; ) {
+        try (InputStream in = new DigestInputStream(Files.newInputStream(file), digest)) {
+for (long left = length; left > 0; ) {
                 int read = in.read(buffer, 0, (int) Math.min(buffer.length, left));
                 if (read < 0) {
-                    throw new DamagedBackupException(file, "is cut off");
+                    throw new DamagedBackupException(file, "is truncated");
                 }
                 crc.update(buffer, 0, read);
                 left -= read;
             }
             ByteBuffer end = ByteBuffer.wrap(in.readNBytes(END_BYTES)).order(ByteOrder.LITTLE_ENDIAN);
             if (end.remaining() < END_BYTES || end.getInt() != END || end.getInt() != Integer.BYTES) {
-                throw new DamagedBackupException(file, "is cut off");
+                throw new DamagedBackupException(file, "is truncated");
             }
             if (end.order(ByteOrder.BIG_ENDIAN).getInt() != (int) crc.getValue()) {
-                throw new DamagedBackupException(file, "is damaged: its sum is wrong");
-            }
-        }
+                throw DamagedBackupException.checksumMismatch(file); } }
+return checksum(digest);
     }
 }

@@ -7,20 +7,22 @@ import java.util.Deque;
 import java.util.List;
 
 /**
- * What was logged around a moment.
+ * The commands and transactions around a recovery target.
  *
  * <p><i>Immutable.</i>
  *
- * @param position where a restore to the moment stops
- * @param before the last commands and transactions up to there
- * @param behind the first ones behind it
+ * @param position the offset at which a restore stops
+ * @param timeline the number of its timeline; 0 if the archive has only one
+ * @param before the last units that are restored
+ * @param after the first units that are not restored
+ * @param notes what a restore would report about the target
  */
-public record LoggedUnits(long position, List<LoggedUnit> before, List<LoggedUnit> behind) {
-    /** So many on either side of a target, whatever base a restore would begin from. */
+public record LoggedUnits(long position, int timeline, List<LoggedUnit> before, List<LoggedUnit> after, List<String> notes) {
+    /** Reads up to {@code count} units on either side of a target, including those that a base backup covers. */
     public static LoggedUnits around(Archive archive, Target target, int count) throws IOException {
-        RestorePlan plan = RestorePlan.of(archive, target, System.currentTimeMillis());
-        String history = plan.base().history();
-        List<LogPart> parts = history.isEmpty() ? List.of() : archive.parts(history);
+        Catalog catalog = Catalog.read(archive);
+        RestorePlan plan = RestorePlanner.plan(catalog, target, System.currentTimeMillis());
+        List<LogPart> parts = plan.timeline().parts();
         List<LoggedUnit> before = new ArrayList<>();
         for (int i = parts.size() - 1; i >= 0 && before.size() < count; i--) {
             LogPart part = parts.get(i);
@@ -28,13 +30,14 @@ public record LoggedUnits(long position, List<LoggedUnit> before, List<LoggedUni
                 before.addAll(0, last(part, plan.position(), count - before.size()));
             }
         }
-        List<LoggedUnit> behind = new ArrayList<>();
+        List<LoggedUnit> after = new ArrayList<>();
         for (LogPart part : parts) {
-            if (part.to() > plan.position() && behind.size() < count) {
-                behind.addAll(first(part, plan.position(), count - behind.size()));
+            if (part.to() > plan.position() && after.size() < count) {
+                after.addAll(first(part, plan.position(), count - after.size()));
             }
         }
-        return new LoggedUnits(plan.position(), List.copyOf(before), List.copyOf(behind));
+        int timeline = catalog.timelines().size() == 1 ? 0 : catalog.number(plan.timeline());
+return new LoggedUnits(plan.position(), timeline, List.copyOf(before), List.copyOf(after), plan.notes());
     }
 
     private static Deque<LoggedUnit> last(LogPart part, long position, int count) throws IOException {

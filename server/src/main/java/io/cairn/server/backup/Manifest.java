@@ -10,37 +10,38 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
- * What an archive has of a base, all rows as of one position of the log. It is there once all files are that it names.
+ * Describes a base backup: all data as of one WAL offset. The manifest is archived after the files that it lists.
  *
  * <pre>
- *   manifest = 'cairn base 1' LF line* 'sum ' SHA-256 of all before it LF
+ *   manifest = 'cairn base 2' LF line* 'sum ' SHA-256 of all preceding bytes LF
  *   line     = name ' ' value LF
  * </pre>
  *
+ * <p>Version 1 has no lines {@code sequence} and {@code anchor}.
+ *
  * <p><i>Immutable.</i>
  *
- * @param name of the manifest: when it was taken, UTC
- * @param takenMillis the same, Unix milliseconds
- * @param recordMillis when the last record was logged that it has; 0 if there was none
- * @param history the archived log that leads on from it; empty if there is none
- * @param before name of the base that was taken before it for the same archive; empty if none was
- * @param identity replication ids
- * @param offset position of the log at which it stands
- * @param streamDb database that the stream has selected there, -1 for none
- * @param databases how many there were
- * @param slots whether it is of a node of a cluster
- * @param version of Cairn that took it
- * @param keys number of keys, with those that had expired and were not deleted yet
- * @param files the rows
+ * @param format the format version
+ * @param takenMillis when it was taken, in Unix milliseconds
+ * @param recordMillis when its last WAL record was written; 0 if there is none
+ * @param lineage its place in the archive
+ * @param identity the replication ids
+ * @param offset the WAL offset that it corresponds to
+ * @param streamDb the database that the WAL has selected at that offset, or -1
+ * @param databases the number of databases
+ * @param slots whether it was taken from a cluster node
+ * @param version the Cairn version that took it
+ * @param keys the number of keys, including expired ones that were not deleted yet
+ * @param files its data files
  */
 public record Manifest(
-        String name,
+        int format,
         long takenMillis,
         long recordMillis,
-        String history,
-        String before,
+        Lineage lineage,
         LogIdentity identity,
         long offset,
         int streamDb,
@@ -49,18 +50,29 @@ public record Manifest(
         String version,
         long keys,
         List<RowFile> files) {
+    static final int VERSION = 2;
     private static final String KIND = "cairn base";
-    private static final int VERSION = 1;
     private static final String SUM = "sum ";
+    private static final int NAME_SUM_CHARS = 8;
 
     /**
-     * A file of rows.
+     * A data file.
      *
-     * @param name in the row store
-     * @param sum SHA-256 of its bytes, which is its name in the archive
+     * @param name its name in the row store
+     * @param sum the SHA-256 of its contents, which is its name in the archive
      * @param bytes its length
      */
     public record RowFile(String name, String sum, long bytes) {}
+
+    /**
+     * The place of a base backup in its archive.
+     *
+     * @param history the archived WAL that continues it; empty for a standalone base backup
+     * @param anchor a point of that WAL at or after its offset; null if it is standalone or of version 1
+     * @param before when the preceding base backup of the history was taken, as in its name; empty for the first one
+     * @param sequence a logical clock: the time in Unix milliseconds, but greater than any earlier value known to the server
+     */
+    record Lineage(String history, @Nullable Link anchor, String before, long sequence) {}
 
     /** Copies the list. */
     public Manifest {
@@ -71,17 +83,15 @@ public record Manifest(
             Checkpoint checkpoint,
             long takenMillis,
             long recordMillis,
-            String history,
-            String before,
+            Lineage lineage,
             String version,
             List<RowFile> files) {
         AppliedState state = checkpoint.state();
         return new Manifest(
-                Moments.fileName(takenMillis),
+                VERSION,
                 takenMillis,
                 recordMillis,
-                history,
-                before,
+                lineage,
                 state.identity(),
                 state.offset(),
                 state.streamDb(),
@@ -92,25 +102,55 @@ public record Manifest(
                 files);
     }
 
-    /** Whether a file with this sum is one of its own. */
+    /** The name of the manifest: the time in UTC, followed by the start of its checksum. */
+    public String name() {
+        String time = Moments.fileName(takenMillis);
+        return format == 1 ? time : time + "-" + Sums.of(body()).substring(0, NAME_SUM_CHARS);
+    }
+
+    String history() {
+        return lineage.history();
+    }
+
+    /** Whether this is the base backup that the server took next after the given one. */
+    boolean follows(Manifest other) {
+        return lineage.before().equals(Moments.fileName(other.takenMillis));
+    }
+
+    /** The earliest time at which the data is known to have been as in this backup. */
+    long sinceMillis() {
+        return recordMillis == 0 ? takenMillis : recordMillis;
+    }
+
     boolean has(String sum) {
         return files.stream().anyMatch(file -> file.sum().equals(sum));
     }
 
-    /** Length of its files together. */
+    /** The total length of its files. */
     public long bytes() {
         return files.stream().mapToLong(RowFile::bytes).sum();
     }
 
     String text() {
-        StringBuilder text = new StringBuilder(KIND + " " + VERSION + "\n");
+        String body = body();
+        return body + SUM + Sums.of(body) + "\n";
+    }
+
+    private String body() {
+        StringBuilder text = new StringBuilder(KIND + " " + format + "\n");
         line(text, "taken", Instant.ofEpochMilli(takenMillis));
         line(text, "record", recordMillis);
-        if (!history.isEmpty()) {
-            line(text, "history", history);
+        line(text, "sequence", lineage.sequence());
+        if (!history().isEmpty()) {
+            line(text, "history", history());
         }
-        if (!before.isEmpty()) {
-            line(text, "before", before);
+        Link anchor = lineage.anchor();
+        if (anchor != null) {
+            line(text, "anchor", anchor.checksum());
+            line(text, "anchor-offset", anchor.offset());
+        }
+        if (!lineage.before().isEmpty()) {
+            line(text, "before", lineage.before());
         }
         Lines.write(text, identity);
         line(text, "offset", offset);
@@ -122,7 +162,7 @@ public record Manifest(
         for (RowFile file : files) {
             line(text, "file", file.sum() + " " + file.bytes() + " " + file.name());
         }
-        return text + SUM + Sums.of(text.toString()) + "\n";
+        return text.toString();
     }
 
     private static void line(StringBuilder text, String name, Object value) {
@@ -130,27 +170,32 @@ public record Manifest(
     }
 
     static Manifest read(Path file) throws IOException {
-        String text = Files.readString(file, StandardCharsets.ISO_8859_1); // takes whatever damage made of it
+        String text = Files.readString(file, StandardCharsets.ISO_8859_1); // decodes corrupt bytes too
         Lines lines = Lines.parse(file, text, KIND, VERSION);
         int end = text.lastIndexOf(SUM);
         if (end < 0 || !text.substring(end).equals(SUM + Sums.of(text.substring(0, end)) + "\n")) {
-            throw new DamagedBackupException(file, "is damaged: its sum is wrong");
+            throw DamagedBackupException.checksumMismatch(file);
         }
         long takenMillis = Instant.parse(lines.one("taken")).toEpochMilli();
         List<RowFile> files = new ArrayList<>();
         for (String line : lines.all("file")) {
             String[] words = line.split(" ", 3);
             if (!words[2].matches("[A-Za-z0-9._-]+") || words[2].startsWith(".")) {
-                throw new DamagedBackupException(file, "names a file that no row store has: " + words[2]);
+                throw new DamagedBackupException(file, "lists an invalid file name: " + words[2]);
             }
             files.add(new RowFile(words[2], words[0], Long.parseLong(words[1])));
         }
+        String anchor = lines.optional("anchor");
+        Lineage lineage = new Lineage(
+                lines.optional("history"),
+                anchor.isEmpty() ? null : new Link(lines.number("anchor-offset"), anchor),
+                lines.optional("before"),
+                lines.version() == 1 ? takenMillis : lines.number("sequence"));
         return new Manifest(
-                Moments.fileName(takenMillis),
+                lines.version(),
                 takenMillis,
                 lines.number("record"),
-                lines.all("history").isEmpty() ? "" : lines.one("history"),
-                lines.all("before").isEmpty() ? "" : lines.one("before"),
+                lineage,
                 lines.identity(),
                 lines.number("offset"),
                 (int) lines.number("db"),

@@ -12,92 +12,120 @@ import java.nio.file.StandardOpenOption;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How far the log is archived: what the file {@code archive/progress} in the data directory says.
+ * How far the WAL is archived: the contents of {@code archive/progress} in the data directory. Version 1 has no lines {@code checksum} and {@code
+ * sequence}.
  *
  * <p><i>Immutable.</i>
  *
- * @param place which archive it is
- * @param history that the log is archived as
- * @param start position from which on it is
- * @param position up to which it is
- * @param id a replication id under which the position is valid
- * @param baseMillis when the last base of the history was taken, Unix milliseconds; 0 if there is none yet
- * @param baseOffset position at which that stands, which may be ahead of what is archived
- * @param baseId a replication id under which that one is valid
+ * @param place identifies the archive
+ * @param history the name under which the WAL is archived
+ * @param start the offset at which the history starts
+ * @param end the end of the last archived part
+ * @param id a replication id under which that offset is valid
+ * @param sequence the {@link Manifest.Lineage#sequence} of the last base backup, or of the start of the history
+ * @param baseMillis when the last base backup of the history was taken, in Unix milliseconds; 0 if there is none yet
+ * @param baseOffset the offset of that base backup; in version 1 it may be ahead of the archived WAL
+ * @param baseId a replication id under which that offset is valid
  */
 record Progress(
         String place,
         String history,
         long start,
-        long position,
+        Link end,
         String id,
+        long sequence,
         long baseMillis,
         long baseOffset,
         String baseId) {
-    /** What {@link #write(Path, String)} leaves on a full disk is called, behind the file's name. */
+    /** The suffix of the temporary file of {@link #write(Path, String)}. */
     static final String NEXT = ".next";
 
     private static final String KIND = "cairn archive";
-    private static final int VERSION = 1;
+    private static final int VERSION = 2;
 
-    /** What a file says; null if there is none. */
+    /** Reads a file; returns null if it does not exist. */
     static @Nullable Progress read(Path file) throws IOException {
         if (!Files.exists(file)) {
             return null;
         }
-        String text = new String(Files.readAllBytes(file), StandardCharsets.UTF_8); // takes whatever damage made of it
+        String text = new String(Files.readAllBytes(file), StandardCharsets.UTF_8); // decodes corrupt bytes too
         Lines lines = Lines.parse(file, text, KIND, VERSION);
+        boolean isOld = lines.version() == 1;
         return new Progress(
                 lines.one("place"),
                 lines.one("history"),
                 lines.number("start"),
-                lines.number("position"),
+                new Link(lines.number("position"), isOld ? Link.UNCHAINED : lines.one("checksum")),
                 lines.one("id"),
+                isOld
+                        ? Math.max(lines.number("base"), Moments.ofFileName(lines.one("history")))
+                        : lines.number("sequence"),
                 lines.number("base"),
                 lines.number("base-offset"),
                 lines.one("base-id"));
     }
 
-    /** Of a history that begins. */
+    /** The progress of a new history. */
     static Progress from(String place, String history, long position, String id) {
-        return new Progress(place, history, position, position, id, 0, position, id);
+        return new Progress(
+                place, history, position, Link.unchained(position), id, Moments.ofFileName(history), 0, position, id);
     }
 
     void write(Path file) throws IOException {
         write(
                 file,
-                KIND + " " + VERSION + "\nplace " + place + "\nhistory " + history + "\nstart " + start + "\nposition "
-                        + position + "\nid " + id + "\nbase " + baseMillis + "\nbase-offset " + baseOffset
-                        + "\nbase-id " + baseId
-                        + "\n");
+                String.join(
+                        "\n",
+                        KIND + " " + VERSION,
+                        "place " + place,
+                        "history " + history,
+                        "start " + start,
+                        "position " + end.offset(),
+                        "checksum " + end.checksum(),
+                        "id " + id,
+                        "sequence " + sequence,
+                        "base " + baseMillis,
+                        "base-offset " + baseOffset,
+                        "base-id " + baseId + "\n"));
     }
 
-    /** Puts a text in place of the one that is there, durably. */
+    /** Replaces a file atomically and durably. */
     static void write(Path file, String text) throws IOException {
         Path next = file.resolveSibling(file.getFileName() + NEXT);
         try {
             Files.writeString(next, text, StandardCharsets.UTF_8);
-            try (FileChannel channel = FileChannel.open(next, StandardOpenOption.WRITE)) {
-                channel.force(true);
-            }
+            sync(next);
         } catch (IOException e) {
             throw Unwritten.of(file, e);
         }
         Files.move(next, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
+        sync(file.resolveSibling(""));
     }
 
-    /** Whether a log has what follows. */
+    /** Syncs a file or directory. */
+    static void sync(Path file) throws IOException {
+        try (FileChannel channel = FileChannel.open(file, StandardOpenOption.READ)) {
+            channel.force(true);
+        }
+    }
+
+    /** The offset up to which the WAL is archived. */
+    long position() {
+        return end.offset();
+    }
+
+    /** Whether a WAL holds the continuation of what is archived. */
     boolean continuesIn(Wal wal) {
-        return position >= wal.start() && position <= wal.end() && isOf(wal.identity());
+        return position() >= wal.start() && position() <= wal.end() && isOf(wal.identity());
     }
 
-    /** Whether it is about the history with these ids: what they name has all that is archived, and leads on from the last base. */
+    /** Whether a WAL with these ids includes everything that is archived, and the last base backup. */
     boolean isOf(LogIdentity identity) {
-        return identity.isValid(id, position) && (position >= baseOffset || identity.isValid(baseId, baseOffset));
+        return identity.isValid(id, position()) && (position() >= baseOffset || identity.isValid(baseId, baseOffset));
     }
 
-    Progress at(long next, String validId) {
-        return new Progress(place, history, start, next, validId, baseMillis, baseOffset, baseId);
+    Progress at(Link next, String validId) {
+        return new Progress(place, history, start, next, validId, sequence, baseMillis, baseOffset, baseId);
     }
 
     Progress with(Manifest base) {
@@ -105,8 +133,9 @@ record Progress(
                 place,
                 history,
                 start,
-                position,
+                end,
                 id,
+                base.lineage().sequence(),
                 base.takenMillis(),
                 base.offset(),
                 base.identity().id());

@@ -7,55 +7,68 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
+import java.util.OptionalLong;
 import java.util.Set;
 
 /**
- * Deletes the oldest bases, and what only they needed: files of rows, and log that no base leads to any more.
+ * Deletes the oldest base backups, and the data files and WAL that only they need.
  *
- * <p>Manifests go first, so a process that ends in between leaves files that nobody needs, and the next pruning deletes them.
+ * <p>Manifests are deleted first. An interrupted run therefore leaves only unreferenced files, which the next run deletes.
  *
  * <p><i>Immutable.</i>
  *
- * @param bases that were deleted
- * @param bytes that were given back
+ * @param bases the number of base backups deleted
+ * @param bytes the space freed
+ * @param pending the announcements of base backups in progress; no data files are deleted while there is one
  */
-public record Pruning(int bases, long bytes) {
+public record Pruning(int bases, long bytes, List<Path> pending) {
     /**
-     * Keeps the latest bases of an archive, and those that were taken after a time.
+     * Prunes an archive.
      *
-     * @param keep how many of the latest stay in any case, one at least
-     * @param beforeMillis when a base was taken at the latest that may go
-     * @throws IOException if a base is being taken into it, or a manifest is damaged: then nothing was deleted
+     * @param keep the minimum number of base backups to keep, at least one
+     * @param beforeMillis only base backups taken up to this time are deleted
+     * @throws IOException if the archive is locked or damaged, or its latest base backup is incomplete; nothing is deleted then
      */
     public static Pruning run(Archive archive, int keep, long beforeMillis) throws IOException {
-        Closeable lock = archive.tryLock();
-        if (lock == null) {
-            throw new IOException("folder " + archive.root() + " is in use: a base is taken into it, or it is pruned");
-        }
+        Closeable lock = archive.lock();
         try {
-            List<Manifest> all = archive.bases();
-            int gone = 0;
-            while (all.size() - gone > Math.max(1, keep) && all.get(gone).takenMillis() <= beforeMillis) {
-                gone++;
+            List<Path> announced = archive.pending(); // before the manifests, so that no base backup is in neither list
+            Catalog catalog = Catalog.read(archive);
+            catalog.requireReadable();
+            List<Manifest> all = catalog.bases();
+            if (!all.isEmpty()) {
+                archive.requireFiles(all.get(all.size() - 1));
             }
+            int expired = 0;
+            for (int i = 0; i < all.size(); i++) { // a base backup is at least as old as any later one
+                expired = all.get(i).takenMillis() <= beforeMillis ? i + 1 : expired;
+            }
+            int deleted = Math.max(0, Math.min(expired, all.size() - Math.max(1, keep)));
             long bytes = 0;
-            for (Manifest base : all.subList(0, gone)) {
+            for (Manifest base : all.subList(0, deleted)) {
                 bytes += delete(archive.manifest(base.name()));
             }
-            List<Manifest> kept = all.subList(gone, all.size());
-            return new Pruning(gone, bytes + deleteRows(archive, kept) + deleteLog(archive, kept));
+            List<Manifest> kept = all.subList(deleted, all.size());
+            bytes += deleteRows(archive, kept, announced) + deleteWal(catalog, kept);
+            List<Path> pending = inProgress(announced, all);
+            for (Path file : announced) {
+                bytes += pending.contains(file) ? 0 : delete(file);
+            }
+            return new Pruning(deleted, bytes, pending);
         } finally {
             lock.close();
         }
     }
 
-    private static void deleteEmpty(Path folder) throws IOException {
-        try {
-            Files.deleteIfExists(folder);
-        } catch (DirectoryNotEmptyException e) {
-            // a part is being put there, or was when a process ended
-        }
+    /** The announcements that no manifest has superseded. */
+    private static List<Path> inProgress(List<Path> announced, List<Manifest> bases) {
+        long completed = bases.stream()
+                .mapToLong(base -> base.lineage().sequence())
+                .max()
+                .orElse(-1);
+        return announced.stream()
+                .filter(file -> Long.parseLong(Archive.name(file)) > completed)
+                .toList();
     }
 
     private static long delete(Path file) throws IOException {
@@ -64,46 +77,71 @@ public record Pruning(int bases, long bytes) {
         return bytes;
     }
 
-    /** Deletes the rows that none of these bases has; the caller has the lock. */
-    static long deleteRows(Archive archive, List<Manifest> kept) throws IOException {
+    /**
+     * Deletes the data files that none of the given base backups needs. The caller holds the lock.
+     *
+     * @param announced the result of {@link Archive#pending}
+     */
+    static long deleteRows(Archive archive, List<Manifest> kept, List<Path> announced) throws IOException {
+        long bytes = 0;
+        for (Path file : archive.unfinishedRowFiles()) {
+            bytes += delete(file);
+        }
+        if (!inProgress(announced, kept).isEmpty()) {
+            return bytes;
+        }
         Set<String> needed = new HashSet<>();
         kept.forEach(base -> base.files().forEach(file -> needed.add(file.sum())));
-        long bytes = 0;
-        for (Path file : archive.files(Archive.ROWS)) {
-            if (!needed.contains(String.valueOf(file.getFileName()))) {
+        for (Path file : archive.rowFiles()) {
+            // archive-command does not take the lock, so it may start a base backup at any time.
+            if (!needed.contains(Archive.name(file)) && archive.pending().equals(announced)) {
                 bytes += delete(file);
             }
-        }
-        for (Path file : archive.unfinished(Archive.ROWS)) {
-            bytes += delete(file);
         }
         return bytes;
     }
 
-    /** Log behind the oldest base of its history is needed, and log that is newer than all bases: its own is still to come. */
-    private static long deleteLog(Archive archive, List<Manifest> kept) throws IOException {
-        long bytes = 0;
-        if (kept.isEmpty()) {
-            return bytes;
-        }
-        for (Map.Entry<String, List<LogPart>> history : archive.log().entrySet()) {
-            long oldest = kept.stream()
-                    .filter(base -> base.history().equals(history.getKey()))
+    /** Keeps the WAL after each remaining base backup, and all WAL of later timelines whose base backup may be still to come. */
+    private static long deleteWal(Catalog catalog, List<Manifest> kept) throws IOException {
+        Set<Path> needed = new HashSet<>();
+        boolean isAfterKept = kept.isEmpty();
+        for (Timeline timeline : catalog.timelines()) {
+            OptionalLong oldest = timeline.bases().stream()
+                    .filter(kept::contains)
                     .mapToLong(Manifest::offset)
-                    .min()
-                    .orElse(-1);
-            for (LogPart part : history.getValue()) {
-                boolean isOld = oldest >= 0
-                        ? part.to() <= oldest
-                        : part.lastMillis() < kept.get(0).takenMillis();
-                if (isOld) {
-                    bytes += delete(part.file());
-                }
+                    .min();
+            isAfterKept |= oldest.isPresent();
+            long from = oldest.orElse(isAfterKept ? -1 : Long.MAX_VALUE);
+            timeline.parts().stream().filter(part -> part.to() > from).forEach(part -> needed.add(part.file()));
+        }
+        long bytes = 0;
+        for (Timeline timeline : catalog.timelines()) {
+            for (LogPart part : timeline.parts()) {
+                bytes += needed.add(part.file()) ? delete(part.file()) : 0; // timelines share parts
             }
-            if (archive.files(Archive.LOG + "/" + history.getKey()).isEmpty()) {
-                deleteEmpty(archive.root().resolve(Archive.LOG).resolve(history.getKey()));
+        }
+        for (String history : catalog.archive().histories()) {
+            // The server may be about to write to the directory of a current history.
+            if (!kept.isEmpty() && Moments.ofFileName(history) < firstSequence(catalog, kept)) {
+                deleteIfEmpty(catalog.archive().root().resolve(Archive.LOG).resolve(history));
             }
         }
         return bytes;
+    }
+
+    private static long firstSequence(Catalog catalog, List<Manifest> kept) {
+        return catalog.timelines().stream()
+                .filter(timeline -> timeline.bases().stream().anyMatch(kept::contains))
+                .mapToLong(Timeline::sequence)
+                .min()
+                .orElseThrow();
+    }
+
+    private static void deleteIfEmpty(Path directory) throws IOException {
+        try {
+            Files.deleteIfExists(directory);
+        } catch (DirectoryNotEmptyException e) {
+            // it holds files that are not ours to delete
+        }
     }
 }

@@ -9,11 +9,10 @@ import net.jpountz.lz4.LZ4Exception;
 import net.jpountz.lz4.LZ4Factory;
 
 /**
- * Where the records of a part of the log end, and when each was logged.
+ * The end offset and timestamp of each record in a {@link LogPart}.
  *
  * <pre>
- *   times  = (length:varint elapsed:varint)*   ; elapsed since the record before, in milliseconds: twice as much, or for a clock that was set back
- *                                              ; twice as much the other way less 1; in the first one since 1970
+ *   times = (length:varint elapsed:varint)*   ; milliseconds since the preceding record (the first: since 1970), zigzag-encoded
  * </pre>
  *
  * <p><i>Immutable.</i>
@@ -27,7 +26,7 @@ final class RecordTimes {
         this.millis = millis;
     }
 
-    /** Reads those of a log between two positions, of which the second may lie within a record. */
+    /** Reads the records of a WAL between two offsets. The second one may lie within a record. */
     static RecordTimes of(Wal wal, long from, long to) throws IOException {
         long[] ends = new long[64];
         long[] millis = new long[64];
@@ -50,22 +49,22 @@ final class RecordTimes {
         return millis[0];
     }
 
-    /** When the last one was logged; where the clock was set back, the latest time of all. */
+    /** The latest timestamp, which is that of the last record unless the clock was set back. */
     long last() {
         return Arrays.stream(millis).max().orElse(0);
     }
 
-    /** When the record was logged that the byte before a position belongs to. */
+    /** The timestamp of the record that contains the byte before an offset. */
     long at(long position) {
         int index = Arrays.binarySearch(ends, position);
         return millis[Math.min(index < 0 ? -index - 1 : index, millis.length - 1)];
     }
 
-    /** Where the first record behind a position begins that was logged after a time; -1 if none was. */
+    /** The start of the first record after an offset that was written after a time, or -1. */
     long behind(long position, long time) {
         long begin = position;
         for (int i = 0; i < ends.length; i++) {
-            if (ends[i] > position) { // those before it may be later, if the clock was set back since
+            if (ends[i] > position) { // earlier records can have later timestamps if the clock was set back
                 if (millis[i] > time) {
                     return begin;
                 }
@@ -75,7 +74,17 @@ final class RecordTimes {
         return -1;
     }
 
-    // ---- bytes
+    /** The end of the last record that was written up to a time, or -1. */
+    long lastUpTo(long time) {
+        for (int i = ends.length - 1; i >= 0; i--) {
+            if (millis[i] <= time) {
+                return ends[i];
+            }
+        }
+        return -1;
+    }
+
+    // ---- encoding
 
     byte[] encode(long from) {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream(4 * ends.length);
@@ -104,16 +113,16 @@ final class RecordTimes {
         return LZ4Factory.fastestInstance().fastCompressor().compress(bytes);
     }
 
-    /** Reads what {@link #encode} and {@link #pack} made; null if it is no such thing. */
+    /** Reverses {@link #pack} and {@link #encode}. */
     static RecordTimes unpack(byte[] packed, int length, long from) throws IOException {
         byte[] bytes = new byte[length];
         try {
             if (LZ4Factory.fastestInstance().safeDecompressor().decompress(packed, 0, packed.length, bytes, 0)
                     != length) {
-                throw new IOException("times are missing");
+                throw new IOException("record times are incomplete");
             }
         } catch (LZ4Exception e) {
-            throw new IOException("times cannot be unpacked", e);
+            throw new IOException("record times cannot be decompressed", e);
         }
         long[] ends = new long[length / 2];
         long[] millis = new long[length / 2];
@@ -141,6 +150,6 @@ final class RecordTimes {
                 return number;
             }
         }
-        throw new IOException("times end too early");
+        throw new IOException("record times are truncated");
     }
 }

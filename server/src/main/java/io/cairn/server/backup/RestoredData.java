@@ -18,19 +18,27 @@ import java.nio.file.Path;
 import java.util.Arrays;
 
 /**
- * A data directory that no server uses, for taking keys out of it. What has run out since is still there.
+ * Exports keys from a data directory that no server is using.
  *
  * <p><i>Confined to the calling thread.</i>
  */
 public final class RestoredData implements Closeable {
-    /** The clock of reads: nothing has run out by then. */
+    /** The time at which keys are read, so that expired ones are visible too. */
     private static final long LONG_AGO_MILLIS = 1;
 
-    /** Takes commands. */
+    /** Receives commands. */
     public interface Sink {
-        /** The next one. */
+        /** Receives one command. */
         void take(byte[]... args) throws IOException;
     }
+
+    /**
+     * The result of an export.
+     *
+     * @param keys the number of keys exported
+     * @param expired the number of matching keys that were skipped because they have expired
+     */
+    public record Exported(long keys, long expired) {}
 
     private final Configuration configuration;
     private final Engine engine;
@@ -40,18 +48,19 @@ public final class RestoredData implements Closeable {
         this.engine = engine;
     }
 
-    /** Opens a data directory that is there. */
+    /** Opens an existing data directory. */
     public static RestoredData open(Configuration configuration) throws IOException {
         EngineOptions options = new EngineSettings(configuration).options();
         if (!Files.exists(options.directory().resolve("CURRENT"))) {
-            throw new IOException("folder " + options.directory() + " is no data directory");
+            throw new IOException(options.directory() + " is not a data directory");
         }
         return new RestoredData(configuration, Engine.open(options, FileCommands.ofLog(), SnapshotSource.NONE));
     }
 
-    /** Sends commands that make the keys of a pattern anew, in all databases; returns how many keys there are. */
-    public long each(byte[] pattern, Sink sink) throws IOException {
-        long keys = 0;
+    /** Emits commands that recreate the matching keys of all databases. Expired keys are skipped: restoring one would delete the target's key. */
+public Exported each(byte[] pattern, Sink sink) throws IOException {
+long keys = 0;
+long expired = 0;
         CommandBatch batch = new CommandBatch(engine.handle(), true);
         for (int db = 0; db < engine.keyspace().state().databases(); db++) {
             if (engine.keyspace().state().keys(db) == 0) {
@@ -60,11 +69,16 @@ public final class RestoredData implements Closeable {
             boolean isSelected = false;
             for (Reply name : ((Reply.Array) answer(batch, db, bytes("KEYS"), pattern)).items()) {
                 byte[] key = bytes(name);
+                long due = ((Reply.Int) answer(batch, db, bytes("PEXPIRETIME"), key)).value();
+                if (due > 0 && due <= System.currentTimeMillis()) {
+                    expired++;
+                    continue;
+                }
                 if (!isSelected) {
                     sink.take(bytes("SELECT"), bytes(Integer.toString(db)));
                     isSelected = true;
                 }
-                long due = ((Reply.Int) answer(batch, db, bytes("PEXPIRETIME"), key)).value();
+                
                 byte[] value = bytes(answer(batch, db, bytes("DUMP"), key));
                 sink.take(
                         bytes("RESTORE"),
@@ -76,7 +90,7 @@ public final class RestoredData implements Closeable {
                 keys++;
             }
         }
-        return keys;
+        return new Exported(keys, expired);
     }
 
     private static Reply answer(CommandBatch batch, int db, byte[]... args) {
@@ -97,7 +111,7 @@ public final class RestoredData implements Closeable {
         return word.getBytes(StandardCharsets.US_ASCII);
     }
 
-    /** Writes all keys to a dump file; returns how many there are. */
+    /** Writes all keys to a dump file; returns their number. */
     public long dump(Path file) throws IOException {
         try (Checkpoint checkpoint = engine.checkpoint()) {
             new DumpFile(configuration).write(checkpoint, file);

@@ -20,21 +20,21 @@ import java.nio.file.Path;
 import java.util.function.Function;
 
 /**
- * Restores an archive's data as of some moment into an empty folder: the rows of a base, and then the log, each command by the clock of its
- * record.
+ * Restores an archive into an empty directory: copies a base backup, then replays the WAL up to the recovery target. Each command runs with the
+ * timestamp of its record as the current time.
  *
  * <p><i>Confined to the restoring thread.</i>
  */
 public final class Restorer {
-    private static final int COLLECTED_EACH = 16 << 20;
-    private static final String NO_ROOM = "No space left on device"; // the system's words
+    private static final int COLLECT_INTERVAL_BYTES = 16 << 20;
+    private static final String NO_SPACE = "No space left on device"; // the operating system's message
 
-    /** Is told how it goes. */
+    /** Receives progress reports. */
     public interface Listener {
-        /** A sentence for whoever waits. */
+        /** A message for the user. */
         void say(String text);
 
-        /** So much of the log was run. */
+        /** Reports how much of the WAL has been replayed. */
         default void ran(long bytes, long ofBytes) {}
     }
 
@@ -43,10 +43,10 @@ public final class Restorer {
      *
      * <p><i>Immutable.</i>
      *
-     * @param keys in it, with those that have run out since
-     * @param offset of the log at which it stands
-     * @param momentMillis of which it is
-     * @param expired keys and fields of hashes that were there then, and have run out since
+     * @param keys the number of keys, including those that have expired since
+     * @param offset the WAL offset that was reached
+     * @param momentMillis the time that the data corresponds to
+     * @param expired the number of keys and hash fields that have expired since that time
      */
     public record Result(long keys, long offset, long momentMillis, long expired) {}
 
@@ -54,32 +54,28 @@ public final class Restorer {
     private final Listener listener;
     private long collectedAt;
 
-    /** From an archive. */
+    /** Creates a restorer for an archive. */
     public Restorer(Archive archive, Listener listener) {
         this.archive = archive;
         this.listener = listener;
     }
 
     /**
-     * Restores.
+     * Restores up to a target.
      *
-     * @param options of the folder, for as many databases as a base has
-     * @throws IOException if it cannot be: nothing stays in the folder then
+     * @param options the engine options of the new data directory, given the base backup
+     * @throws IOException if it fails; no server starts from the directory then
      */
     public Result restore(Target target, Function<Manifest, EngineOptions> options, Expiring expiring)
             throws IOException {
-        RestorePlan plan = RestorePlan.of(archive, target, System.currentTimeMillis());
+        RestorePlan plan = RestorePlanner.plan(Catalog.read(archive), target, System.currentTimeMillis());
         Manifest base = plan.base();
         EngineOptions into = options.apply(base);
         DirectoryRestore.requireFree(into.directory());
-        requireRoom(base, into.directory());
-        if (plan.isPastEnd()) {
-            listener.say("nothing is archived that was written after " + Moments.text(lastMillis(plan)));
-        }
-        listener.say(
-                "base " + base.name() + ", and " + plan.logBytes() + " bytes of log up to offset " + plan.position());
-        String what =
-                archive.root().toRealPath() + "\n" + base.name() + "\n" + plan.position() + "\n" + expiring + "\n";
+        requireSpace(base, into.directory());
+        plan.notes().forEach(listener::say);
+        listener.say("restoring base backup " + base.name() + " and " + plan.logBytes() + " bytes of log, up to offset " + plan.position());
+        String what = archive.root().toRealPath() + "\n" + plan.id() + "\n" + expiring + "\n";
         try (DirectoryRestore restore = DirectoryRestore.open(into, what)) {
             try {
                 return restore(restore, plan, expiring);
@@ -88,9 +84,9 @@ public final class Restorer {
                 throw e;
             }
         } catch (IOException | StorageException e) {
-            if (isForRoom(e)) {
+            if (isDiskFull(e)) {
                 throw new IOException(
-                        "folder " + into.directory() + " has too little room: make some, and call this again ("
+                        "directory " + into.directory() + " has too little free space: free some, and run this again ("
                                 + e.getMessage() + ")",
                         e);
             }
@@ -98,34 +94,28 @@ public final class Restorer {
         }
     }
 
-    private static boolean isForRoom(Exception e) {
+    private static boolean isDiskFull(Exception e) {
         for (Throwable cause = e; cause != null; cause = cause.getCause()) {
             if (cause instanceof StoreFullException
-                    || String.valueOf(cause.getMessage()).contains(NO_ROOM)) {
+                    || String.valueOf(cause.getMessage()).contains(NO_SPACE)) {
                 return true;
             }
         }
         return false;
     }
 
-    private static long lastMillis(RestorePlan plan) {
-        return plan.parts().isEmpty()
-                ? plan.base().takenMillis()
-                : plan.parts().get(plan.parts().size() - 1).lastMillis();
-    }
-
-    private static void requireRoom(Manifest base, Path directory) throws IOException {
+    private static void requireSpace(Manifest base, Path directory) throws IOException {
         long usable = DirectoryRestore.roomBytes(directory);
         if (usable < base.bytes()) {
-            throw new IOException("folder " + directory + " has too little room: " + (usable >> 20)
-                    + " MB are free, the base takes " + (base.bytes() >> 20) + " MB");
+            throw new IOException("directory " + directory + " has too little free space: " + (usable >> 20)
+                    + " MB are free, the base backup needs " + (base.bytes() >> 20) + " MB");
         }
     }
 
     private Result restore(DirectoryRestore restore, RestorePlan plan, Expiring expiring) throws IOException {
         switch (restore.left()) {
-            case ROWS -> listener.say("an earlier restore was interrupted: it goes on");
-            case USELESS -> listener.say("an earlier restore was interrupted: it begins again");
+            case ROWS -> listener.say("resuming an interrupted restore");
+            case USELESS -> listener.say("restarting an interrupted restore");
             case NOTHING -> {}
         }
         if (restore.left() != DirectoryRestore.Left.ROWS) {
@@ -135,7 +125,7 @@ public final class Restorer {
         CommandExecutor executor = FileCommands.ofLog();
         CommandBatch batch = new CommandBatch(restore.handle(), true);
         run(restore, plan, batch, executor);
-        sayWhatIsMissing(restore.handle().keyspace().divergence());
+        reportSkipped(restore.handle().keyspace().divergence());
         long offset = state.offset();
         long expired =
                 new Expiry(restore, batch, executor, expiring, plan.momentMillis(), System.currentTimeMillis()).apply();
@@ -149,7 +139,7 @@ public final class Restorer {
                     new FileOutputStream(folder.resolve(file.name()).toFile())) {
                 String sum = Sums.copy(source, out, Sums.Pace.FAST);
                 if (!sum.equals(file.sum())) {
-                    throw new DamagedBackupException(source, "is damaged: its sum is wrong");
+                    throw DamagedBackupException.checksumMismatch(source);
                 }
                 out.getChannel().force(true);
             }
@@ -170,32 +160,32 @@ public final class Restorer {
                 collect(restore, plan, commands.position());
             }
             if (applier.isWithinUnit()) {
-                throw new ProtocolException("it ends within a transaction");
+                throw new ProtocolException("the WAL ends within a transaction");
             }
             applier.commit(now);
         } catch (UnitFailedException e) {
             throw new IOException(
-                    "log position " + e.position() + ": command " + e.command() + " cannot be run: " + e.getMessage(),
+                    "WAL offset " + e.position() + ": command " + e.command() + " failed: " + e.getMessage(),
                     e);
         } catch (ProtocolException e) {
-            throw new IOException("log position " + applier.committed() + ": " + e.getMessage(), e);
+            throw new IOException("WAL offset " + applier.committed() + ": " + e.getMessage(), e);
         } finally {
             applier.abandon();
         }
     }
 
-    /** As a replica does, a restore passes over what a newer server has logged and this one cannot run. */
-    private void sayWhatIsMissing(Divergence divergence) {
+    /** Like a replica, a restore skips the commands of a followed server that fail here. */
+    private void reportSkipped(Divergence divergence) {
         Divergence.First first = divergence.first();
         if (first != null) {
             listener.say(
-                    divergence.errors() + " commands of the log cannot be run here and are left out, the first one is "
-                            + first.command() + " behind offset " + first.offset() + ": " + first.reason());
+                    divergence.errors() + " commands of the WAL failed and were skipped; the first is "
+                            + first.command() + " after offset " + first.offset() + ": " + first.reason());
         }
     }
 
     private void collect(DirectoryRestore restore, RestorePlan plan, long position) {
-        if (position - collectedAt > COLLECTED_EACH) {
+        if (position - collectedAt > COLLECT_INTERVAL_BYTES) {
             collectedAt = position;
             restore.collect();
             listener.ran(position - plan.base().offset(), plan.logBytes());
@@ -203,7 +193,7 @@ public final class Restorer {
     }
 
     /**
-     * Finds what has run out since the restored moment, and does to it what is asked for.
+     * Applies the {@link Expiring} policy to the keys and hash fields that have a TTL.
      *
      * <p><i>Confined to the restoring thread.</i>
      */
@@ -231,7 +221,7 @@ public final class Restorer {
             this.applier = new StreamApplier(batch, executor, (offset, isSynced) -> {}, position, 0);
         }
 
-        /** Does it; returns how many keys and fields have run out. */
+        /** Returns the number of keys and fields that have expired since the restored time. */
         long apply() throws IOException {
             restore.beginsAgain();
             try {

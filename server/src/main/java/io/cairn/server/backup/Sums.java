@@ -11,7 +11,7 @@ import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
 
 /**
- * SHA-256 sums, by which files of rows are known: RocksDB may use a name again.
+ * SHA-256 checksums, which name the files of an archive.
  *
  * <p><i>Immutable.</i>
  */
@@ -20,12 +20,12 @@ final class Sums {
 
     private Sums() {}
 
-    /** Told after each piece, for whoever goes slowly. */
+    /** Called after each chunk, so that the caller can throttle. */
     interface Pace {
-        /** Goes on at once. */
+        /** Does not throttle. */
         Pace FAST = bytes -> {};
 
-        /** So many bytes were read. */
+        /** Reports the number of bytes read. */
         void read(int bytes) throws IOException;
     }
 
@@ -37,7 +37,7 @@ final class Sums {
         return copy(file, OutputStream.nullOutputStream(), pace);
     }
 
-    /** Copies a file; returns the sum of what was copied. */
+    /** Copies a file; returns the checksum of the bytes copied. */
     static String copy(Path file, OutputStream to, Pace pace) throws IOException {
         MessageDigest digest = digest();
         byte[] buffer = new byte[BUFFER_BYTES];
@@ -51,7 +51,7 @@ final class Sums {
         return HexFormat.of().formatHex(digest.digest());
     }
 
-    private static MessageDigest digest() {
+    static MessageDigest digest() {
         try {
             return MessageDigest.getInstance("SHA-256");
         } catch (NoSuchAlgorithmException e) {

@@ -3,20 +3,22 @@ package io.cairn.server.backup;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What somebody wants to go back to.
+ * The recovery target: the point to which data is restored.
  *
  * <p><i>Immutable.</i>
  *
- * @param base name of the base to begin from; null for the best one
- * @param untilMillis time up to which everything is wanted that was logged; -1 for no time
- * @param offset position of the log up to which everything is wanted; -1 for none
- * @param before a command, with the beginning of its arguments, of which the last one is not wanted any more; null for none
+ * @param timeline the {@linkplain Catalog#number number} of the timeline; 0 to choose one
+ * @param base the name of the base backup to start from; null to choose one
+ * @param untilMillis restore the writes up to this time; -1 for no limit
+ * @param offset restore the writes up to this WAL offset; -1 for no limit
+ * @param before stop before the last occurrence of this command, which may be followed by its first arguments; null for none
  */
 public record Target(
+        int timeline,
         @Nullable String base,
         long untilMillis,
         long offset,
         @Nullable String before) {
-    /** All that is archived. */
-    public static final Target LATEST = new Target(null, -1, -1, null);
+    /** The end of the archive. */
+    public static final Target LATEST = new Target(0, null, -1, -1, null);
 }

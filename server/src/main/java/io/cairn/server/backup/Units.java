@@ -1,5 +1,6 @@
 package io.cairn.server.backup;
 
+import org.jspecify.annotations.Nullable;
 import io.cairn.engine.replay.LogCommands;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -9,15 +10,15 @@ import java.util.Locale;
 import java.util.Set;
 
 /**
- * Commands and transactions of an archived log: a log is cut off between them only.
+ * Iterates over the units of an archived WAL part. A unit is a single command or a transaction, and a restore stops only between units.
  *
  * <p><i>Confined to the reading thread.</i>
  */
 final class Units implements AutoCloseable {
-    /** A command that is looked for: its name, and the beginning of its arguments, in whatever case. */
-    record Wanted(List<String> words) {
-        static Wanted of(String command) {
-            return new Wanted(List.of(command.strip().toLowerCase(Locale.ROOT).split("\\s+")));
+    /** A command to search for: its name, in any case, and its first arguments. */
+    record Wanted(List<String> words, boolean ignoresCase) {
+        static Wanted of(String command, boolean ignoresCase) {
+            return new Wanted(List.of(command.strip().split("\\s+")), ignoresCase);
         }
 
         boolean matches(byte[][] args) {
@@ -26,7 +27,7 @@ final class Units implements AutoCloseable {
             }
             for (int i = 0; i < words.size(); i++) {
                 String arg = new String(args[i], StandardCharsets.UTF_8);
-                if (!arg.toLowerCase(Locale.ROOT).equals(words.get(i))) {
+                if (i == 0 || ignoresCase ? !arg.equalsIgnoreCase(words.get(i)) : !arg.equals(words.get(i))) {
                     return false;
                 }
             }
@@ -34,7 +35,10 @@ final class Units implements AutoCloseable {
         }
     }
 
-    private static final Set<String> OF_THE_STREAM = Set.of("", "select", "ping", "replconf", "multi", "exec");
+    /** A unit that was found, and the offset before it. */
+record Occurrence(long start, LoggedUnit unit) {}
+
+private static final Set<String> CONTROL_COMMANDS = Set.of("", "select", "ping", "replconf", "multi", "exec");
 
     private final ArchivedLog log;
     private final LogCommands commands;
@@ -42,7 +46,7 @@ final class Units implements AutoCloseable {
     private int db;
     private long start;
 
-    /** Goes through a part, which begins with a unit, up to a position. */
+    /** Reads a part up to an offset. Every part starts with a unit. */
     Units(LogPart part, long to) {
         this.log = new ArchivedLog(List.of(part), part.from(), to);
         this.commands = new LogCommands(log);
@@ -50,7 +54,7 @@ final class Units implements AutoCloseable {
         this.start = part.from();
     }
 
-    /** Reads the next one; false at the end. */
+    /** Advances to the next unit; returns false at the end. */
     boolean next() throws IOException {
         unit.clear();
         start = commands.position();
@@ -75,35 +79,35 @@ final class Units implements AutoCloseable {
         return unit;
     }
 
-    /** Position before it. */
+    /** The offset before it. */
     long start() {
         return start;
     }
 
-    /** Position behind it. */
+    /** The offset after it. */
     long end() {
         return commands.position();
     }
 
-    /** Database that is selected behind it. */
+    /** The database that is selected after it. */
     int db() {
         return db;
     }
 
-    /** Whether it does something to data, or tells somebody something. */
+    /** Whether it changes data or publishes a message. */
     boolean isOfClients() {
         return unit.stream()
                 .map(args -> args.length == 0
                         ? ""
                         : new String(args[0], StandardCharsets.ISO_8859_1).toLowerCase(Locale.ROOT))
-                .anyMatch(name -> !OF_THE_STREAM.contains(name));
+                .anyMatch(name -> !CONTROL_COMMANDS.contains(name));
     }
 
     LoggedUnit shown() throws IOException {
         return new LoggedUnit(end(), millis(), db, LoggedUnit.text(unit));
     }
 
-    /** When it was logged. */
+    /** Its timestamp. */
     long millis() throws IOException {
         return log.millisAt(end());
     }
@@ -115,7 +119,7 @@ final class Units implements AutoCloseable {
 
     // ---- searches
 
-    /** Where the last unit ends that ends at a position or before it. */
+    /** The last unit boundary at or before an offset. */
     static long boundaryBefore(List<LogPart> parts, long position) throws IOException {
         for (LogPart part : parts) {
             if (part.from() < position && position < part.to()) {
@@ -131,25 +135,28 @@ final class Units implements AutoCloseable {
         return position;
     }
 
-    /** Position before the last unit with a command, up to a time if that is not negative; -1 if there is none. */
-    static long last(List<LogPart> parts, Manifest base, Wanted wanted, long untilMillis) throws IOException {
+    /** The last unit after a timeline's first base backup that contains a command, up to a time unless that is negative; null if there is none. */
+    static @Nullable Occurrence last(Timeline timeline, Wanted wanted, long untilMillis) throws IOException {
+        List<LogPart> parts = timeline.partsAfter(timeline.bases().get(0));
         for (int i = parts.size() - 1; i >= 0; i--) {
             LogPart part = parts.get(i);
             if (untilMillis >= 0 && part.firstMillis() > untilMillis) {
                 continue;
             }
-            long found = -1;
+            Occurrence found = null;
             try (Units units = new Units(part, part.to())) {
-                while (units.next() && (untilMillis < 0 || units.millis() <= untilMillis)) {
-                    boolean isIt = units.start() >= base.offset()
-                            && units.commands().stream().anyMatch(wanted::matches);
-                    found = isIt ? units.start() : found;
+                while (units.next()) {
+                    if (units.start() >= timeline.from()
+                            && units.commands().stream().anyMatch(wanted::matches)
+                            && (untilMillis < 0 || units.millis() <= untilMillis)) {
+                        found = new Occurrence(units.start(), units.shown());
+                    }
                 }
             }
-            if (found >= 0) {
+            if (found != null) {
                 return found;
             }
         }
-        return -1;
+        return null;
     }
 }

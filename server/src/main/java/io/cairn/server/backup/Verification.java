@@ -4,163 +4,146 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.Comparator;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 
 /**
- * Reads everything in an archive and compares it with its sums. What is pruned meanwhile is no fault: a base goes with its manifest first.
+ * Checks every file of an archive against its checksum, and that the latest archived write can be restored. Files that are pruned during the check
+ * are not reported.
  *
  * <p><i>Confined to the calling thread.</i>
  */
 public final class Verification {
     private final Archive archive;
-    private final List<String> faults = new ArrayList<>();
+    private final Catalog catalog;
+    private final Set<String> faults = new LinkedHashSet<>();
+    private final Set<Path> checked = new HashSet<>();
     private long files;
     private long bytes;
 
-    private Verification(Archive archive) {
+    private Verification(Archive archive, Catalog catalog) {
         this.archive = archive;
+        this.catalog = catalog;
     }
 
-    /** Looks at all of an archive. */
+    /** Verifies an archive. */
     public static Verification of(Archive archive) throws IOException {
-        Verification verification = new Verification(archive);
-        List<Manifest> bases = verification.bases();
-        verification.rows(bases);
-        verification.log(bases);
+        Verification verification = new Verification(archive, Catalog.read(archive));
+        verification.run();
         return verification;
     }
 
-    /** What is wrong, each with the name of a file; empty if all is well. */
+    /** The errors found, each with the name of a file; empty if the archive is intact. */
     public List<String> faults() {
-        return faults;
+        return List.copyOf(faults);
     }
 
-    /** Files that were read. */
+    /** The contents that were verified. */
+    public Catalog catalog() {
+        return catalog;
+    }
+
+    /** The files that were ignored because they are not part of the archive. */
+    public List<Path> strayFiles() throws IOException {
+        return archive.strayFiles();
+    }
+
+    /** The number of files read. */
     public long files() {
         return files;
     }
 
-    /** Their bytes. */
+    /** The number of bytes read. */
     public long bytes() {
         return bytes;
     }
 
-    private void read(Path file) throws IOException {
-        files++;
-        bytes += Files.size(file);
-    }
-
-    private List<Manifest> bases() throws IOException {
-        List<Manifest> bases = new ArrayList<>();
-        List<Path> manifests = archive.files(Archive.BASES);
-        for (Path file : manifests) {
-            try {
-                bases.add(archive.base(file));
-                read(file);
-            } catch (NoSuchFileException e) {
-                // pruned since
-            } catch (IOException e) {
-                faults.add(String.valueOf(e.getMessage()));
-            }
-        }
-        bases.sort(Comparator.comparingLong(Manifest::takenMillis));
-        for (int i = 1; i < bases.size(); i++) { // what was before the oldest one was pruned
-            Path before = archive.manifest(bases.get(i).before());
-            if (!bases.get(i).before().isEmpty() && !manifests.contains(before)) {
-                faults.add(
-                        "file " + before + " is missing: base " + bases.get(i).name() + " was taken behind it");
-            }
-        }
-        if (bases.isEmpty() && !archive.files(Archive.ROWS).isEmpty()) {
-            faults.add("folder " + archive.root().resolve(Archive.BASES)
-                    + " lacks its files: there are rows, and no manifest");
-        }
-        return bases;
-    }
-
-    private void rows(List<Manifest> bases) throws IOException {
-        Set<String> seen = new LinkedHashSet<>();
+    private void run() throws IOException {
+        catalog.unreadable().values().forEach(this::fault);
+        List<Manifest> bases = catalog.bases();
         for (Manifest base : bases) {
+            check(archive.manifest(base.name()), () -> {});
             for (Manifest.RowFile file : base.files()) {
-                if (seen.add(file.sum())) {
-                    rows(bases, file);
-                }
+                rows(bases, file);
             }
         }
+        List<Timeline> timelines = catalog.timelines();
+        for (Timeline timeline : timelines) {
+            for (LogPart part : timeline.parts()) {
+                check(part.file(), part::check);
+            }
+            DamagedBackupException missing = catalog.missingAfter(timeline);
+            if (missing != null) {
+                fault(missing);
+            }
+        }
+        missingManifests(bases);
+        if (bases.isEmpty()) {
+            faults.add("directory " + archive.root().resolve(Archive.BASES)
+                    + " holds no base backup, so nothing can be restored");
+        } else if (timelines.get(timelines.size() - 1).bases().isEmpty()) {
+            fault(catalog.withoutBase(timelines.get(timelines.size() - 1)));
+        }
+    }
+
+    private void fault(IOException e) {
+        faults.add(String.valueOf(e.getMessage()));
+    }
+
+    private interface Check {
+        void run() throws IOException;
+    }
+
+    /** Checks a file unless that was done before; returns false if it does not exist. */
+    private boolean check(Path file, Check check) throws IOException {
+        try {
+            if (checked.add(file)) {
+                long length = Files.size(file);
+                check.run();
+                files++;
+                bytes += length;
+            }
+        } catch (NoSuchFileException e) {
+            return false;
+        } catch (DamagedBackupException e) {
+            fault(e);
+        }
+        return true;
     }
 
     private void rows(List<Manifest> bases, Manifest.RowFile file) throws IOException {
-        Path there = archive.rows(file);
-        try {
-            long length = Files.size(there);
-            if (Sums.of(there, Sums.Pace.FAST).equals(file.sum())) {
-                files++;
-                bytes += length;
-            } else {
-                faults.add("file " + there + " is damaged: its sum is wrong");
+        Path stored = archive.rows(file);
+        boolean exists = check(stored, () -> {
+            if (!Sums.of(stored, Sums.Pace.FAST).equals(file.sum())) {
+                throw DamagedBackupException.checksumMismatch(stored);
             }
-        } catch (NoSuchFileException e) {
+        });
+        if (!exists) {
             bases.stream()
-                    .filter(base -> base.has(file.sum()) && isThere(base))
+                    .filter(base -> base.has(file.sum()) && Files.exists(archive.manifest(base.name())))
                     .findFirst()
-                    .ifPresent(base -> faults.add("file " + there + " is missing: base " + base.name() + " needs it"));
+                    .ifPresent(base -> fault(archive.missing(file, base)));
         }
     }
 
-    private boolean isThere(Manifest base) {
-        return Files.exists(archive.manifest(base.name()));
-    }
-
-    private void log(List<Manifest> bases) throws IOException {
-        for (Path history : archive.files(Archive.LOG)) {
-            String name = String.valueOf(history.getFileName());
-            long reached = -1;
-            for (Path file : archive.files(Archive.LOG + "/" + name)) {
-                try {
-                    LogPart part = archive.part(name, file);
-                    part.check();
-                    if (reached >= 0 && part.from() != reached) {
-                        faults.add("file " + history.resolve(LogPart.fileName(reached))
-                                + " is missing: the log goes on with " + file.getFileName());
-                    }
-                    reached = part.to();
-                    read(file);
-                } catch (NoSuchFileException e) {
-                    reached = -1; // pruned since
-                } catch (IOException e) {
-                    faults.add(String.valueOf(e.getMessage()));
-                    reached = -1;
-                }
+    /** Pruning deletes from the front, so the predecessor of any base backup but the first of its timeline must exist. */
+    private void missingManifests(List<Manifest> bases) {
+        for (int i = 1; i < bases.size(); i++) {
+            Manifest base = bases.get(i);
+            Manifest previous = bases.get(i - 1);
+            String before = base.lineage().before();
+            boolean isSameTimeline = catalog.timelines().stream()
+                    .anyMatch(timeline -> timeline.bases().containsAll(List.of(previous, base)));
+            // Version 1 pruned by the wall clock, so only a later timestamp proves that a manifest was not pruned.
+            if (isSameTimeline
+                    && !before.isEmpty()
+                    && Moments.ofFileName(before) > previous.takenMillis()
+                    && bases.stream().noneMatch(base::follows)) {
+                faults.add("the manifest " + archive.manifest(before) + "* is missing: base backup " + base.name()
+                        + " was taken after it");
             }
-        }
-        List<Manifest> kept = bases.stream().filter(this::isThere).toList();
-        List<String> histories = kept.stream()
-                .map(Manifest::history)
-                .filter(history -> !history.isEmpty())
-                .distinct()
-                .toList();
-        for (String history : histories) {
-            reaches(kept.stream().filter(base -> base.history().equals(history)).toList());
-        }
-    }
-
-    /** The log has to lead from the first base of a history to the last but one; up to the last it may be on its way. */
-    private void reaches(List<Manifest> bases) throws IOException {
-        Manifest first = bases.get(0);
-        Manifest last = bases.get(Math.max(0, bases.size() - 2));
-        if (!faults.isEmpty() || first.offset() == last.offset()) {
-            return;
-        }
-        List<LogPart> parts = RestorePlan.chain(archive, first);
-        long end =
-                parts.isEmpty() ? first.offset() : parts.get(parts.size() - 1).to();
-        if (end < last.offset()) {
-            faults.add("file " + archive.root().resolve(Archive.partName(first.history(), end))
-                    + " is missing: the log does not reach base " + last.name());
         }
     }
 }

@@ -1,7 +1,7 @@
 /**
- * Backups: bases (all rows as of one position of the log) and the archived log from there on, in files that never change once they are
- * there. {@link io.cairn.server.backup.Archive} is the folder, {@link io.cairn.server.backup.Archiver} fills it while the server works, and
- * {@link io.cairn.server.backup.Restorer} makes a data directory of it again. {@code docs/formats.md} has the files.
+ * Online backup and point-in-time restore. An {@link io.cairn.server.backup.Archive} holds base backups and the WAL that follows them, in immutable
+ * files. {@link io.cairn.server.backup.BackupService} writes it, {@link io.cairn.server.backup.Catalog} arranges its contents in timelines, and
+ * {@link io.cairn.server.backup.Restorer} creates a data directory from it.
  */
 @NullMarked
 package io.cairn.server.backup;

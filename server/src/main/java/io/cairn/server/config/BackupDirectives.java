@@ -4,7 +4,7 @@ import io.cairn.server.config.Directive.Kind;
 import io.cairn.server.config.Directive.Section;
 
 /**
- * The directives of backups, each declared once.
+ * The directives for backups and WAL archiving.
  *
  * <p><i>Immutable.</i>
  */
@@ -13,25 +13,31 @@ public final class BackupDirectives {
 
     public static final Directive ARCHIVE_DIR = SECTION.directive(Kind.TEXT, "archive-dir", "")
             .fixed()
-            .doc("Folder that the log and bases are archived in, so that any moment can be restored; empty for none.");
+            .doc("Directory that receives base backups and the WAL, for point-in-time restore; empty for none.");
     public static final Directive ARCHIVE_COMMAND = SECTION.directive(Kind.TEXT, "archive-command", "")
             .fixed()
             .doc(
-                    "Command that takes the files in place of such a folder: %p is a file's path, %f its name in the archive; it has to end with status 0.");
+                    "Shell command that archives a file, instead of archive-dir: %p is its path, %f its name in the archive, %% a percent sign. It must exit with status 0.");
+    public static final Directive ARCHIVE_COMMAND_TIMEOUT = SECTION.directive(Kind.INTEGER, "archive-command-timeout", "300")
+            .range(0, 1L << 30)
+            .doc("Seconds after which archive-command is killed and retried, plus one second per MiB of the file; 0 for never.");
     public static final Directive ARCHIVE_TIMEOUT = SECTION.directive(Kind.INTEGER, "archive-timeout", "60")
             .range(0, 1L << 30)
-            .doc("Seconds after which log is archived that fills no segment yet; 0 for never.");
+            .doc("Seconds after which the WAL is archived even if its segment is not full; 0 for never.");
     public static final Directive ARCHIVE_LOG_MAX = SECTION.directive(
                     Kind.MEMORY, "archive-log-bytes-max", "17179869184")
             .doc(
-                    "Log that is kept for the archive at most; beyond it the archive has a gap, and begins anew with a base.");
+                    "Maximum amount of unarchived WAL to retain; beyond it the archive has a gap and continues with a new base backup.");
     public static final Directive BACKUP_INTERVAL = SECTION.directive(Kind.INTEGER, "backup-interval", "86400")
             .range(0, 1L << 30)
-            .doc("Seconds after which another base is archived; 0 for only the first one.");
+            .doc("Seconds between base backups; 0 takes only the first one.");
     public static final Directive BACKUP_KEEP = SECTION.directive(Kind.INTEGER, "backup-keep", "7")
             .range(0, Integer.MAX_VALUE)
             .doc(
-                    "Bases that stay in archive-dir at least, with the log from the oldest on; none goes that is younger than as many intervals. 0 for all.");
+                    "Minimum number of base backups to keep in archive-dir, with their WAL; none is deleted before it is that many intervals old. 0 keeps all.");
+    public static final Directive BACKUP_FOLLOWER = SECTION.directive(Kind.YES_NO, "backup-follower", "no")
+            .fixed()
+            .doc("Whether this replica exists only to archive its primary, so that FAILOVER and WAIT must ignore it. Set by cairn-backup follow.");
 
     private BackupDirectives() {}
 }

@@ -1,5 +1,7 @@
 package io.cairn.server.backup;
 
+import java.nio.file.AccessDeniedException;
+import java.nio.file.FileSystemException;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -34,114 +36,67 @@ final class ArchiveTest {
     @TempDir
     private Path folder;
 
+    private SampleArchive sample;
     private Archive archive;
 
     @BeforeEach
     void makeArchive() throws IOException {
-        archive = Archive.make(folder.resolve("archive"));
-    }
-
-    private void writeBase(long offset, long recordMillis, String history, Manifest.RowFile... rows)
-            throws IOException {
-        writeBase(TAKEN, offset, recordMillis, history, rows);
-    }
-
-    private void writeBase(long takenMillis, long offset, long recordMillis, String history, Manifest.RowFile... rows)
-            throws IOException {
-        Manifest base = new Manifest(
-                Moments.fileName(takenMillis),
-                takenMillis,
-                recordMillis,
-                history,
-                "",
-                LogIdentity.of("id"),
-                offset,
-                0,
-                16,
-                false,
-                "1",
-                0,
-                List.of(rows));
-        write(Archive.manifestName(base), base.text());
-    }
-
-    private Path write(String name, String text) throws IOException {
-        Path file = archive.root().resolve(name);
-        Files.createDirectories(file.resolveSibling(""));
-        return Files.writeString(file, text);
-    }
-
-    private Wal openLog() throws IOException {
-        return Wal.open(FsDirectory.open(folder.resolve("wal")), WalOptions.defaults(), () -> 50, 0, () -> "id");
-    }
-
-    private static long append(Wal wal, long... millis) throws IOException {
-        for (long each : millis) {
-            wal.append(ByteBuffer.wrap("*1\r\n$4\r\nPING\r\n".getBytes(StandardCharsets.US_ASCII)), 0, each);
-        }
-        return wal.end();
-    }
-
-    private Path putPart(Wal wal, String history) throws IOException {
-        Path part = archive.root().resolve(Archive.partName(history, 0));
-        Files.createDirectories(part.resolveSibling(""));
-        LogPart.write(part, wal, history, 0, wal.end());
-        return part;
-    }
-
-    /** What was logged before the base by a clock that was ahead says nothing about what follows. */
-    @Test
-    void aTimeIsFoundBehindABaseThoughTheClockWasSetBack() throws IOException {
-        try (Wal wal = openLog()) {
-            writeBase(append(wal, 100, 200, 150), 150, "history");
-            long expected = append(wal, 160);
-            append(wal, 300);
-            putPart(wal, "history");
-            assertEquals(
-                    expected,
-                    RestorePlan.of(archive, new Target(null, 180, -1, null), TAKEN)
-                            .position());
-        }
+        sample = new SampleArchive(folder);
+        archive = sample.archive;
     }
 
     @Test
-    void pruningPassesOverWhatAProcessLeftUnfinished() throws IOException {
-        try (Wal wal = openLog()) {
-            long end = append(wal, 100, 200);
-            Path former = putPart(wal, "former");
-            Path present = putPart(wal, "present");
-            Path unfinished = write(Archive.partName("former", end) + Archive.UNFINISHED, "half");
-            Path rows = write("rows/abc" + Archive.UNFINISHED, "half");
-            writeBase(end, 200, "present");
-            Pruning.run(archive, 1, TAKEN);
-            assertFalse(Files.exists(former));
-            assertFalse(Files.exists(present));
-            assertFalse(Files.exists(rows));
-            assertTrue(Files.exists(unfinished), "a part may be on its way there");
-        }
+    void pruningDeletesUnfinishedDataFilesButNotUnfinishedParts() throws IOException {
+        LogPart former = sample.part(SampleArchive.history(10), Link.unchained(0), 100, 200);
+        LogPart present = sample.part(SampleArchive.history(300), Link.unchained(0), 300, 400);
+        Path unfinished = sample.write(former.name() + Archive.UNFINISHED, "half");
+        Path rows = sample.write(Archive.rowsName(Sums.of("rows")) + Archive.UNFINISHED, "half");
+        sample.base(present, TAKEN);
+        Pruning.run(archive, 1, TAKEN);
+        assertFalse(Files.exists(former.file()));
+        assertFalse(Files.exists(present.file()));
+        assertFalse(Files.exists(rows));
+        assertTrue(Files.exists(unfinished), "parts are written without the lock");
     }
 
-    /** Seven bases of one day push out none of the week before. */
+    @Test
+    void pruningDeletesNothingIfTheLatestBaseBackupIsIncomplete() throws IOException {
+        sample.standalone(TAKEN);
+        sample.standalone(TAKEN + 1, SampleArchive.rows("lost"));
+        assertThrows(DamagedBackupException.class, () -> Pruning.run(archive, 1, Long.MAX_VALUE));
+        assertEquals(2, archive.manifests().size());
+    }
+
+    /** Java reports a directory without search permission and a loop of links alike as "does not exist". */
+    @Test
+    void anInaccessibleDirectoryIsNotReportedAsEmpty() throws IOException {
+        Path loop = Files.createSymbolicLink(folder.resolve("loop"), folder.resolve("loop"));
+        assertThrows(FileSystemException.class, () -> Archive.open(loop));
+        String reason = BackupService.reason(new AccessDeniedException("/backup"));
+        assertTrue(reason.startsWith("permission denied for /backup: the server runs as user "), reason);
+    }
+
+    /** Extra base backups do not shorten the retention period. */
     @Test
     void pruningKeepsAsManyAsAskedForAndWhatIsYoung() throws IOException {
         for (int i = 0; i < 5; i++) {
-            writeBase(TAKEN + i, 0, 0, "");
+            sample.standalone(TAKEN + i);
         }
         assertEquals(0, Pruning.run(archive, 1, TAKEN - 1).bases());
         assertEquals(2, Pruning.run(archive, 1, TAKEN + 1).bases());
-        assertEquals(TAKEN + 2, archive.bases().get(0).takenMillis());
+        assertEquals(TAKEN + 2, Catalog.read(archive).bases().get(0).takenMillis());
         assertEquals(1, Pruning.run(archive, 2, Long.MAX_VALUE).bases());
-        assertEquals(2, archive.bases().size());
+        assertEquals(2, Catalog.read(archive).bases().size());
     }
 
-    /** The first file of rows is a pipe, so that the pruning comes in the middle of it. */
+    /** The first data file is a pipe, so that the prune happens in the middle of the verification. */
     @Test
     void whatIsPrunedMeanwhileIsNoFault() throws Exception {
         Manifest.RowFile first = new Manifest.RowFile("1.sst", Sums.of("first"), 5);
         Manifest.RowFile second = new Manifest.RowFile("2.sst", Sums.of("second"), 6);
-        writeBase(TAKEN, 0, 0, "", first, second);
-        writeBase(TAKEN + 1, 0, 0, "", second);
-        writeBase(TAKEN + 2, 0, 0, "");
+        sample.standalone(TAKEN, first, second);
+        sample.standalone(TAKEN + 1, second);
+        sample.standalone(TAKEN + 2);
         Path pipe =
                 Files.createDirectories(archive.root().resolve(Archive.ROWS)).resolve(first.sum());
         assertEquals(
@@ -150,7 +105,7 @@ final class ArchiveTest {
                         .inheritIO()
                         .start()
                         .waitFor());
-        write(Archive.rowsName(second.sum()), "second");
+        sample.store("second");
         FutureTask<Verification> verified = new FutureTask<>(() -> Verification.of(archive));
         new Thread(verified, "verification").start();
         try (OutputStream rows = Files.newOutputStream(pipe)) { // waits until it is read
@@ -163,15 +118,15 @@ final class ArchiveTest {
     @Test
     void aFileThatCannotBePutTakesNoRoom() throws IOException {
         FolderDestination destination = new FolderDestination(archive.root());
-        assertThrows(IOException.class, () -> destination.put(folder, "rows/abc", () -> true));
-        assertEquals(List.of(), archive.unfinished(Archive.ROWS));
+        assertThrows(IOException.class, () -> destination.put(folder, Archive.rowsName(Sums.of("rows")), () -> true));
+        assertEquals(List.of(), archive.unfinishedRowFiles());
     }
 
     /** A server that ends waits for it. */
     @Test
     void whoeverTakesABaseDoesNotRestForLong() {
-        assertEquals(30, CheckpointCopy.restMillis(30_000_000));
-        assertEquals(1000, CheckpointCopy.restMillis(3_600_000_000_000L));
+        assertEquals(30, CheckpointCopy.pauseMillis(30_000_000));
+        assertEquals(1000, CheckpointCopy.pauseMillis(3_600_000_000_000L));
     }
 
     /** Names of folders are in any language. */
@@ -186,14 +141,13 @@ final class ArchiveTest {
     /** A log that was cut off before its last base and written on does not lead on from that: not all of it was archived by then. */
     @Test
     void aLogThatWentAnotherWayThanItsBaseIsAnotherHistory() throws IOException {
-        writeBase(1000, 0, "history");
-        Manifest base = archive.bases().get(0);
+        Manifest base = sample.first("history", 1000, 0, TAKEN);
         Progress progress = Progress.from("there", "history", 900, "id").with(base);
         LogIdentity cutBefore = LogIdentity.of("id").continuedAs("next", 950);
         assertTrue(progress.isOf(LogIdentity.of("id")));
         assertTrue(progress.isOf(LogIdentity.of("id").continuedAs("next", 1000)));
         assertFalse(progress.isOf(cutBefore));
-        assertTrue(progress.at(1100, "next").isOf(cutBefore), "it was archived as far as the base, so it leads on");
+        assertTrue(progress.at(Link.unchained(1100), "next").isOf(cutBefore), "it was archived as far as the base, so it leads on");
     }
 
     private String refusal(Path directory) {
@@ -210,11 +164,11 @@ final class ArchiveTest {
     @Test
     void restoresOnlyWhereThereIsRoom() throws IOException {
         long usable = Files.getFileStore(folder).getUsableSpace();
-        writeBase(0, 0, "", new Manifest.RowFile("000001.sst", "abc", usable + 500 * GIB));
-        write("rows/abc", "");
+        sample.standalone(TAKEN, new Manifest.RowFile("000001.sst", "abc", usable + 500 * GIB));
+        sample.write("rows/abc", "");
         Path restored = folder.resolve("restored");
         String refused = refusal(restored);
-        assertTrue(refused.contains("has too little room"), refused);
+        assertTrue(refused.contains("has too little free space"), refused);
         assertFalse(Files.exists(restored));
         Files.createDirectories(restored.resolve("gen-000001"));
         Files.writeString(restored.resolve("RESTORING"), "cairn 1 gen-000001 copying\n");

@@ -59,7 +59,7 @@ final class InterruptedRestoreIT {
         }
         ToolRun run = ToolRun.of("restore", archived.archive(), restored);
         assertEquals(0, run.status(), run.toString());
-        assertTrue(run.messages().contains("an earlier restore was interrupted: it goes on"), run.messages());
+        assertTrue(run.messages().contains("resuming an interrupted restore"), run.messages());
         try (ServerChild server = archived.startPlain("restored");
                 RespClient client = server.connect()) {
             for (int i = 0; i < 10; i++) {

@@ -1,5 +1,9 @@
 package io.cairn.server.backup.tool;
 
+import java.nio.charset.StandardCharsets;
+import java.io.PrintWriter;
+import picocli.CommandLine.Model.OptionSpec;
+import picocli.CommandLine.Model.CommandSpec;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.LoggerContext;
 import io.cairn.server.Main;
@@ -18,8 +22,8 @@ import picocli.CommandLine.Command;
         name = "cairn-backup",
         mixinStandardHelpOptions = true,
         versionProvider = BackupTool.OwnVersion.class,
-        description = "Takes backups of a server that works, and restores any moment since.",
-        footer = {"", "Exit status: 0 it is done, 1 it could not be, 2 called wrongly. docs/backup.md says more."})
+        description = "Online backup and point-in-time restore.",
+        footer = {"", "Exit status: 0 success, 1 failure, 2 usage error. See docs/backup.md."})
 public final class BackupTool {
     private BackupTool() {}
 
@@ -28,7 +32,7 @@ public final class BackupTool {
         boolean isServer = args.length > 0 && args[0].equals("follow");
         if (!isServer && LoggerFactory.getILoggerFactory() instanceof LoggerContext context) {
             context.getLogger(Logger.ROOT_LOGGER_NAME)
-                    .detachAndStopAllAppenders(); // a server's, which tell of its life
+                    .detachAndStopAllAppenders(); // the engine's log would clutter the tool's output
         }
         System.exit(run(Console.of("cairn-backup", System.out, System.err), args));
     }
@@ -37,13 +41,22 @@ public final class BackupTool {
     static int run(Console console, String... args) {
         CommandLine line = new CommandLine(new BackupTool());
         line.addSubcommand(new TakeCommand(console));
-        line.addSubcommand(new ListCommand(console));
+        line.addSubcommand(new FlushCommand(console));
+line.addSubcommand(new ListCommand(console));
         line.addSubcommand(new VerifyCommand(console));
         line.addSubcommand(new PruneCommand(console));
         line.addSubcommand(new ShowCommand(console));
         line.addSubcommand(new RestoreCommand(console));
         line.addSubcommand(new ExportCommand(console));
         line.addSubcommand(new FollowCommand());
+        for (CommandLine subcommand : line.getSubcommands().values()) {
+            CommandSpec spec = subcommand.getCommandSpec();
+            String[] names = spec.findOption('h') == null ? new String[] {"-h", "--help"} : new String[] {"--help"};
+            spec.addOption(OptionSpec.builder(names).usageHelp(true).description("Show this help").build());
+        }
+        
+        line.setOut(new PrintWriter(console.out(), true, StandardCharsets.UTF_8));
+        line.setErr(new PrintWriter(console.messages(), true, StandardCharsets.UTF_8));
         line.setUsageHelpAutoWidth(true);
         line.setCaseInsensitiveEnumValuesAllowed(true);
         line.setExecutionExceptionHandler((e, command, parsed) -> {

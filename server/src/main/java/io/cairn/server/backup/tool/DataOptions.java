@@ -9,15 +9,15 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
 /**
- * The option that says how a data directory is to be opened.
+ * The option that configures how a data directory is opened.
  *
  * <p><i>Confined to the main thread.</i>
  */
 final class DataOptions {
-    @Option(names = "--config", paramLabel = "FILE", description = "The configuration of the server that DIR is for")
+    @Option(names = "--config", paramLabel = "FILE", description = "The configuration file of the server that uses DIR")
     private @Nullable Path file;
 
-    /** That configuration, for a directory, with more directives on top. Rows are on disk: a server with rows in memory takes them from there. */
+    /** The configuration for a directory, with additional directives. It always selects RocksDB, from which {@code engine memory} can load too. */
     Configuration of(Path directory, String... more) {
         List<String> args = new ArrayList<>();
         if (file != null) {

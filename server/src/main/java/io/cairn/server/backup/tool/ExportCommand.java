@@ -11,7 +11,7 @@ import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
+
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -23,8 +23,7 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "export",
         description =
-                "Takes keys out of a data directory that no server uses, such as a restored one: into a file of commands, a dump file, or"
-                        + " a server that runs.",
+                "Exports keys from a data directory that is not in use, such as a restored one, to a command file, an RDB file or a running server.",
         sortOptions = false)
 final class ExportCommand implements Callable<Integer> {
     private final Console console;
@@ -36,24 +35,24 @@ final class ExportCommand implements Callable<Integer> {
             names = "--keys",
             paramLabel = "PATTERN",
             defaultValue = "*",
-            description = "Which keys, as for KEYS. Default: all")
+            description = "The keys to export, as a pattern of KEYS. Default: all")
     private String pattern = "*";
 
     @Option(
             names = "--commands",
             paramLabel = "FILE",
-            description = "Into a new file of commands, for cairn-load or redis-cli --pipe")
+            description = "Write a new command file, for cairn-load or redis-cli --pipe")
     private @Nullable Path commands;
 
     @Option(
             names = "--dump",
             paramLabel = "FILE",
-            description = "All keys into a new dump file (RDB), which Redis and Valkey load")
+            description = "Write all keys to a new RDB file, which Redis and Valkey can load")
     private @Nullable Path dump;
 
     @Option(
             names = "--to-server",
-            description = "Into the server that --host and --port name, in place of the keys that it has")
+            description = "Send the keys to the server given by --host and --port, replacing keys of the same name")
     private boolean toServer;
 
     @Mixin
@@ -71,14 +70,14 @@ final class ExportCommand implements Callable<Integer> {
         Path commandFile = commands;
         Path dumpFile = dump;
         if ((commandFile == null ? 0 : 1) + (dumpFile == null ? 0 : 1) + (toServer ? 1 : 0) != 1) {
-            throw new IllegalArgumentException("one of --commands, --dump and --to-server says where to");
+            throw new IllegalArgumentException("specify exactly one of --commands, --dump and --to-server");
         }
         if (dumpFile != null && !pattern.equals("*")) {
-            throw new IllegalArgumentException("a dump file gets all keys: leave --keys out");
+            throw new IllegalArgumentException("--dump exports all keys and cannot be combined with --keys");
         }
         Path file = commandFile == null ? dumpFile : commandFile;
         if (file != null && Files.exists(file)) {
-            throw new IOException("file " + file + " is there already");
+            throw new IOException("file " + file + " already exists");
         }
         Configuration configuration = data.of(directory);
         return LargeStack.call(() -> {
@@ -86,21 +85,39 @@ final class ExportCommand implements Callable<Integer> {
                 if (dumpFile != null) {
                     console.line("%,d keys in %s", from.dump(dumpFile.toAbsolutePath()), dumpFile);
                 } else if (commandFile != null) {
-                    try (OutputStream out = new BufferedOutputStream(Files.newOutputStream(
-                            commandFile, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE))) {
-                        long keys = from.each(
-                                pattern.getBytes(StandardCharsets.UTF_8), args -> Connection.write(out, args));
-                        console.line("%,d keys in %s", keys, commandFile);
-                    }
+                    report(write(from, commandFile), "in " + commandFile);
                 } else {
                     try (Connection connection = server.connect()) {
-                        long keys = from.each(pattern.getBytes(StandardCharsets.UTF_8), connection::sendOneOfMany);
+                        RestoredData.Exported sent = from.each(pattern.getBytes(StandardCharsets.UTF_8), connection::sendOneOfMany);
                         connection.awaitAnswers();
-                        console.line("%,d keys sent", keys);
+                        report(sent, "sent");
                     }
                 }
                 return 0;
             }
         });
+    }
+
+    /** The file gets its name only when it is complete, because a truncated command file looks valid. */
+    private RestoredData.Exported write(RestoredData from, Path file) throws IOException {
+        Path unfinished = file.resolveSibling(file.getFileName() + ".unfinished");
+        try {
+            RestoredData.Exported exported;
+            try (OutputStream out = new BufferedOutputStream(Files.newOutputStream(unfinished))) {
+                exported = from.each(pattern.getBytes(StandardCharsets.UTF_8), args -> Connection.write(out, args));
+            }
+            Files.move(unfinished, file);
+            return exported;
+        } finally {
+            Files.deleteIfExists(unfinished);
+        }
+    }
+
+    private void report(RestoredData.Exported exported, String where) {
+        console.line("%,d keys %s", exported.keys(), where);
+        if (exported.expired() > 0) {
+            console.say(exported.expired() + " keys were skipped because they have expired; restore with --expired"
+                    + " shifted or --expired kept to export them");
+        }
     }
 }

@@ -15,7 +15,7 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "follow",
         description =
-                "Archives another server, Redis, Valkey or Cairn: runs a small replica of it with an archive, until it is ended.",
+                "Archives a Redis, Valkey or Cairn server by running a small replica of it, until it is stopped.",
         sortOptions = false)
 final class FollowCommand implements Callable<Integer> {
     @Parameters(index = "0", paramLabel = "HOST", description = "The server")
@@ -24,23 +24,23 @@ final class FollowCommand implements Callable<Integer> {
     @Parameters(index = "1", paramLabel = "PORT", description = "Its port")
     private int port;
 
-    @Parameters(index = "2", paramLabel = "FOLDER", description = "The backups: empty, or with those of this server")
+    @Parameters(index = "2", paramLabel = "ARCHIVE", description = "The archive directory: empty, or used for this server before")
     private Path folder = Path.of("");
 
     @Option(
             names = "--dir",
             paramLabel = "DIR",
-            description = "Where the replica keeps its data. Default: FOLDER.replica")
+            description = "The replica's data directory. Default: ARCHIVE.replica")
     private @Nullable Path directory;
 
     @Parameters(
             index = "3..*",
             paramLabel = "DIRECTIVE",
             description =
-                    "More for the replica, behind --, as for cairn-server: -- --masterauth secret --backup-interval 3600")
+                    "Directives for the replica, after --, as for cairn-server: -- --masterauth secret --backup-interval 3600")
     private List<String> more = List.of();
 
-    /** What the replica is started with. Clients on this machine reach it by a socket in its folder, and nobody else does. */
+    /** The replica's directives. It listens only on a Unix socket in its data directory. */
     List<String> directives() {
         Path archive = folder.toAbsolutePath().normalize();
         Path chosen = directory;
@@ -51,14 +51,15 @@ final class FollowCommand implements Callable<Integer> {
                 new ArrayList<>(List.of("--replicaof", host + " " + port, "--archive-dir", archive.toString()));
         all.addAll(List.of("--dir", data.toString(), "--port", "0", "--unixsocket", "cairn.sock"));
         all.addAll(List.of("--bind", "127.0.0.1", "--memory-budget", "512mb", "--replica-priority", "0"));
-        all.addAll(more);
+        all.addAll(List.of("--backup-follower", "yes"));
+all.addAll(more);
         return all;
     }
 
     @Override
     public Integer call() throws InterruptedException {
         Main.main(directives().toArray(String[]::new));
-        new CountDownLatch(1).await(); // the process ends with the server
+        new CountDownLatch(1).await(); // the server's shutdown exits the process
         return 0;
     }
 }

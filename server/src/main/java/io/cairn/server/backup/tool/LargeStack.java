@@ -7,7 +7,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 
 /**
- * Runs work that runs commands on a thread that has the stack for them.
+ * Runs a task on a thread whose stack is large enough to execute commands.
  *
  * <p><i>Thread-safe.</i>
  */

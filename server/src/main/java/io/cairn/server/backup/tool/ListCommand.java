@@ -1,9 +1,10 @@
 package io.cairn.server.backup.tool;
 
+import io.cairn.server.backup.Catalog;
 import io.cairn.server.backup.Archive;
 import io.cairn.server.backup.Manifest;
 import io.cairn.server.backup.Moments;
-import io.cairn.server.backup.Reach;
+import io.cairn.server.backup.Timeline;
 import io.cairn.server.tool.Console;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -12,11 +13,11 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
 /** {@code list}. */
-@Command(name = "list", description = "Lists the bases, and from when to when any moment can be restored.")
+@Command(name = "list", description = "Lists the base backups, oldest first, and the time ranges that can be restored.")
 final class ListCommand implements Callable<Integer> {
     private final Console console;
 
-    @Parameters(paramLabel = "FOLDER", description = "The backups")
+    @Parameters(paramLabel = "ARCHIVE", description = "The archive directory")
     private Path folder = Path.of("");
 
     ListCommand(Console console) {
@@ -25,18 +26,25 @@ final class ListCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        Archive archive = Archive.open(folder.toAbsolutePath().normalize());
-        console.line("%-23s %13s %12s %16s  %s", "base", "keys", "size", "offset", "version");
-        for (Manifest base : archive.bases()) {
+        Catalog catalog = Catalog.read(Archive.open(folder.toAbsolutePath().normalize()));
+        console.line("%-31s %13s %12s %16s  %s", "base", "keys", "size", "offset", "version");
+        for (Manifest base : catalog.bases()) {
             console.line(
-                    "%-23s %,13d %12s %16d  %s",
+                    "%-31s %,13d %12s %16d  %s",
                     base.name(), base.keys(), Console.size(base.bytes()), base.offset(), base.version());
         }
-        for (Reach reach : Reach.of(archive)) {
+        for (Timeline timeline : catalog.timelines()) {
             console.line(
-                    "any moment from %s to %s, offset %d to %d",
-                    Moments.text(reach.fromMillis()), Moments.text(reach.toMillis()), reach.from(), reach.to());
+                    "%s from %s to %s, offset %d to %d%s",
+                    timeline.bases().isEmpty() ? "no base backup for the WAL" : "any moment",
+                    Moments.text(timeline.fromMillis()),
+                    Moments.text(timeline.toMillis()),
+                    timeline.from(),
+                    timeline.to(),
+                    catalog.timelines().size() == 1 ? "" : " (timeline " + catalog.number(timeline) + ")");
         }
+        catalog.warnings().forEach(console::say);
+        catalog.requireReadable();
         return 0;
     }
 }

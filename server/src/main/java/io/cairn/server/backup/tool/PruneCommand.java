@@ -11,14 +11,14 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** {@code prune}. */
-@Command(name = "prune", description = "Deletes the oldest bases, and the log that only they needed.")
+@Command(name = "prune", description = "Deletes the oldest base backups, and the WAL that only they need.")
 final class PruneCommand implements Callable<Integer> {
     private final Console console;
 
-    @Parameters(paramLabel = "FOLDER", description = "The backups")
+    @Parameters(paramLabel = "ARCHIVE", description = "The archive directory")
     private Path folder = Path.of("");
 
-    @Option(names = "--keep", paramLabel = "NUMBER", required = true, description = "Bases that stay, one at least")
+    @Option(names = "--keep", paramLabel = "NUMBER", required = true, description = "The number of base backups to keep, at least 1")
     private int keep;
 
     PruneCommand(Console console) {
@@ -28,10 +28,13 @@ final class PruneCommand implements Callable<Integer> {
     @Override
     public Integer call() throws IOException {
         if (keep < 1) {
-            throw new IllegalArgumentException("--keep is 1 or more: to delete all backups, delete the folder");
+            throw new IllegalArgumentException("--keep must be 1 or more: to delete all backups, delete the directory");
         }
         Pruning pruned = Pruning.run(Archive.open(folder.toAbsolutePath().normalize()), keep, Long.MAX_VALUE);
         console.line("%d bases deleted, %s", pruned.bases(), Console.size(pruned.bytes()));
+        for (Path file : pruned.pending()) {
+            console.say("data files were kept because archive-command is sending a base backup; if that server no longer runs, delete " + file);
+        }
         return 0;
     }
 }

@@ -1,5 +1,6 @@
 package io.cairn.server.backup.tool;
 
+import io.cairn.server.backup.Target;
 import io.cairn.engine.EngineOptions;
 import io.cairn.server.EngineSettings;
 import io.cairn.server.backup.Archive;
@@ -20,15 +21,15 @@ import picocli.CommandLine.Parameters;
 /** {@code restore}. */
 @Command(
         name = "restore",
-        description = "Restores the data of a moment into an empty folder, for a server to start with.",
+        description = "Restores the data as of a point in time into a new data directory. Without a target, restores everything that is archived.",
         sortOptions = false)
 final class RestoreCommand implements Callable<Integer> {
     private final Console console;
 
-    @Parameters(index = "0", paramLabel = "FOLDER", description = "The backups")
+    @Parameters(index = "0", paramLabel = "ARCHIVE", description = "The archive directory")
     private Path archive = Path.of("");
 
-    @Parameters(index = "1", paramLabel = "DIR", description = "The data directory to make: empty, or not there yet")
+    @Parameters(index = "1", paramLabel = "DIR", description = "The data directory to create; it must be empty or not exist")
     private Path directory = Path.of("");
 
     @Mixin
@@ -36,11 +37,10 @@ final class RestoreCommand implements Callable<Integer> {
 
     @Option(
             names = "--expired",
-            paramLabel = "WHAT",
+            paramLabel = "POLICY",
             defaultValue = "AS_IT_WAS",
             description =
-                    "What becomes of keys that have run out since: as_it_was, the server deletes them; shifted, all times to live go on"
-                            + " from now; kept, those keys stay for good")
+                    "How to treat keys that have expired since the target: as_it_was (the server deletes them), shifted (all TTLs resume" + " from now) or kept (they become persistent)")
     private Expiring expiring = Expiring.AS_IT_WAS;
 
     @Mixin
@@ -52,21 +52,22 @@ final class RestoreCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        Restorer restorer = new Restorer(Archive.open(archive.toAbsolutePath().normalize()), console::say);
-        Restorer.Result result = LargeStack.call(() -> restorer.restore(target.target(), this::options, expiring));
+        Target wanted = target.target(console);
+Restorer restorer = new Restorer(Archive.open(archive.toAbsolutePath().normalize()), console::say);
+        Restorer.Result result = LargeStack.call(() -> restorer.restore(wanted, this::options, expiring));
         console.line(
                 "%,d keys of %s in %s, offset %d",
                 result.keys(), Moments.text(result.momentMillis()), directory, result.offset());
         if (result.expired() > 0) {
             console.say(String.format(
                             Locale.ROOT,
-                            "%,d of the keys and fields that were there then have run out since: ",
+                            "%,d of the keys and fields have expired since then: ",
                             result.expired())
                     + switch (expiring) {
                         case AS_IT_WAS ->
                             "a server deletes them when it starts; --expired shifted or --expired kept keeps them";
-                        case SHIFTED -> "all times to live go on from now";
-                        case KEPT -> "they stay for good";
+                        case SHIFTED -> "all TTLs resume from now";
+                        case KEPT -> "they are now persistent";
                     });
         }
         return 0;

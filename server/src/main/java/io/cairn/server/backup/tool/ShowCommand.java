@@ -17,12 +17,12 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "show",
         description =
-                "Shows the commands around a moment, so that the right one is found: a restore with the same options stops at the line between.",
+                "Shows the commands around a recovery target. A restore with the same options stops at the marked line.",
         sortOptions = false)
 final class ShowCommand implements Callable<Integer> {
     private final Console console;
 
-    @Parameters(paramLabel = "FOLDER", description = "The backups")
+    @Parameters(paramLabel = "ARCHIVE", description = "The archive directory")
     private Path folder = Path.of("");
 
     @Mixin
@@ -32,7 +32,7 @@ final class ShowCommand implements Callable<Integer> {
             names = "--lines",
             paramLabel = "NUMBER",
             defaultValue = "10",
-            description = "Commands and transactions before it, and as many behind it. Default: ${DEFAULT-VALUE}")
+            description = "The number of commands or transactions to show on each side. Default: ${DEFAULT-VALUE}")
     private int lines;
 
     ShowCommand(Console console) {
@@ -42,10 +42,11 @@ final class ShowCommand implements Callable<Integer> {
     @Override
     public Integer call() throws IOException {
         LoggedUnits found = LoggedUnits.around(
-                Archive.open(folder.toAbsolutePath().normalize()), target.target(), Math.max(1, lines));
-        found.before().forEach(this::line);
-        console.line("---- --offset %d restores up to here", found.position());
-        found.behind().forEach(this::line);
+                Archive.open(folder.toAbsolutePath().normalize()), target.target(console), Math.max(1, lines));
+        found.notes().forEach(console::say);
+found.before().forEach(this::line);
+        console.line("---- --offset %d%s restores up to here", found.position(), found.timeline() == 0 ? "" : " --timeline " + found.timeline());
+        found.after().forEach(this::line);
         return 0;
     }
 

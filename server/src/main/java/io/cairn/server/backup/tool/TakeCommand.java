@@ -15,7 +15,7 @@ import picocli.CommandLine.Parameters;
 /** {@code take}. */
 @Command(
         name = "take",
-        description = "Has a running server take a base: all of its data as of now, while it works.",
+        description = "Takes a base backup of a running server and prints its name.",
         sortOptions = false)
 final class TakeCommand implements Callable<Integer> {
     private final Console console;
@@ -24,9 +24,9 @@ final class TakeCommand implements Callable<Integer> {
     private ServerAddress server = new ServerAddress();
 
     @Parameters(
-            paramLabel = "FOLDER",
+            paramLabel = "ARCHIVE",
             arity = "0..1",
-            description = "Where to: empty, or with backups; the server writes there. Default: the server's archive")
+            description = "An empty directory or one with earlier backups; the server's user must be able to write to it. Default: the server's archive")
     private @Nullable Path folder;
 
     TakeCommand(Console console) {

@@ -2,12 +2,17 @@ package io.cairn.server.backup.tool;
 
 import io.cairn.server.backup.Moments;
 import io.cairn.server.backup.Target;
+import io.cairn.server.backup.TimeParser;
+import io.cairn.server.tool.Console;
+import java.time.Instant;
 import java.time.ZoneId;
+import java.time.ZoneOffset;
+import java.time.ZonedDateTime;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
 /**
- * Options that say which moment is meant.
+ * The options that select a recovery target.
  *
  * <p><i>Confined to the main thread.</i>
  */
@@ -15,35 +20,53 @@ final class TargetOptions {
     @Option(
             names = "--until",
             paramLabel = "TIME",
-            description =
-                    "With all that was written up to a time: '2026-12-19 14:03:22 UTC'; without a zone it is that of this machine")
+            description = "Include the writes up to a time: '2026-12-19 14:03:22 UTC', 'yesterday 12:00', '10 minutes ago'."
+                    + " The default time zone is that of this machine")
     private @Nullable String until;
 
-    @Option(
-            names = "--offset",
-            paramLabel = "OFFSET",
-            description = "With all up to an offset of the log",
-            defaultValue = "-1")
-    private long offset;
+    @Option(names = "--offset", paramLabel = "OFFSET", description = "Include the writes up to a WAL offset")
+    private @Nullable Long offset;
 
     @Option(
             names = "--before",
             paramLabel = "COMMAND",
-            description =
-                    "As it was before the last such command: FLUSHALL, or with its first arguments: 'DEL cart:7'; with --until before the last one up to then")
+            description = "Stop before the last archived occurrence of a command, such as FLUSHALL or 'DEL cart:7';"
+                    + " with --until, the last one up to that time")
     private @Nullable String before;
 
     @Option(
             names = "--base",
             paramLabel = "NAME",
-            description = "From this base, as list shows it. Default: the latest that will do")
+            description = "Start from this base backup, as named by list. Default: the latest one before the target")
     private @Nullable String base;
 
-    Target target() {
-        if (offset >= 0 && (until != null || before != null)) {
-            throw new IllegalArgumentException("--offset goes without --until and --before");
+    @Option(
+            names = "--timeline",
+            paramLabel = "NUMBER",
+            description = "Use this timeline, as numbered by list. Default: the latest one that contains the target")
+    private @Nullable Integer timeline;
+
+    /** The target. Reports how a time was understood. */
+    Target target(Console console) {
+        if (offset != null && (until != null || before != null)) {
+            throw new IllegalArgumentException("--offset cannot be combined with --until or --before");
         }
-        long millis = until == null ? -1 : Moments.parse(until, ZoneId.systemDefault());
-        return new Target(base, millis, offset, before);
+        if (offset != null && offset < 0) {
+            throw new IllegalArgumentException("--offset must not be negative");
+        }
+        if (timeline != null && timeline < 1) {
+            throw new IllegalArgumentException("--timeline must be 1 or more");
+        }
+        long millis = -1;
+        if (until != null) {
+            ZoneId zone = ZoneId.systemDefault();
+            millis = TimeParser.parse(until, ZonedDateTime.now(zone));
+            ZonedDateTime local = Instant.ofEpochMilli(millis).atZone(zone);
+            console.say("--until '" + until + "' is " + Moments.text(millis)
+                    + (local.getOffset().equals(ZoneOffset.UTC)
+                            ? ""
+                            : " (" + local.toLocalDate() + " " + local.toLocalTime() + " in " + zone + ")"));
+        }
+        return new Target(timeline == null ? 0 : timeline, base, millis, offset == null ? -1 : offset, before);
     }
 }

@@ -1,8 +1,7 @@
 package io.cairn.server.backup.tool;
 
 import io.cairn.server.backup.Archive;
-import io.cairn.server.backup.Moments;
-import io.cairn.server.backup.Reach;
+import io.cairn.server.backup.Timeline;
 import io.cairn.server.backup.Verification;
 import io.cairn.server.tool.Console;
 import java.io.IOException;
@@ -16,11 +15,11 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "verify",
         description =
-                "Reads all backups and compares them with their sums; names each file that is damaged or missing.")
+                "Checks every file against its checksum, and reports each one that is damaged or missing.")
 final class VerifyCommand implements Callable<Integer> {
     private final Console console;
 
-    @Parameters(paramLabel = "FOLDER", description = "The backups")
+    @Parameters(paramLabel = "ARCHIVE", description = "The archive directory")
     private Path folder = Path.of("");
 
     VerifyCommand(Console console) {
@@ -31,19 +30,16 @@ final class VerifyCommand implements Callable<Integer> {
     public Integer call() throws IOException {
         Archive archive = Archive.open(folder.toAbsolutePath().normalize());
         Verification found = Verification.of(archive);
+        found.strayFiles().forEach(file -> console.say("ignored " + file + ", which is not part of the archive"));
+        found.catalog().warnings().forEach(console::say);
         found.faults().forEach(console::say);
         if (!found.faults().isEmpty()) {
             return 1;
         }
-        List<Reach> reaches = Reach.of(archive);
+        List<Timeline> timelines = found.catalog().timelines();
         console.line(
-                "%,d files are whole, %s%s",
-                found.files(),
-                Console.size(found.bytes()),
-                reaches.isEmpty()
-                        ? "; there is no base"
-                        : "; the log reaches "
-                                + Moments.text(reaches.get(reaches.size() - 1).toMillis()));
+                "%,d files are intact, %s; the archive reaches %s",
+                found.files(), Console.size(found.bytes()), timelines.get(timelines.size() - 1).end());
         return 0;
     }
 }

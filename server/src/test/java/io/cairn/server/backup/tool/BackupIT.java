@@ -1,5 +1,8 @@
 package io.cairn.server.backup.tool;
 
+import static io.cairn.server.backup.tool.RestoreChecks.assertRefused;
+import static io.cairn.server.backup.tool.RestoreChecks.awaitArchived;
+import static io.cairn.server.backup.tool.RestoreChecks.info;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
@@ -52,22 +55,6 @@ final class BackupIT {
         return RunningServer.start(all.toArray(String[]::new));
     }
 
-    private static String info(RespClient client, String field) throws IOException {
-        return Await.field(client.text("INFO", "persistence"), field);
-    }
-
-    private static void awaitArchived(RespClient client) throws IOException {
-        Await.await(
-                () -> "archived",
-                () -> !info(client, "backup_last_time").equals("0")
-                        && info(client, "archive_lag_bytes").equals("0"));
-    }
-
-    private static void assertRefused(String reason, Object... args) {
-        ToolRun run = ToolRun.of(args);
-        assertTrue(run.status() != 0 && run.messages().contains(reason), reason + " <- " + run);
-    }
-
     private Map<Path, FileTime> files() throws IOException {
         Map<Path, FileTime> times = new TreeMap<>();
         try (Stream<Path> files = Files.walk(archive)) {
@@ -85,7 +72,7 @@ final class BackupIT {
                 RespClient client = new RespClient(server.port())) {
             client.succeed("SET", "a", "1");
             assertEquals(
-                    new RespClient.Failure("ERR there is no archive: set archive-dir, or name a folder"),
+                    new RespClient.Failure("ERR there is no archive: set archive-dir, or name a directory"),
                     client.call("BACKUP"));
             assertTrue(client.call("BACKUP", "TO", folder.toString()).toString().contains("holds no backups"));
             String first = ToolRun.succeed("take", archive, "-p", server.port()).strip();
@@ -130,10 +117,10 @@ final class BackupIT {
             awaitArchived(client);
             assertRefused("is before the oldest base", "restore", archive, restored, "--until", "2020-01-01 00:00 UTC");
             assertRefused("is in the future", "restore", archive, restored, "--until", "2999-01-01T00:00Z");
-            assertRefused("is no time", "restore", archive, restored, "--until", "yesterday");
+            assertRefused("is ambiguous", "restore", archive, restored, "--until", "yesterday");
             assertRefused("in no archived history", "restore", archive, restored, "--offset", "999999999");
             assertRefused("holds no FLUSHALL", "restore", archive, restored, "--before", "FLUSHALL");
-            assertRefused("there is no base x", "restore", archive, restored, "--base", "x");
+            assertRefused("there is no base backup x", "restore", archive, restored, "--base", "x");
             assertRefused("is in use by a running process", "restore", archive, server.directory());
             Path full = Files.createDirectory(folder.resolve("full"));
             Files.writeString(full.resolve("letter"), "mine");
@@ -153,7 +140,7 @@ final class BackupIT {
                 .getMessage());
         assertTrue(noLog.contains("wal no"), noLog);
         try (RunningServer server = start("--engine", "memory", "--wal", "no")) {
-            assertRefused("with wal no there is no log", "take", folder.resolve("other"), "-p", server.port());
+            assertRefused("runs with wal no", "take", folder.resolve("other"), "-p", server.port());
         }
     }
 
@@ -174,6 +161,10 @@ final class BackupIT {
             awaitArchived(client);
             ToolRun gone = ToolRun.of("restore", archive, folder.resolve("gone"), "--offset", offset);
             assertTrue(gone.messages().contains("2 of the keys and fields"), gone.messages());
+            client.succeed("SET", "cart:7", "pears");
+            ToolRun skipped = ToolRun.of("export", folder.resolve("gone"), "--keys", "cart:*", "--to-server", "-p", server.port());
+            assertTrue(skipped.messages().contains("1 keys were skipped"), skipped.toString());
+            assertEquals("pears", client.text("GET", "cart:7"), "an expired key must not delete the live one");
             ToolRun.succeed("restore", archive, restored, "--offset", offset, "--expired", "kept");
             ToolRun.succeed("restore", archive, folder.resolve("shifted"), "--offset", offset, "--expired", "shifted");
             assertEquals(
@@ -183,7 +174,7 @@ final class BackupIT {
             assertEquals(-1L, client.call("PTTL", "cart:7"));
             Path commands = folder.resolve("commands");
             ToolRun.succeed("export", restored, "--keys", "o*", "--commands", commands);
-            assertRefused("is there already", "export", restored, "--commands", commands);
+            assertRefused("already exists", "export", restored, "--commands", commands);
             assertTrue(Files.readString(commands, java.nio.charset.StandardCharsets.ISO_8859_1)
                     .contains("RESTORE"));
         }
@@ -420,7 +411,7 @@ final class BackupIT {
     void theRestOfALogIsArchivedHoweverLongThatTakes() throws IOException {
         Path flag = Files.createFile(folder.resolve("works"));
         String command =
-                "case %f in log/*) test -e " + flag + " || exit 1; sleep 3;; esac; install -D %p " + archive + "/%f";
+                "case %f in log/*) test -e " + flag + " || exit 1; sleep 1.5;; esac; install -D %p " + archive + "/%f";
         try (RunningServer one = start();
                 RunningServer other = start();
                 RunningServer replica = start(
@@ -481,7 +472,9 @@ final class BackupIT {
                             .start()
                             .waitFor());
             client.succeed("SET", "b", "2");
-            other.send(RawClient.request("BACKUP"));
+            Path elsewhere = Files.createDirectory(folder.resolve("elsewhere"));
+            Files.createSymbolicLink(elsewhere.resolve("CAIRN-BACKUP"), mark);
+            other.send(RawClient.request("BACKUP", "TO", elsewhere.toString()));
             Await.await("both hang", () -> isAtArchive("archiver") && isAtArchive("base"));
             server.end();
             Files.newOutputStream(mark).close(); // they see an empty file
@@ -501,7 +494,7 @@ final class BackupIT {
         return Thread.getAllStackTraces().entrySet().stream()
                 .filter(entry -> entry.getKey().getName().equals(thread))
                 .flatMap(entry -> Arrays.stream(entry.getValue()))
-                .anyMatch(frame -> frame.getClassName().endsWith(".FolderDestination"));
+                .anyMatch(frame -> frame.getClassName().endsWith(".Archive"));
     }
 
     /** What is damaged in the log is lost to the archive, and nothing else: a new base leads on. */
@@ -616,7 +609,7 @@ final class BackupIT {
         }
         ToolRun run = ToolRun.of("restore", archive, restored);
         assertEquals(0, run.status(), run.messages());
-        assertTrue(run.messages().contains("1 commands of the log cannot be run here"), run.messages());
+        assertTrue(run.messages().contains("1 commands of the WAL failed"), run.messages());
         assertTrue(run.messages().contains("LPUSH"), run.messages());
         assertKeys(restored, "text", "1", "behind", "2");
     }

@@ -34,22 +34,13 @@ final class DamagedBackupIT {
         try (RunningServer server = RunningServer.start(
                         "--archive-dir", archive.toString(), "--archive-timeout", "1", "--backup-interval", "0");
                 RespClient client = new RespClient(server.port())) {
-            awaitField(client, "backup_last_status", "ok");
-            Await.await("a base", () -> !info(client, "backup_last_time").equals("0"));
+            
+            RestoreChecks.awaitArchived(client);
             for (int i = 0; i < 3; i++) {
                 client.succeed("SET", "key" + i, "value " + i);
-                long end = Long.parseLong(Await.field(client.text("INFO", "replication"), "master_repl_offset"));
-                awaitField(client, "archive_position", Long.toString(end));
+                client.succeed("BACKUP", "FLUSH");
             }
         }
-    }
-
-    private static String info(RespClient client, String field) throws IOException {
-        return Await.field(client.text("INFO", "persistence"), field);
-    }
-
-    private static void awaitField(RespClient client, String field, String value) throws IOException {
-        Await.await(field + " " + value, () -> info(client, field).equals(value));
     }
 
     private List<Path> files() throws IOException {
@@ -74,7 +65,7 @@ final class DamagedBackupIT {
 
     @Test
     void anyFileThatIsFlippedCutMissingOrExchanged() throws IOException {
-        assertTrue(ToolRun.succeed("verify", archive).contains("files are whole"));
+        assertTrue(ToolRun.succeed("verify", archive).contains("files are intact"));
         List<Path> all = files();
         List<String> kinds = new ArrayList<>();
         for (Path file : all) {
@@ -104,7 +95,7 @@ final class DamagedBackupIT {
         assertEquals(
                 List.of("CAIRN-BACKUP", "bases", "log", "rows"),
                 kinds.stream().distinct().toList());
-        assertTrue(ToolRun.succeed("verify", archive).contains("files are whole"));
+        assertTrue(ToolRun.succeed("verify", archive).contains("files are intact"));
         ToolRun.succeed("restore", archive, folder.resolve("restored"));
     }
 
@@ -114,14 +105,14 @@ final class DamagedBackupIT {
         try (RunningServer server = RunningServer.start(
                         "--archive-dir", folder.resolve("another").toString());
                 RespClient client = new RespClient(server.port())) {
-            Await.await("a base", () -> !info(client, "backup_last_time").equals("0"));
+            RestoreChecks.awaitArchived(client);
             for (int i = 0; i < 3; i++) {
                 names.add(client.text("BACKUP"));
             }
         }
         ToolRun.succeed("verify", folder.resolve("another"));
         Files.delete(folder.resolve("another/bases").resolve(names.get(1)));
-        assertTrue(ToolRun.of("verify", folder.resolve("another")).messages().contains(names.get(1) + " is missing"));
+        assertTrue(ToolRun.of("verify", folder.resolve("another")).messages().contains(names.get(1).replaceFirst("Z-.*", "Z* is missing")));
     }
 
     private boolean isLastPart(Path file) throws IOException {

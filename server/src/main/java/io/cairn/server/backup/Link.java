@@ -1,0 +1,21 @@
+package io.cairn.server.backup;
+
+/**
+ * A point in the checksum chain of an archived WAL. Two equal links stand for the same bytes up to their offset.
+ *
+ * <p><i>Immutable.</i>
+ *
+ * @param offset the WAL offset at which a part ends
+ * @param checksum the checksum of that part; {@link #UNCHAINED} at the start of a history and for parts of format version 1
+ */
+record Link(long offset, String checksum) {
+    static final String UNCHAINED = "none";
+
+    static Link unchained(long offset) {
+        return new Link(offset, UNCHAINED);
+    }
+
+    boolean isChained() {
+        return !checksum.equals(UNCHAINED);
+    }
+}

@@ -1,0 +1,33 @@
+package io.cairn.server.backup.tool;
+
+import io.cairn.server.tool.Connection;
+import io.cairn.server.tool.Console;
+import io.cairn.server.tool.ServerAddress;
+import java.io.IOException;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+
+/** {@code flush}. */
+@Command(
+        name = "flush",
+        description = "Archives a running server's pending WAL now, and waits until that is done. Run this before a restore.",
+        sortOptions = false)
+final class FlushCommand implements Callable<Integer> {
+    private final Console console;
+
+    @Mixin
+    private ServerAddress server = new ServerAddress();
+
+    FlushCommand(Console console) {
+        this.console = console;
+    }
+
+    @Override
+    public Integer call() throws IOException {
+        try (Connection connection = server.connect()) {
+            console.line("the WAL is archived up to offset %s", connection.call("BACKUP", "FLUSH"));
+            return 0;
+        }
+    }
+}

@@ -1,0 +1,72 @@
+package io.cairn.server.backup;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.cairn.engine.Engine;
+import io.cairn.engine.SnapshotSource;
+import io.cairn.server.EngineSettings;
+import io.cairn.server.FileCommands;
+import io.cairn.server.config.ConfigFile;
+import io.cairn.server.config.Configuration;
+import io.cairn.snapshot.peer.Await;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The archiver and {@code archive-command}, without a server. */
+final class ArchiverIT {
+    @TempDir
+    private Path data;
+
+    @Test
+    void reportsATransferThatHangsBeforeItTimesOut() throws IOException {
+        Configuration configuration = new Configuration();
+        ConfigFile.load(configuration, "--dir", data.toString(), "--engine", "memory");
+        try (Engine engine =
+                Engine.open(new EngineSettings(configuration).options(), FileCommands.ofLog(), SnapshotSource.NONE)) {
+            Path scratch = Files.createDirectory(data.resolve("archive"));
+            AtomicLong stallMillis = new AtomicLong(3_600_000);
+            Destination destination =
+                    new CommandDestination("touch began; until test -e go; do sleep 0.05; done", data, scratch, () -> 0);
+            Archiver archiver = new Archiver(
+                    engine, destination, scratch, () -> new Archiver.Settings(0, Long.MAX_VALUE, stallMillis.get()));
+            archiver.start();
+            try {
+                Await.await("the command runs", () -> Files.exists(data.resolve("began")));
+                assertEquals(null, archiver.failure());
+                stallMillis.set(1);
+                Await.await("a stall", () -> archiver.failure() != null);
+                IOException refused = assertThrows(IOException.class, () -> archiver.flush(true));
+                assertTrue(refused.getMessage().contains("has not responded"), refused.getMessage());
+                Files.createFile(data.resolve("go"));
+                Await.await("it recovers", () -> archiver.progress() != null && archiver.failure() == null);
+            } finally {
+                archiver.end();
+                archiver.awaitEnd(60_000);
+            }
+        }
+    }
+
+    @Test
+    void expandsPlaceholdersInOnePass() {
+        assertEquals(
+                "cp a$1%f n %f %p %n %Y %", CommandDestination.expand("cp %p %f %%f %%p %%%f %Y %", "a$1%f", "n"));
+    }
+
+    @Test
+    void keepsTheServersPasswordsFromTheCommand() {
+        ProcessBuilder builder = new ProcessBuilder();
+        builder.environment().put("CAIRN_SECRETS", "secret");
+        builder.environment().put("REDISCLI_AUTH", "secret");
+        builder.environment().put("AWS_PROFILE", "backup");
+        CommandDestination.withoutSecrets(builder);
+        assertFalse(builder.environment().containsValue("secret"));
+        assertEquals("backup", builder.environment().get("AWS_PROFILE"));
+    }
+}

@@ -1,0 +1,82 @@
+package io.cairn.server.backup;
+
+import io.cairn.wal.FsDirectory;
+import io.cairn.wal.LogIdentity;
+import io.cairn.wal.Wal;
+import io.cairn.wal.WalOptions;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+
+/** Writes an archive without a server, with any timestamps. */
+final class SampleArchive {
+    /** The length of each record. */
+    static final int RECORD_BYTES = 14;
+
+    final Archive archive;
+    private final Path scratch;
+
+    SampleArchive(Path directory) throws IOException {
+        this.scratch = directory;
+        this.archive = Archive.make(directory.resolve("archive"));
+    }
+
+    static String history(long sequence) {
+        return Moments.fileName(sequence) + "-00000000";
+    }
+
+    Path write(String name, String text) throws IOException {
+        Path file = archive.root().resolve(name);
+        Files.createDirectories(file.resolveSibling(""));
+        return Files.writeString(file, text);
+    }
+
+    /** Adds a part with one PING for each timestamp. */
+    LogPart part(String history, Link start, long... millis) throws IOException {
+        Path directory = Files.createTempDirectory(scratch, "wal");
+        try (Wal wal = Wal.open(FsDirectory.open(directory), WalOptions.defaults(), () -> 1, start.offset(), () -> "id")) {
+            for (long each : millis) {
+                wal.append(ByteBuffer.wrap("*1\r\n$4\r\nPING\r\n".getBytes(StandardCharsets.US_ASCII)), 0, each);
+            }
+            LogPart part = LogPart.write(scratch.resolve("part"), wal, history, start, wal.end());
+            Path file = archive.root().resolve(part.name());
+            Files.createDirectories(file.resolveSibling(""));
+            return part.at(Files.move(part.file(), file), part.checksum());
+        }
+    }
+
+    /** Adds a base backup at the end of a part. */
+    Manifest base(LogPart part, long takenMillis, Manifest.RowFile... rows) throws IOException {
+        return base(new Manifest.Lineage(part.history(), part.end(), "", takenMillis), part.to(), part.lastMillis(), takenMillis, rows);
+    }
+
+    /** Adds a base backup at the start of a history. */
+    Manifest first(String history, long offset, long recordMillis, long takenMillis) throws IOException {
+        return base(new Manifest.Lineage(history, Link.unchained(offset), "", takenMillis), offset, recordMillis, takenMillis);
+    }
+
+    Manifest standalone(long takenMillis, Manifest.RowFile... rows) throws IOException {
+        return base(new Manifest.Lineage("", null, "", takenMillis), 0, 0, takenMillis, rows);
+    }
+
+    Manifest base(Manifest.Lineage lineage, long offset, long recordMillis, long takenMillis, Manifest.RowFile... rows)
+            throws IOException {
+        Manifest base = new Manifest(
+                Manifest.VERSION, takenMillis, recordMillis, lineage, LogIdentity.of("id"), offset, 0, 16, false, "1", 0, List.of(rows));
+        write(Archive.manifestName(base), base.text());
+        return base;
+    }
+
+    /** Describes a data file with the given contents. */
+    static Manifest.RowFile rows(String contents) {
+        return new Manifest.RowFile(contents + ".sst", Sums.of(contents), contents.length());
+    }
+
+    /** Adds a data file. */
+    Path store(String contents) throws IOException {
+        return write(Archive.rowsName(Sums.of(contents)), contents);
+    }
+}

@@ -1,0 +1,83 @@
+package io.cairn.server.backup.tool;
+
+import static io.cairn.server.backup.tool.RestoreChecks.awaitArchived;
+import static io.cairn.server.backup.tool.RestoreChecks.restoredKeys;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+
+import io.cairn.server.support.RunningServer;
+import io.cairn.snapshot.peer.RespClient;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.zip.ZipEntry;
+import java.util.zip.ZipInputStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Archives of format version 1, written by commit {@code ec3e8b22}, each with the data directory of its server. That server ran: a base backup,
+ * {@code SET a 1}, {@code HSET hash field value}, {@code SET b 2}, a restart, {@code SET c 3}, a base backup, {@code DEL a}, {@code SET d 4}, and
+ * {@code SET pending 5}, which was not archived.
+ */
+final class FormerArchiveIT {
+    @TempDir
+    private Path directory;
+
+    @Test
+    void archiveDir() throws IOException {
+        unpack("version1-archive-dir.zip");
+        Path progress = directory.resolve("data/archive/progress");
+        String archive = directory.resolve("archive").toString();
+        Files.writeString(progress, Files.readString(progress).replaceFirst("\nplace .*", "\nplace " + archive));
+        verifiesRestoresAndContinues("--archive-dir", archive);
+    }
+
+    @Test
+    void archiveCommand() throws IOException {
+        unpack("version1-archive-command.zip");
+        verifiesRestoresAndContinues("--archive-command", "install -D %p ../archive/%f");
+    }
+
+    private void verifiesRestoresAndContinues(String directive, String value) throws IOException {
+        Path archive = directory.resolve("archive");
+        assertVerifiesAsOneTimeline(archive);
+        assertEquals("b c d hash", restoredKeys(archive));
+        assertEquals("a b hash", restoredKeys(archive, "--before", "SET c"));
+        try (RunningServer server = RunningServer.start(
+                        "--dir", directory.resolve("data").toString(), directive, value, "--backup-interval", "0");
+                RespClient client = new RespClient(server.port())) {
+            client.succeed("SET", "upgraded", "6");
+            awaitArchived(client);
+            assertVerifiesAsOneTimeline(archive);
+            assertEquals("b c d hash pending upgraded", restoredKeys(archive));
+            client.succeed("BACKUP");
+            client.succeed("DEL", "b");
+            awaitArchived(client);
+        }
+        assertVerifiesAsOneTimeline(archive);
+        ToolRun.succeed("prune", archive, "--keep", 1);
+        assertVerifiesAsOneTimeline(archive);
+        assertEquals("c d hash pending upgraded", restoredKeys(archive));
+    }
+
+    private static void assertVerifiesAsOneTimeline(Path archive) {
+        ToolRun verified = ToolRun.of("verify", archive);
+        assertEquals(new ToolRun(0, verified.out(), ""), verified);
+        String list = ToolRun.succeed("list", archive);
+        assertFalse(list.contains("timeline"), list);
+    }
+
+    private void unpack(String resource) throws IOException {
+        try (ZipInputStream zip = new ZipInputStream(FormerArchiveIT.class.getResourceAsStream(resource))) {
+            for (ZipEntry entry = zip.getNextEntry(); entry != null; entry = zip.getNextEntry()) {
+                Path file = directory.resolve(entry.getName());
+                if (entry.isDirectory()) {
+                    Files.createDirectories(file);
+                } else {
+                    Files.copy(zip, file);
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,55 @@
+package io.cairn.server.backup.tool;
+
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.cairn.server.support.RunningServer;
+import io.cairn.snapshot.peer.Await;
+import io.cairn.snapshot.peer.RespClient;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+
+/** Steps that the backup tests share. */
+final class RestoreChecks {
+    private RestoreChecks() {}
+
+    static String info(RespClient client, String field) throws IOException {
+        return Await.field(client.text("INFO", "persistence"), field);
+    }
+
+    /** Waits until all writes are archived and no base backup is missing or in progress. */
+    static void awaitArchived(RespClient client) throws IOException {
+        Await.await(
+                "everything is archived",
+                () -> info(client, "backup_in_progress").equals("0")
+                        && !info(client, "backup_last_time").equals("0")
+                        && client.call("BACKUP", "FLUSH") instanceof Long
+                        && info(client, "backup_in_progress").equals("0"));
+    }
+
+    static void assertRefused(String reason, Object... args) {
+        ToolRun run = ToolRun.of(args);
+        assertTrue(run.status() != 0 && run.messages().contains(reason), reason + " <- " + run);
+    }
+
+    /** Restores an archive into a new directory beside it; returns the sorted keys, separated by spaces. */
+    static String restoredKeys(Path archive, Object... target) throws IOException {
+        Path data = Files.createTempDirectory(archive.getParent(), "restored");
+        List<Object> args = new ArrayList<>(List.of("restore", archive, data));
+        args.addAll(List.of(target));
+        ToolRun.succeed(args.toArray());
+        try (RunningServer server = RunningServer.start("--dir", data.toString());
+                RespClient client = new RespClient(server.port())) {
+            List<?> keys = (List<?>) client.succeed("KEYS", "*");
+            return String.join(
+                    " ",
+                    keys.stream()
+                            .map(key -> key instanceof byte[] bytes ? new String(bytes, StandardCharsets.UTF_8) : key.toString())
+                            .sorted()
+                            .toList());
+        }
+    }
+}
