@@ -23,5 +23,8 @@ public final class Capabilities {
     /** The maximum number of ids that are sent or accepted. */
     public static final int MAX_IDS = 100;
 
-    private Capabilities() {}
+    /** The replica exists only to archive its primary, so FAILOVER, WAIT and min-replicas-to-write ignore it. */
+public static final String BACKUP_FOLLOWER = "backup-follower";
+
+private Capabilities() {}
 }

@@ -18,6 +18,7 @@ import org.jspecify.annotations.Nullable;
  *     disconnected
  * @param databases number of databases
  * @param clusterNodeId this node's cluster node id, or null
+ * @param backupFollower backup-follower: see {@link Capabilities#BACKUP_FOLLOWER}
  */
 public record ReplicationSettings(
         int listeningPort,
@@ -29,9 +30,9 @@ public record ReplicationSettings(
         boolean diskless,
         long replicaLogBytesMax,
         int databases,
-        @Nullable String clusterNodeId) {
+        @Nullable String clusterNodeId, boolean backupFollower) {
     /** The defaults for a node that listens on the given port. */
     public static ReplicationSettings defaults(int listeningPort) {
-        return new ReplicationSettings(listeningPort, null, null, null, 60_000, 10_000, true, 16L << 30, 16, null);
+        return new ReplicationSettings(listeningPort, null, null, null, 60_000, 10_000, true, 16L << 30, 16, null, false);
     }
 }

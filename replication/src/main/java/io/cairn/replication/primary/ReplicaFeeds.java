@@ -359,15 +359,19 @@ public final class ReplicaFeeds {
     public AckWaiters.Reached reached(AckWaiters.Wanted wanted) {
         int replicas = 0;
         for (ReplicaFeed feed : feeds) {
-            if (feed.state() == ReplicaFeed.State.ONLINE
-                    && (wanted.synced() ? feed.hasSynced(wanted.offset()) : feed.hasAcknowledged(wanted.offset()))) {
+            if (counts(feed) && (wanted.synced() ? feed.hasSynced(wanted.offset()) : feed.hasAcknowledged(wanted.offset()))) {
                 replicas++;
             }
         }
         return new AckWaiters.Reached(engine.keyspace().safe() >= wanted.offset(), replicas);
     }
 
-    boolean hasLogFailed() {
+    /** A copy on a backup follower does not survive a failover, so it does not make a write safe. */
+private static boolean counts(ReplicaFeed feed) {
+return feed.state() == ReplicaFeed.State.ONLINE && !feed.hello().backupFollower();
+}
+
+boolean hasLogFailed() {
         Wal wal = engine.wal();
         return wal != null && wal.failure() != null;
     }
@@ -377,7 +381,7 @@ public final class ReplicaFeeds {
         long now = wallMillis.getAsLong();
         int count = 0;
         for (ReplicaFeed feed : feeds) {
-            if (feed.state() == ReplicaFeed.State.ONLINE && now - feed.heardMillis() <= lagMillis) {
+            if (counts(feed) && now - feed.heardMillis() <= lagMillis) {
                 count++;
             }
         }

@@ -23,6 +23,7 @@ import org.jspecify.annotations.Nullable;
  * @param formerIds whether it wants to receive former ids (capa {@link Capabilities#FORMER_IDS})
  * @param ids further replication ids under which its position is valid, besides the one in PSYNC (capa
  *     {@link Capabilities#ID})
+ * @param backupFollower whether it announced capa {@link Capabilities#BACKUP_FOLLOWER}
  */
 public record ReplicaHello(
         int listeningPort,
@@ -33,7 +34,7 @@ public record ReplicaHello(
         Contents contents,
         RdbDialect dialect,
         boolean formerIds,
-        List<String> ids) {
+        List<String> ids, boolean backupFollower) {
     /** What a snapshot contains (rdb-filter-only). */
     public enum Contents {
         ALL,
@@ -43,21 +44,26 @@ public record ReplicaHello(
 
     /** The defaults for a replica that announced nothing. */
     public static final ReplicaHello NONE =
-            new ReplicaHello(0, null, false, false, false, Contents.ALL, RdbDialect.COMMON, false, List.of());
+            new ReplicaHello(0, null, false, false, false, Contents.ALL, RdbDialect.COMMON, false, List.of(), false);
 
     /** Makes a defensive copy of the ids. */
     public ReplicaHello {
         ids = List.copyOf(ids);
     }
 
-    /** Returns a copy with the given port. */
+    /** Whether FAILOVER can make it the primary, which takes a port to connect to. */
+public boolean canTakeOver() {
+return listeningPort > 0 && !rdbOnly && !backupFollower;
+}
+
+/** Returns a copy with the given port. */
     public ReplicaHello withPort(int port) {
-        return new ReplicaHello(port, ip, eof, psync2, rdbOnly, contents, dialect, formerIds, ids);
+        return new ReplicaHello(port, ip, eof, psync2, rdbOnly, contents, dialect, formerIds, ids, backupFollower);
     }
 
     /** Returns a copy with the given address. */
     public ReplicaHello withIp(@Nullable String address) {
-        return new ReplicaHello(listeningPort, address, eof, psync2, rdbOnly, contents, dialect, formerIds, ids);
+        return new ReplicaHello(listeningPort, address, eof, psync2, rdbOnly, contents, dialect, formerIds, ids, backupFollower);
     }
 
     /** Returns a copy with an additional capability. Unknown capabilities are ignored. */
@@ -78,13 +84,13 @@ public record ReplicaHello(
                         ? RdbDialect.NEWEST
                         : atLeast(known.equals("rdb-channel-repl") ? RdbDialect.REDIS_8 : RdbDialect.COMMON),
                 formerIds || known.equals(Capabilities.FORMER_IDS),
-                all);
-    }
+                all, backupFollower || known.equals(Capabilities.BACKUP_FOLLOWER));
+}
 
     /** Returns a copy for the version that a Valkey replica announced, such as 9.1.0. An invalid version is ignored. */
     public ReplicaHello withVersion(String version) {
         RdbDialect known = version.matches("(9|[1-9][0-9]+)\\..*") ? RdbDialect.VALKEY_9 : RdbDialect.COMMON;
-        return new ReplicaHello(listeningPort, ip, eof, psync2, rdbOnly, contents, atLeast(known), formerIds, ids);
+        return new ReplicaHello(listeningPort, ip, eof, psync2, rdbOnly, contents, atLeast(known), formerIds, ids, backupFollower);
     }
 
     private RdbDialect atLeast(RdbDialect other) {
@@ -93,7 +99,7 @@ public record ReplicaHello(
 
     /** Returns a copy with the given rdb-only flag. */
     public ReplicaHello withRdbOnly(boolean only) {
-        return new ReplicaHello(listeningPort, ip, eof, psync2, only, contents, dialect, formerIds, ids);
+        return new ReplicaHello(listeningPort, ip, eof, psync2, only, contents, dialect, formerIds, ids, backupFollower);
     }
 
     /**
@@ -103,11 +109,11 @@ public record ReplicaHello(
     public ReplicaHello orFile(RdbDialect ofFiles) {
         return !rdbOnly || dialect != RdbDialect.COMMON
                 ? this
-                : new ReplicaHello(listeningPort, ip, eof, psync2, true, contents, ofFiles, formerIds, ids);
+                : new ReplicaHello(listeningPort, ip, eof, psync2, true, contents, ofFiles, formerIds, ids, backupFollower);
     }
 
     /** Returns a copy with the given snapshot contents. */
     public ReplicaHello withContents(Contents only) {
-        return new ReplicaHello(listeningPort, ip, eof, psync2, rdbOnly, only, dialect, formerIds, ids);
+        return new ReplicaHello(listeningPort, ip, eof, psync2, rdbOnly, only, dialect, formerIds, ids, backupFollower);
     }
 }

@@ -23,12 +23,18 @@ final class Acknowledgements {
     private final Engine engine;
     private long lastSentMillis;
     private long lastSentSynced;
+private boolean hidesOffset;
 
     Acknowledgements(Engine engine) {
         this.engine = engine;
     }
 
-    /** Whether the periodic message to the primary is due. */
+    /** See {@link Handshake#hidesOffset}. */
+void hideOffset(boolean on) {
+hidesOffset = on;
+}
+
+/** Whether the periodic message to the primary is due. */
     boolean isDue(long nowMillis) {
         return nowMillis - lastSentMillis >= PERIOD_MILLIS;
     }
@@ -48,8 +54,8 @@ final class Acknowledgements {
     ByteBuffer of(long applied, long nowMillis) {
         lastSentMillis = nowMillis;
         lastSentSynced = synced(applied);
-        String ack = Long.toString(applied);
-        return lastSentSynced < 0
+        String ack = Long.toString(hidesOffset ? 0 : applied);
+return lastSentSynced < 0 || hidesOffset
                 ? Handshake.command("REPLCONF", "ACK", ack)
                 : Handshake.command("REPLCONF", "ACK", ack, "FACK", Long.toString(lastSentSynced));
     }

@@ -133,6 +133,14 @@ final class Handshake {
         return List.of();
     }
 
+    /**
+     * Whether this node must acknowledge offset 0. Redis and Valkey ignore {@link Capabilities#BACKUP_FOLLOWER}, so a backup follower can avoid their
+     * FAILOVER and WAIT only by appearing to lag.
+     */
+    boolean hidesOffset() {
+        return settings.backupFollower() && reportedIds == null;
+    }
+
     boolean isDone() {
         return introduced && awaited.isEmpty();
     }
@@ -160,7 +168,10 @@ final class Handshake {
             replconf(messages, "set-cluster-node-id", nodeId);
         }
         replconf(messages, "capa", Capabilities.FIELD_EXPIRY, "capa", Capabilities.FORMER_IDS);
-        if (ids.size() > 1) {
+        if (settings.backupFollower()) {
+replconf(messages, "capa", Capabilities.BACKUP_FOLLOWER);
+}
+if (ids.size() > 1) {
             replconf(
                     messages,
                     ids.stream()

@@ -89,7 +89,7 @@ final class SimulatedNode {
         }
         batch = new CommandBatch(engine.handle(), true);
         ReplicationSettings settings = new ReplicationSettings(
-                port, null, null, null, 5_000, 1_000, world.random().nextBoolean(), LOG_BYTES_MAX, 4, null);
+                port, null, null, null, 5_000, 1_000, world.random().nextBoolean(), LOG_BYTES_MAX, 4, null, false);
         ReplicaFeeds feeds = new ReplicaFeeds(engine, () -> settings, world::snapshot, world::millis);
         replication = new Replication(
                 engine,

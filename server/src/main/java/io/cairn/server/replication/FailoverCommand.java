@@ -56,7 +56,7 @@ final class FailoverCommand {
             throw new CommandException("ERR FAILOVER is not valid when server is a replica.");
         }
         List<ReplicaFeed> replicas = replication.feeds().all().stream()
-                .filter(feed -> !feed.hello().rdbOnly())
+                .filter(feed -> feed.hello().canTakeOver())
                 .toList();
         if (replicas.isEmpty()) {
             throw new CommandException("ERR FAILOVER requires connected replicas.");

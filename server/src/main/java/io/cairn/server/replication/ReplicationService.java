@@ -1,5 +1,6 @@
 package io.cairn.server.replication;
 
+import io.cairn.server.config.BackupDirectives;
 import io.cairn.engine.Engine;
 import io.cairn.engine.keyspace.CommandBatch;
 import io.cairn.engine.replay.CommandExecutor;
@@ -161,7 +162,7 @@ public final class ReplicationService implements AutoCloseable {
                 configuration.isYes(Directives.REPL_DISKLESS),
                 configuration.number(Directives.REPL_LOG_MAX),
                 (int) configuration.number(Directives.DATABASES),
-                nodeId.get());
+                nodeId.get(), configuration.isYes(BackupDirectives.BACKUP_FOLLOWER));
     }
 
     /** Says what this node is called in its cluster. */
