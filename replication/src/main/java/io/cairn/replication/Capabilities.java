@@ -24,7 +24,7 @@ public final class Capabilities {
     public static final int MAX_IDS = 100;
 
     /** The replica exists only to archive its primary, so FAILOVER, WAIT and min-replicas-to-write ignore it. */
-public static final String BACKUP_FOLLOWER = "backup-follower";
+    public static final String BACKUP_FOLLOWER = "backup-follower";
 
-private Capabilities() {}
+    private Capabilities() {}
 }

@@ -140,7 +140,10 @@ public final class Failover {
     private @Nullable ReplicaFeed ready() {
         for (ReplicaFeed feed : replication.feeds().all()) {
             boolean isTarget = request.host() == null || feed.isAt(request.host(), request.port());
-            if (isTarget && feed.hello().canTakeOver() && feed.state() == ReplicaFeed.State.ONLINE && feed.acknowledged() >= engine.offset()) {
+            if (isTarget
+                    && feed.hello().canTakeOver()
+                    && feed.state() == ReplicaFeed.State.ONLINE
+                    && feed.acknowledged() >= engine.offset()) {
                 return feed;
             }
         }

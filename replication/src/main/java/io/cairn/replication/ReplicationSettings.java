@@ -30,9 +30,11 @@ public record ReplicationSettings(
         boolean diskless,
         long replicaLogBytesMax,
         int databases,
-        @Nullable String clusterNodeId, boolean backupFollower) {
+        @Nullable String clusterNodeId,
+        boolean backupFollower) {
     /** The defaults for a node that listens on the given port. */
     public static ReplicationSettings defaults(int listeningPort) {
-        return new ReplicationSettings(listeningPort, null, null, null, 60_000, 10_000, true, 16L << 30, 16, null, false);
+        return new ReplicationSettings(
+                listeningPort, null, null, null, 60_000, 10_000, true, 16L << 30, 16, null, false);
     }
 }

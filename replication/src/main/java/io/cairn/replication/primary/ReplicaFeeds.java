@@ -359,7 +359,8 @@ public final class ReplicaFeeds {
     public AckWaiters.Reached reached(AckWaiters.Wanted wanted) {
         int replicas = 0;
         for (ReplicaFeed feed : feeds) {
-            if (counts(feed) && (wanted.synced() ? feed.hasSynced(wanted.offset()) : feed.hasAcknowledged(wanted.offset()))) {
+            if (counts(feed)
+                    && (wanted.synced() ? feed.hasSynced(wanted.offset()) : feed.hasAcknowledged(wanted.offset()))) {
                 replicas++;
             }
         }
@@ -367,11 +368,11 @@ public final class ReplicaFeeds {
     }
 
     /** A copy on a backup follower does not survive a failover, so it does not make a write safe. */
-private static boolean counts(ReplicaFeed feed) {
-return feed.state() == ReplicaFeed.State.ONLINE && !feed.hello().backupFollower();
-}
+    private static boolean counts(ReplicaFeed feed) {
+        return feed.state() == ReplicaFeed.State.ONLINE && !feed.hello().backupFollower();
+    }
 
-boolean hasLogFailed() {
+    boolean hasLogFailed() {
         Wal wal = engine.wal();
         return wal != null && wal.failure() != null;
     }

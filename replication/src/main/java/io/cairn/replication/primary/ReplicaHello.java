@@ -34,7 +34,8 @@ public record ReplicaHello(
         Contents contents,
         RdbDialect dialect,
         boolean formerIds,
-        List<String> ids, boolean backupFollower) {
+        List<String> ids,
+        boolean backupFollower) {
     /** What a snapshot contains (rdb-filter-only). */
     public enum Contents {
         ALL,
@@ -52,18 +53,19 @@ public record ReplicaHello(
     }
 
     /** Whether FAILOVER can make it the primary, which takes a port to connect to. */
-public boolean canTakeOver() {
-return listeningPort > 0 && !rdbOnly && !backupFollower;
-}
+    public boolean canTakeOver() {
+        return listeningPort > 0 && !rdbOnly && !backupFollower;
+    }
 
-/** Returns a copy with the given port. */
+    /** Returns a copy with the given port. */
     public ReplicaHello withPort(int port) {
         return new ReplicaHello(port, ip, eof, psync2, rdbOnly, contents, dialect, formerIds, ids, backupFollower);
     }
 
     /** Returns a copy with the given address. */
     public ReplicaHello withIp(@Nullable String address) {
-        return new ReplicaHello(listeningPort, address, eof, psync2, rdbOnly, contents, dialect, formerIds, ids, backupFollower);
+        return new ReplicaHello(
+                listeningPort, address, eof, psync2, rdbOnly, contents, dialect, formerIds, ids, backupFollower);
     }
 
     /** Returns a copy with an additional capability. Unknown capabilities are ignored. */
@@ -84,13 +86,15 @@ return listeningPort > 0 && !rdbOnly && !backupFollower;
                         ? RdbDialect.NEWEST
                         : atLeast(known.equals("rdb-channel-repl") ? RdbDialect.REDIS_8 : RdbDialect.COMMON),
                 formerIds || known.equals(Capabilities.FORMER_IDS),
-                all, backupFollower || known.equals(Capabilities.BACKUP_FOLLOWER));
-}
+                all,
+                backupFollower || known.equals(Capabilities.BACKUP_FOLLOWER));
+    }
 
     /** Returns a copy for the version that a Valkey replica announced, such as 9.1.0. An invalid version is ignored. */
     public ReplicaHello withVersion(String version) {
         RdbDialect known = version.matches("(9|[1-9][0-9]+)\\..*") ? RdbDialect.VALKEY_9 : RdbDialect.COMMON;
-        return new ReplicaHello(listeningPort, ip, eof, psync2, rdbOnly, contents, atLeast(known), formerIds, ids, backupFollower);
+        return new ReplicaHello(
+                listeningPort, ip, eof, psync2, rdbOnly, contents, atLeast(known), formerIds, ids, backupFollower);
     }
 
     private RdbDialect atLeast(RdbDialect other) {
@@ -99,7 +103,8 @@ return listeningPort > 0 && !rdbOnly && !backupFollower;
 
     /** Returns a copy with the given rdb-only flag. */
     public ReplicaHello withRdbOnly(boolean only) {
-        return new ReplicaHello(listeningPort, ip, eof, psync2, only, contents, dialect, formerIds, ids, backupFollower);
+        return new ReplicaHello(
+                listeningPort, ip, eof, psync2, only, contents, dialect, formerIds, ids, backupFollower);
     }
 
     /**
@@ -109,7 +114,8 @@ return listeningPort > 0 && !rdbOnly && !backupFollower;
     public ReplicaHello orFile(RdbDialect ofFiles) {
         return !rdbOnly || dialect != RdbDialect.COMMON
                 ? this
-                : new ReplicaHello(listeningPort, ip, eof, psync2, true, contents, ofFiles, formerIds, ids, backupFollower);
+                : new ReplicaHello(
+                        listeningPort, ip, eof, psync2, true, contents, ofFiles, formerIds, ids, backupFollower);
     }
 
     /** Returns a copy with the given snapshot contents. */

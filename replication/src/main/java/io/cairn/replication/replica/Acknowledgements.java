@@ -23,18 +23,18 @@ final class Acknowledgements {
     private final Engine engine;
     private long lastSentMillis;
     private long lastSentSynced;
-private boolean hidesOffset;
+    private boolean hidesOffset;
 
     Acknowledgements(Engine engine) {
         this.engine = engine;
     }
 
     /** See {@link Handshake#hidesOffset}. */
-void hideOffset(boolean on) {
-hidesOffset = on;
-}
+    void hideOffset(boolean on) {
+        hidesOffset = on;
+    }
 
-/** Whether the periodic message to the primary is due. */
+    /** Whether the periodic message to the primary is due. */
     boolean isDue(long nowMillis) {
         return nowMillis - lastSentMillis >= PERIOD_MILLIS;
     }
@@ -55,7 +55,7 @@ hidesOffset = on;
         lastSentMillis = nowMillis;
         lastSentSynced = synced(applied);
         String ack = Long.toString(hidesOffset ? 0 : applied);
-return lastSentSynced < 0 || hidesOffset
+        return lastSentSynced < 0 || hidesOffset
                 ? Handshake.command("REPLCONF", "ACK", ack)
                 : Handshake.command("REPLCONF", "ACK", ack, "FACK", Long.toString(lastSentSynced));
     }

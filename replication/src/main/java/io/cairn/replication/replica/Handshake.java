@@ -169,9 +169,9 @@ final class Handshake {
         }
         replconf(messages, "capa", Capabilities.FIELD_EXPIRY, "capa", Capabilities.FORMER_IDS);
         if (settings.backupFollower()) {
-replconf(messages, "capa", Capabilities.BACKUP_FOLLOWER);
-}
-if (ids.size() > 1) {
+            replconf(messages, "capa", Capabilities.BACKUP_FOLLOWER);
+        }
+        if (ids.size() > 1) {
             replconf(
                     messages,
                     ids.stream()

@@ -460,7 +460,7 @@ public final class ReplicaLink {
             if (currentHandshake.isDone()) {
                 handshake = null;
                 primaryIds = currentHandshake.primaryIds();
-acknowledgements.hideOffset(currentHandshake.hidesOffset());
+                acknowledgements.hideOffset(currentHandshake.hidesOffset());
                 long commonOffset = needsFullResync || rewindFailed || engine.wal() == null
                         ? -1
                         : currentHandshake.divergenceOffset();

@@ -206,7 +206,8 @@ class ReplicaFeedTest {
         try (Engine engine = Engine.open(EngineOptions.defaults(directory), commands, SnapshotSource.NONE)) {
             ReplicaFeeds feeds = new ReplicaFeeds(
                     engine,
-                    () -> new ReplicationSettings(1, null, null, null, 60_000, 1L << 40, true, most.get(), 16, null, false),
+                    () -> new ReplicationSettings(
+                            1, null, null, null, 60_000, 1L << 40, true, most.get(), 16, null, false),
                     task -> new Thread(task).start(),
                     now::get);
             for (long wait = 3_000; wait <= 12_000; wait *= 2) {

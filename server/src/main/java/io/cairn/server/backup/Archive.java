@@ -124,6 +124,10 @@ public final class Archive {
         return ROWS + "/" + sum;
     }
 
+    static String partName(LogPart part) {
+        return partName(part.history(), part.from(), part.checksum());
+    }
+
     static String partName(String history, long from, String checksum) {
         return LOG + "/" + history + "/" + LogPart.fileName(from, checksum);
     }

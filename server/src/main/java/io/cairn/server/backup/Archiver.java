@@ -76,7 +76,7 @@ final class Archiver {
     private volatile @Nullable String failure;
     private final LongAdder gaps = new LongAdder();
     private final LongAdder sentBytes = new LongAdder();
-    private long sentNanos = System.nanoTime(); 
+    private long sentNanos = System.nanoTime();
     private @Nullable Wal pinned;
     private long retryMillis = POLL_MILLIS;
     private boolean isArchiveChecked;
@@ -224,7 +224,8 @@ final class Archiver {
 
     private IOException notArchivedYet() {
         String reason = failure();
-        return new IOException("the WAL of this base backup is not archived yet: " + (reason == null ? "try again later" : reason));
+        return new IOException(
+                "the WAL of this base backup is not archived yet: " + (reason == null ? "try again later" : reason));
     }
 
     /** Records that a history has a new base backup. */
@@ -333,7 +334,7 @@ final class Archiver {
         if (closed) {
             return;
         }
-        String reason = BackupService.reason(e);
+        String reason = IoErrors.reason(e);
         if (!reason.equals(failure)) {
             LOG.warn("WAL archiving failed and will be retried reason=\"{}\"", reason);
             LOG.debug("stack trace", e);
@@ -350,7 +351,7 @@ final class Archiver {
         hold(wal);
         resend();
         if (wal != null && hasDiverged()) {
-begin(wal, null);
+            begin(wal, null);
         }
         isArchiveChecked = true;
         if (Files.exists(rest())) {
@@ -362,13 +363,13 @@ begin(wal, null);
         Progress known = progress;
         if (known == null || !known.continuesIn(wal) || !isPinned(wal, known.position())) {
             begin(wal, known);
-return false;
+            return false;
         }
         long end = wal.end();
         try {
             sendNew(wal, known, isFlush);
-return !closed;
-} catch (CorruptLogException e) {
+            return !closed;
+        } catch (CorruptLogException e) {
             if (engine.applied() < end) {
                 throw e; // a new base backup would not cover the corrupt range yet
             }
@@ -384,7 +385,10 @@ return !closed;
         if (isArchiveChecked || known == null || !destination.hasWalAfter(known.history(), known.position())) {
             return false;
         }
-        LOG.warn("the archive is ahead of this server, which was reset to an earlier state or cloned history={} archived={}", known.history(), known.position());
+        LOG.warn(
+                "the archive is ahead of this server, which was reset to an earlier state or cloned history={} archived={}",
+                known.history(),
+                known.position());
         return true;
     }
 
@@ -392,7 +396,8 @@ return !closed;
     private void sendNew(Wal wal, Progress from, boolean isFlush) throws IOException {
         Progress known = from;
         long timeout = settings.get().timeoutMillis();
-        boolean isTime = isFlush || timeout > 0 && System.nanoTime() - sentNanos >= TimeUnit.MILLISECONDS.toNanos(timeout);
+        boolean isTime =
+                isFlush || timeout > 0 && System.nanoTime() - sentNanos >= TimeUnit.MILLISECONDS.toNanos(timeout);
         if (isTime && wal.end() > known.position()) {
             wal.sync();
         }
@@ -412,7 +417,9 @@ return !closed;
         Progress known = progress;
         if (Files.exists(left) && known != null && !isReleased) {
             LogPart part = intact(left);
-            if (part != null && part.history().equals(known.history()) && part.start().equals(known.end())) {
+            if (part != null
+                    && part.history().equals(known.history())
+                    && part.start().equals(known.end())) {
                 put(part, known);
                 return;
             }
@@ -449,7 +456,7 @@ return !closed;
     }
 
     private Progress put(LogPart part, Progress known) throws IOException {
-        destination.put(part.file(), part.name(), () -> !closed && !isReleased);
+        destination.put(part.file(), Archive.partName(part), () -> !closed && !isReleased);
         busySinceNanos = System.nanoTime();
         Progress next = advance(known, part);
         Files.delete(part.file());
@@ -464,7 +471,8 @@ return !closed;
 
     /** Records an archived part, without losing a base backup that was recorded during its transfer. */
     private synchronized Progress advance(Progress known, LogPart part) throws IOException {
-        Progress next = Objects.requireNonNullElse(progress, known).at(part.end(), part.identity().id());
+        Progress next = Objects.requireNonNullElse(progress, known)
+                .at(part.end(), part.identity().id());
         progress(next);
         return next;
     }
@@ -539,8 +547,10 @@ return !closed;
                     before.position(),
                     position);
         }
-        String name = Moments.fileName(sequence) + "-" + EngineOptions.randomId().substring(0, 8);
-        progress(Progress.from(destination.place(), name, position, wal.identity().id()));
+        String name =
+                Moments.fileName(sequence) + "-" + EngineOptions.randomId().substring(0, 8);
+        progress(Progress.from(
+                destination.place(), name, position, wal.identity().id()));
     }
 
     private static void delete(Path directory) throws IOException {

@@ -1,7 +1,5 @@
 package io.cairn.server.backup;
 
-import java.nio.file.FileSystemException;
-import java.nio.file.AccessDeniedException;
 import io.cairn.engine.Engine;
 import io.cairn.engine.keyspace.Keyspace;
 import io.cairn.engine.rows.StorageException;
@@ -49,10 +47,12 @@ public final class BackupService implements AutoCloseable {
     private static final long POLL_MILLIS = 1000;
     private static final long MAX_RETRY_MILLIS = TimeUnit.MINUTES.toMillis(10);
 
-    /** A transfer is reported as stalled after {@code archive-timeout}, but not sooner than this. */
-private static final long MIN_STALL_MILLIS = 20_000;
+    /** A transfer is reported as stalled after {@code archive-timeout}, within these bounds. */
+    private static final long MIN_STALL_MILLIS = 20_000;
 
-/** How long an unresponsive archive, such as a network file system, can delay a shutdown. */
+    private static final long MAX_STALL_MILLIS = 600_000;
+
+    /** How long an unresponsive archive, such as a network file system, can delay a shutdown. */
     private static final long MAX_SHUTDOWN_MILLIS = 5000;
 
     private static final String FOLDER = "archive";
@@ -95,15 +95,7 @@ private static final long MIN_STALL_MILLIS = 20_000;
         return new Archiver.Settings(
                 timeoutMillis,
                 configuration.number(BackupDirectives.ARCHIVE_LOG_MAX),
-                Math.max(MIN_STALL_MILLIS, Math.min(timeoutMillis, MAX_RETRY_MILLIS)));
-    }
-
-    /** The message of an error. For a file system error Java's own message is only the file name. */
-    static String reason(Throwable e) {
-        if (e instanceof AccessDeniedException denied) {
-            return "permission denied for " + denied.getFile() + ": the server runs as user " + System.getProperty("user.name");
-        }
-        return e instanceof FileSystemException failed && failed.getReason() == null ? e.toString() : String.valueOf(e.getMessage());
+                Math.max(MIN_STALL_MILLIS, Math.min(timeoutMillis, MAX_STALL_MILLIS)));
     }
 
     private @Nullable Destination destination() throws IOException {
@@ -116,11 +108,14 @@ private static final long MIN_STALL_MILLIS = 20_000;
             throw new IOException("archive-dir and archive-command cannot both be set");
         }
         if (!configuration.isYes(Directives.WAL)) {
-            throw new IOException(
-                    "archive-dir and archive-command need the WAL, and this server runs with wal no");
+            throw new IOException("archive-dir and archive-command need the WAL, and this server runs with wal no");
         }
         if (directory.isEmpty()) {
-            return new CommandDestination(command, engine.options().directory(), folder, () -> configuration.number(BackupDirectives.ARCHIVE_COMMAND_TIMEOUT));
+            return new CommandDestination(
+                    command,
+                    engine.options().directory(),
+                    folder,
+                    () -> configuration.number(BackupDirectives.ARCHIVE_COMMAND_TIMEOUT));
         }
         return new FolderDestination(configuration.path(BackupDirectives.ARCHIVE_DIR));
     }
@@ -147,8 +142,8 @@ private static final long MIN_STALL_MILLIS = 20_000;
     // ---- base backups
 
     private void watch() {
-boolean wasStalled = false;
-while (!closed) {
+        boolean wasStalled = false;
+        while (!closed) {
             Archiver running = archiver;
             Progress progress = running == null ? null : running.progress();
             if (running != null) {
@@ -241,7 +236,7 @@ while (!closed) {
             LOG.info("base backup cancelled by shutdown");
             throw e;
         } catch (IOException | RuntimeException | Error e) {
-            String reason = reason(e);
+            String reason = IoErrors.reason(e);
             failure = elsewhere == null ? reason : failure; // a standalone backup reports to its caller only
             LOG.error("base backup failed reason=\"{}\"", reason);
             LOG.debug("stack trace", e);
@@ -268,7 +263,8 @@ while (!closed) {
                     + " standalone base backup would hide later WAL: take the base backup without naming a directory");
         }
         Destination target = new FolderDestination(directory);
-        return copy.take(target, checkpoint -> new Manifest.Lineage("", null, "", Archiver.sequenceAfter(target.sequence())));
+        return copy.take(
+                target, checkpoint -> new Manifest.Lineage("", null, "", Archiver.sequenceAfter(target.sequence())));
     }
 
     private void prune() {
@@ -283,7 +279,7 @@ while (!closed) {
                     LOG.info("pruned the archive bases={} bytes={}", pruned.bases(), pruned.bytes());
                 }
             } catch (IOException e) {
-                LOG.warn("could not prune the archive reason=\"{}\"", reason(e));
+                LOG.warn("could not prune the archive reason=\"{}\"", IoErrors.reason(e));
             }
         }
     }
@@ -338,7 +334,7 @@ while (!closed) {
             }
             return Reply.integer(progress.position());
         } catch (IOException e) {
-            throw new CommandException("ERR " + reason(e));
+            throw new CommandException("ERR " + IoErrors.reason(e));
         }
     }
 
@@ -351,7 +347,7 @@ while (!closed) {
                 // still in progress
             } catch (ExecutionException e) {
                 if (e.getCause() instanceof IOException || e.getCause() instanceof StorageException) {
-                    throw new CommandException("ERR " + reason(e.getCause()));
+                    throw new CommandException("ERR " + IoErrors.reason(e.getCause()));
                 }
                 throw new IllegalStateException("base backup failed", e.getCause());
             } catch (InterruptedException e) {

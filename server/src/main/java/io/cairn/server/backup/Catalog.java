@@ -69,7 +69,9 @@ public final class Catalog {
         for (String history : histories) {
             addTimelines(
                     history,
-                    bases.stream().filter(base -> base.history().equals(history)).toList(),
+                    bases.stream()
+                            .filter(base -> base.history().equals(history))
+                            .toList(),
                     parts.getOrDefault(history, List.of()));
         }
         sort();
@@ -127,15 +129,15 @@ public final class Catalog {
         sameState.values().forEach(group -> timelines.add(new Timeline(history, group, List.of())));
     }
 
-    /** A manifest of version 1 has no anchor. It belongs to the part that was written first for its offset. */
+    /** A manifest of version 1 has no anchor. It belongs to the first part that was written for its offset, or that starts there. */
     private static Link anchor(Manifest base, List<LogPart> parts) {
         Link anchor = base.lineage().anchor();
         return anchor != null
                 ? anchor
                 : parts.stream()
-                        .filter(part -> part.from() < base.offset() && base.offset() <= part.to())
+                        .filter(part -> part.from() <= base.offset() && base.offset() <= part.to())
                         .min(Comparator.comparingLong(LogPart::firstMillis))
-                        .map(LogPart::end)
+                        .map(part -> part.from() == base.offset() ? part.start() : part.end())
                         .orElse(Link.unchained(base.offset()));
     }
 
@@ -194,8 +196,11 @@ public final class Catalog {
     /** The error for WAL that is known to have been archived after the end of a timeline, or null. */
     @Nullable
     DamagedBackupException missingAfter(Timeline timeline) {
+        if (timeline.history().isEmpty()) {
+            return null;
+        }
         for (Timeline later : timelines.subList(number(timeline), timelines.size())) {
-            if (timeline.equals(interrupted(later))) {
+            if (later.history().equals(timeline.history()) && timeline.equals(interrupted(later))) {
                 LogPart next = later.parts().isEmpty() ? null : later.parts().get(0);
                 return next == null
                         ? missing(timeline, later.lastBase())
@@ -227,11 +232,14 @@ public final class Catalog {
     /** The timeline that only missing parts separate from the given one, or null. */
     @Nullable
     Timeline interrupted(Timeline later) {
-        long start = later.parts().isEmpty() ? later.from() : later.parts().get(0).from();
+        long start =
+                later.parts().isEmpty() ? later.from() : later.parts().get(0).from();
         boolean isLastOfHistory = timelines.subList(number(later), timelines.size()).stream()
                 .noneMatch(other -> other.history().equals(later.history()));
         if (later.history().isEmpty()
-                || isLastOfHistory && later.parts().isEmpty() && later.lastBase().format() == 1) {
+                || isLastOfHistory
+                        && later.parts().isEmpty()
+                        && later.lastBase().format() == 1) {
             return null; // version 1 archived a base backup ahead of its WAL
         }
         return timelines.subList(0, number(later) - 1).stream()
@@ -246,7 +254,8 @@ public final class Catalog {
     /** The lowest offset of a history that can be restored. */
     private long firstOffset(String history) {
         return timelines.stream()
-                .filter(timeline -> timeline.history().equals(history) && !timeline.bases().isEmpty())
+                .filter(timeline ->
+                        timeline.history().equals(history) && !timeline.bases().isEmpty())
                 .mapToLong(Timeline::from)
                 .min()
                 .orElse(Long.MAX_VALUE);

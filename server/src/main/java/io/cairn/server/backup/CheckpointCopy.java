@@ -59,7 +59,8 @@ final class CheckpointCopy {
             Manifest.Lineage lineage = placement.of(checkpoint);
             Closeable protection = destination.beginBase(lineage.sequence(), wanted);
             try {
-                Manifest base = Manifest.of(checkpoint, now, recordMillis, lineage, version, copy(checkpoint, destination));
+                Manifest base =
+                        Manifest.of(checkpoint, now, recordMillis, lineage, version, copy(checkpoint, destination));
                 Path manifest = folder.resolve("manifest");
                 Progress.write(manifest, base.text());
                 destination.put(manifest, Archive.manifestName(base), wanted);

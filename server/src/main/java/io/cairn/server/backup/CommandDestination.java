@@ -77,11 +77,17 @@ final class CommandDestination implements Destination {
 
     @Override
     public void put(Path file, String name, Wanted wanted) throws IOException {
+        if (name.startsWith(Archive.BASES)) {
+            stored =
+                    Set
+                            .of(); // even a failed command may store the manifest, after which the preceding one can be
+                                   // pruned
+        }
         long extraSeconds = Files.size(file) / MIN_BYTES_PER_SECOND;
         Path output = Files.createTempFile(scratch, "command", ".log");
         try {
             String line = expand(command, data.relativize(file).toString(), name);
-Process process = withoutSecrets(new ProcessBuilder(shell(), "-c", line))
+            Process process = withoutSecrets(new ProcessBuilder(shell(), "-c", line))
                     .directory(data.toFile())
                     .redirectErrorStream(true)
                     .redirectOutput(output.toFile())
@@ -145,12 +151,6 @@ Process process = withoutSecrets(new ProcessBuilder(shell(), "-c", line))
     @Override
     public void taken(Manifest base) {
         stored = sums(base);
-    }
-
-    /** A command that failed may have stored the manifest all the same, which lets the preceding base backup be pruned. */
-    @Override
-    public void aborted() {
-        stored = Set.of();
     }
 
     private static Set<String> sums(Manifest base) {

@@ -63,7 +63,7 @@ final class FolderDestination implements Destination {
             requireWanted(wanted);
         } catch (IOException e) {
             Files.deleteIfExists(unfinished); // the disk may be full
-            throw Unwritten.of(target, e);
+            throw IoErrors.writing(target, e);
         }
         Files.move(unfinished, target, StandardCopyOption.ATOMIC_MOVE);
         Progress.sync(directory);

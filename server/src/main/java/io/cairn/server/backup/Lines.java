@@ -15,12 +15,12 @@ import java.util.Map;
  */
 final class Lines {
     private final Path file;
-private final int version;
+    private final int version;
     private final Map<String, List<String>> values = new LinkedHashMap<>();
 
     private Lines(Path file, int version) {
-this.file = file;
-this.version = version;
+        this.file = file;
+        this.version = version;
     }
 
     /**
@@ -73,8 +73,7 @@ this.version = version;
     String one(String name) throws IOException {
         List<String> found = all(name);
         if (found.size() != 1) {
-            throw new DamagedBackupException(
-                    file, "is damaged: it has " + found.size() + " lines \"" + name + "\"");
+            throw new DamagedBackupException(file, "is damaged: it has " + found.size() + " lines \"" + name + "\"");
         }
         return found.get(0);
     }

@@ -1,12 +1,5 @@
 package io.cairn.server.backup;
 
-import java.util.regex.Pattern;
-import java.util.regex.Matcher;
-import java.util.Objects;
-import java.util.HexFormat;
-import java.security.DigestOutputStream;
-import java.security.DigestInputStream;
-import java.security.MessageDigest;
 import io.cairn.wal.LogIdentity;
 import io.cairn.wal.Wal;
 import io.cairn.wal.WalReader;
@@ -22,7 +15,14 @@ import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.DigestInputStream;
+import java.security.DigestOutputStream;
+import java.security.MessageDigest;
+import java.util.HexFormat;
 import java.util.Locale;
+import java.util.Objects;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.zip.CRC32C;
 import java.util.zip.CheckedOutputStream;
 import net.jpountz.lz4.LZ4FrameInputStream;
@@ -88,7 +88,7 @@ record LogPart(
     }
 
     private static Matcher parseName(Path file) {
-        Matcher name = NAME.matcher(Archive.name(file));
+        Matcher name = NAME.matcher(String.valueOf(file.getFileName()));
         if (!name.matches()) {
             throw new IllegalArgumentException(file + " is not the name of a WAL part");
         }
@@ -107,11 +107,6 @@ record LogPart(
         return end.checksum();
     }
 
-    /** Its name in the archive. */
-    String name() {
-        return Archive.partName(history, from(), checksum());
-    }
-
     // ---- writing
 
     /** Writes a range of a WAL to a file, durably. */
@@ -119,7 +114,14 @@ record LogPart(
         long from = start.offset();
         RecordTimes times = RecordTimes.of(wal, from, to);
         LogPart part = new LogPart(
-                file, history, start, Link.unchained(to), wal.streamDbAt(from), times.first(), times.last(), wal.identity());
+                file,
+                history,
+                start,
+                Link.unchained(to),
+                wal.streamDbAt(from),
+                times.first(),
+                times.last(),
+                wal.identity());
         MessageDigest digest = Sums.digest();
         CRC32C crc = new CRC32C();
         try (FileOutputStream disk = new FileOutputStream(file.toFile());
@@ -145,14 +147,15 @@ record LogPart(
             disk.getChannel().force(true);
         } catch (IOException e) {
             Files.deleteIfExists(file); // its disk may be full
-            throw Unwritten.of(file, e);
+            throw IoErrors.writing(file, e);
         }
         return part.at(file, checksum(digest));
     }
 
     /** The same part in another file, or with its checksum. */
     LogPart at(Path location, String checksum) {
-        return new LogPart(location, history, start, new Link(to(), checksum), streamDb, firstMillis, lastMillis, identity);
+        return new LogPart(
+                location, history, start, new Link(to(), checksum), streamDb, firstMillis, lastMillis, identity);
     }
 
     private static String checksum(MessageDigest digest) {
@@ -181,7 +184,9 @@ record LogPart(
     }
 
     private String head(int timesBytes, int packedBytes) {
-        StringBuilder text = new StringBuilder(KIND + " " + VERSION + "\nhistory " + history + "\nprevious " + start.checksum() + "\nfrom " + from() + "\nto " + to() + "\ndb " + streamDb + "\nfirst " + firstMillis + "\nlast " + lastMillis + "\n");
+        StringBuilder text = new StringBuilder(KIND + " " + VERSION + "\nhistory " + history + "\nprevious "
+                + start.checksum() + "\nfrom " + from() + "\nto " + to() + "\ndb " + streamDb + "\nfirst " + firstMillis
+                + "\nlast " + lastMillis + "\n");
         Lines.write(text, identity);
         return text + "times " + timesBytes + "\npacked " + packedBytes + "\n\n";
     }
@@ -228,7 +233,7 @@ record LogPart(
     /** Reads and checks a part that is not archived yet. */
     static LogPart readStaged(Path file) throws IOException {
         String checksum = scan(file);
-return read(file, lines(file).version() == 1 ? Link.UNCHAINED : checksum);
+        return read(file, lines(file).version() == 1 ? Link.UNCHAINED : checksum);
     }
 
     private static Lines lines(Path file) throws IOException {
@@ -289,7 +294,7 @@ return read(file, lines(file).version() == 1 ? Link.UNCHAINED : checksum);
         CRC32C crc = new CRC32C();
         byte[] buffer = new byte[BUFFER_BYTES];
         try (InputStream in = new DigestInputStream(Files.newInputStream(file), digest)) {
-for (long left = length; left > 0; ) {
+            for (long left = length; left > 0; ) {
                 int read = in.read(buffer, 0, (int) Math.min(buffer.length, left));
                 if (read < 0) {
                     throw new DamagedBackupException(file, "is truncated");
@@ -302,7 +307,9 @@ for (long left = length; left > 0; ) {
                 throw new DamagedBackupException(file, "is truncated");
             }
             if (end.order(ByteOrder.BIG_ENDIAN).getInt() != (int) crc.getValue()) {
-                throw DamagedBackupException.checksumMismatch(file); } }
-return checksum(digest);
+                throw DamagedBackupException.checksumMismatch(file);
+            }
+        }
+        return checksum(digest);
     }
 }

@@ -17,7 +17,8 @@ import java.util.List;
  * @param after the first units that are not restored
  * @param notes what a restore would report about the target
  */
-public record LoggedUnits(long position, int timeline, List<LoggedUnit> before, List<LoggedUnit> after, List<String> notes) {
+public record LoggedUnits(
+        long position, int timeline, List<LoggedUnit> before, List<LoggedUnit> after, List<String> notes) {
     /** Reads up to {@code count} units on either side of a target, including those that a base backup covers. */
     public static LoggedUnits around(Archive archive, Target target, int count) throws IOException {
         Catalog catalog = Catalog.read(archive);
@@ -37,7 +38,7 @@ public record LoggedUnits(long position, int timeline, List<LoggedUnit> before, 
             }
         }
         int timeline = catalog.timelines().size() == 1 ? 0 : catalog.number(plan.timeline());
-return new LoggedUnits(plan.position(), timeline, List.copyOf(before), List.copyOf(after), plan.notes());
+        return new LoggedUnits(plan.position(), timeline, List.copyOf(before), List.copyOf(after), plan.notes());
     }
 
     private static Deque<LoggedUnit> last(LogPart part, long position, int count) throws IOException {

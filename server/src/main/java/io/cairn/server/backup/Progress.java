@@ -96,7 +96,7 @@ record Progress(
             Files.writeString(next, text, StandardCharsets.UTF_8);
             sync(next);
         } catch (IOException e) {
-            throw Unwritten.of(file, e);
+            throw IoErrors.writing(file, e);
         }
         Files.move(next, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
         sync(file.resolveSibling(""));

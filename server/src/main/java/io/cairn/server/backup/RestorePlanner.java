@@ -109,7 +109,8 @@ final class RestorePlanner {
                 }
             }
         }
-        IOException missing = timeline.bases().isEmpty() ? catalog.withoutBase(timeline) : catalog.missingAfter(timeline);
+        IOException missing =
+                timeline.bases().isEmpty() ? catalog.withoutBase(timeline) : catalog.missingAfter(timeline);
         if (missing != null) {
             throw withAdvice(missing);
         }
@@ -207,7 +208,8 @@ final class RestorePlanner {
     /** After a reset to an earlier state, a timeline starts with old data. Until it started, the abandoned timeline was the current one. */
     private boolean wasNotCurrentYet(Timeline timeline, List<Timeline> earlier) {
         for (Timeline other : earlier) {
-            long startedMillis = Math.min(timeline.sequence(), timeline.bases().get(0).takenMillis());
+            long startedMillis =
+                    Math.min(timeline.sequence(), timeline.bases().get(0).takenMillis());
             if (other.history().equals(timeline.history())) {
                 int shared = 0;
                 while (shared < Math.min(timeline.parts().size(), other.parts().size())
@@ -245,7 +247,10 @@ final class RestorePlanner {
             return result(timeline, base, timeline.to(), until);
         }
         requireComplete(timeline);
-        if (later != null && !timeline.history().isEmpty() && later.from() > timeline.to() && later.continues(timeline)) {
+        if (later != null
+                && !timeline.history().isEmpty()
+                && later.from() > timeline.to()
+                && later.continues(timeline)) {
             throw new IOException(Moments.text(until) + " is in a gap of the archive, from " + timeline.end() + " to "
                     + Moments.text(later.fromMillis()) + "; --timeline " + catalog.number(timeline)
                     + " restores up to the gap");
@@ -293,10 +298,8 @@ final class RestorePlanner {
                 if (timeline.bases().isEmpty() && !isLatest && catalog.interrupted(timeline) == null) {
                     continue;
                 }
-                boolean mayEndEarlier = until < 0 || timeline.bases().isEmpty()
-                        ? timeline.fromMillis() <= until || until < 0
-                        : timeline.lastWriteMillis() <= until;
-                if (mayEndEarlier) {
+                long knownMillis = timeline.bases().isEmpty() ? timeline.fromMillis() : timeline.lastWriteMillis();
+                if (until < 0 || knownMillis <= until) {
                     requireComplete(timeline); // the wanted occurrence could be in what is missing
                 }
                 Units.Occurrence found = timeline.bases().isEmpty()
@@ -305,7 +308,8 @@ final class RestorePlanner {
                 if (found != null) {
                     notes.add("stopping before the last archived " + command
                             + (until < 0 ? "" : " up to " + Moments.text(until)) + ", which ran at "
-                            + Moments.text(found.unit().millis()) + " in db " + found.unit().db() + ": "
+                            + Moments.text(found.unit().millis()) + " in db "
+                            + found.unit().db() + ": "
                             + found.unit().text());
                     return at(timeline, found.start());
                 }

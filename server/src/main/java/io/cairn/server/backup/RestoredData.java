@@ -58,9 +58,9 @@ public final class RestoredData implements Closeable {
     }
 
     /** Emits commands that recreate the matching keys of all databases. Expired keys are skipped: restoring one would delete the target's key. */
-public Exported each(byte[] pattern, Sink sink) throws IOException {
-long keys = 0;
-long expired = 0;
+    public Exported each(byte[] pattern, Sink sink) throws IOException {
+        long keys = 0;
+        long expired = 0;
         CommandBatch batch = new CommandBatch(engine.handle(), true);
         for (int db = 0; db < engine.keyspace().state().databases(); db++) {
             if (engine.keyspace().state().keys(db) == 0) {
@@ -78,7 +78,7 @@ long expired = 0;
                     sink.take(bytes("SELECT"), bytes(Integer.toString(db)));
                     isSelected = true;
                 }
-                
+
                 byte[] value = bytes(answer(batch, db, bytes("DUMP"), key));
                 sink.take(
                         bytes("RESTORE"),

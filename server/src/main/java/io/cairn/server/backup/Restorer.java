@@ -74,7 +74,8 @@ public final class Restorer {
         DirectoryRestore.requireFree(into.directory());
         requireSpace(base, into.directory());
         plan.notes().forEach(listener::say);
-        listener.say("restoring base backup " + base.name() + " and " + plan.logBytes() + " bytes of log, up to offset " + plan.position());
+        listener.say("restoring base backup " + base.name() + " and " + plan.logBytes() + " bytes of log, up to offset "
+                + plan.position());
         String what = archive.root().toRealPath() + "\n" + plan.id() + "\n" + expiring + "\n";
         try (DirectoryRestore restore = DirectoryRestore.open(into, what)) {
             try {
@@ -165,8 +166,7 @@ public final class Restorer {
             applier.commit(now);
         } catch (UnitFailedException e) {
             throw new IOException(
-                    "WAL offset " + e.position() + ": command " + e.command() + " failed: " + e.getMessage(),
-                    e);
+                    "WAL offset " + e.position() + ": command " + e.command() + " failed: " + e.getMessage(), e);
         } catch (ProtocolException e) {
             throw new IOException("WAL offset " + applier.committed() + ": " + e.getMessage(), e);
         } finally {
@@ -178,9 +178,8 @@ public final class Restorer {
     private void reportSkipped(Divergence divergence) {
         Divergence.First first = divergence.first();
         if (first != null) {
-            listener.say(
-                    divergence.errors() + " commands of the WAL failed and were skipped; the first is "
-                            + first.command() + " after offset " + first.offset() + ": " + first.reason());
+            listener.say(divergence.errors() + " commands of the WAL failed and were skipped; the first is "
+                    + first.command() + " after offset " + first.offset() + ": " + first.reason());
         }
     }
 

@@ -144,7 +144,8 @@ public final class TimeParser {
                 throw invalid("write a duration as in '1 hour 30 minutes ago'");
             }
             String amount = duration.group(1);
-            time = time.minus(Character.isDigit(amount.charAt(0)) ? Long.parseLong(amount) : 1, unit(duration.group(2)));
+            time = time.minus(
+                    Character.isDigit(amount.charAt(0)) ? Long.parseLong(amount) : 1, unit(duration.group(2)));
         } while (!rest.isEmpty());
         return time.toInstant();
     }
@@ -168,7 +169,8 @@ public final class TimeParser {
             throw ambiguous("day and month could be in either order; write the date as 2026-12-19");
         }
         LocalTime time = timeOfDay();
-        LocalDate date = iso == null ? dateWithMonthName() : LocalDate.of(number(iso, 1), number(iso, 2), number(iso, 3));
+        LocalDate date =
+                iso == null ? dateWithMonthName() : LocalDate.of(number(iso, 1), number(iso, 2), number(iso, 3));
         MatchResult namedDay = date == null ? take(NAMED_DAY) : null;
         if (date == null && namedDay == null && weekday != null) {
             throw ambiguous("a weekday needs a date");
@@ -188,7 +190,10 @@ public final class TimeParser {
             throw invalid(date + " is a " + actual.name().toLowerCase(Locale.ROOT));
         }
         Instant result = resolve(time == null ? date.atStartOfDay(zone).toLocalDateTime() : date.atTime(time), zone);
-        if (iso == null && namedDay == null && CLOCK.matcher(typed.strip()).matches() && result.isAfter(now.toInstant())) {
+        if (iso == null
+                && namedDay == null
+                && CLOCK.matcher(typed.strip()).matches()
+                && result.isAfter(now.toInstant())) {
             throw ambiguous("in " + zone + " that is still to come today; add 'yesterday', a date or a time zone");
         }
         return result;
@@ -222,7 +227,8 @@ public final class TimeParser {
                 .findFirst()
                 .orElseThrow();
         MatchResult year = take(YEAR);
-        return LocalDate.of(year == null ? now.getYear() : number(year, 1), month, number(found, dayFirst == null ? 2 : 1));
+        return LocalDate.of(
+                year == null ? now.getYear() : number(year, 1), month, number(found, dayFirst == null ? 2 : 1));
     }
 
     private boolean isAbbreviation() {
@@ -272,7 +278,8 @@ public final class TimeParser {
                             .equalsIgnoreCase(rest))
                     .toList();
             if (offsets.isEmpty()) {
-                throw ambiguous(rest + " is not in effect on that date in " + zone + "; write an offset or the zone's name");
+                throw ambiguous(
+                        rest + " is not in effect on that date in " + zone + "; write an offset or the zone's name");
             }
         }
         if (offsets.size() > 1) {

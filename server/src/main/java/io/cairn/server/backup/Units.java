@@ -1,6 +1,5 @@
 package io.cairn.server.backup;
 
-import org.jspecify.annotations.Nullable;
 import io.cairn.engine.replay.LogCommands;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -8,6 +7,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Iterates over the units of an archived WAL part. A unit is a single command or a transaction, and a restore stops only between units.
@@ -36,9 +36,9 @@ final class Units implements AutoCloseable {
     }
 
     /** A unit that was found, and the offset before it. */
-record Occurrence(long start, LoggedUnit unit) {}
+    record Occurrence(long start, LoggedUnit unit) {}
 
-private static final Set<String> CONTROL_COMMANDS = Set.of("", "select", "ping", "replconf", "multi", "exec");
+    private static final Set<String> CONTROL_COMMANDS = Set.of("", "select", "ping", "replconf", "multi", "exec");
 
     private final ArchivedLog log;
     private final LogCommands commands;

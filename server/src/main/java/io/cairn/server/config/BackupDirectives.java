@@ -18,9 +18,11 @@ public final class BackupDirectives {
             .fixed()
             .doc(
                     "Shell command that archives a file, instead of archive-dir: %p is its path, %f its name in the archive, %% a percent sign. It must exit with status 0.");
-    public static final Directive ARCHIVE_COMMAND_TIMEOUT = SECTION.directive(Kind.INTEGER, "archive-command-timeout", "300")
+    public static final Directive ARCHIVE_COMMAND_TIMEOUT = SECTION.directive(
+                    Kind.INTEGER, "archive-command-timeout", "300")
             .range(0, 1L << 30)
-            .doc("Seconds after which archive-command is killed and retried, plus one second per MiB of the file; 0 for never.");
+            .doc(
+                    "Seconds after which archive-command is killed and retried, plus one second per MiB of the file; 0 for never.");
     public static final Directive ARCHIVE_TIMEOUT = SECTION.directive(Kind.INTEGER, "archive-timeout", "60")
             .range(0, 1L << 30)
             .doc("Seconds after which the WAL is archived even if its segment is not full; 0 for never.");
@@ -37,7 +39,8 @@ public final class BackupDirectives {
                     "Minimum number of base backups to keep in archive-dir, with their WAL; none is deleted before it is that many intervals old. 0 keeps all.");
     public static final Directive BACKUP_FOLLOWER = SECTION.directive(Kind.YES_NO, "backup-follower", "no")
             .fixed()
-            .doc("Whether this replica exists only to archive its primary, so that FAILOVER and WAIT must ignore it. Set by cairn-backup follow.");
+            .doc(
+                    "Whether this replica exists only to archive its primary, so that FAILOVER and WAIT must ignore it. Set by cairn-backup follow.");
 
     private BackupDirectives() {}
 }

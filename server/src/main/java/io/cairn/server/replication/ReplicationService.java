@@ -1,6 +1,5 @@
 package io.cairn.server.replication;
 
-import io.cairn.server.config.BackupDirectives;
 import io.cairn.engine.Engine;
 import io.cairn.engine.keyspace.CommandBatch;
 import io.cairn.engine.replay.CommandExecutor;
@@ -12,6 +11,7 @@ import io.cairn.replication.replica.LinkContext;
 import io.cairn.replication.replica.ReplicaLink;
 import io.cairn.server.blocking.Waiters;
 import io.cairn.server.command.Command;
+import io.cairn.server.config.BackupDirectives;
 import io.cairn.server.config.ClusterDirectives;
 import io.cairn.server.config.Configuration;
 import io.cairn.server.config.Directives;
@@ -162,7 +162,8 @@ public final class ReplicationService implements AutoCloseable {
                 configuration.isYes(Directives.REPL_DISKLESS),
                 configuration.number(Directives.REPL_LOG_MAX),
                 (int) configuration.number(Directives.DATABASES),
-                nodeId.get(), configuration.isYes(BackupDirectives.BACKUP_FOLLOWER));
+                nodeId.get(),
+                configuration.isYes(BackupDirectives.BACKUP_FOLLOWER));
     }
 
     /** Says what this node is called in its cluster. */

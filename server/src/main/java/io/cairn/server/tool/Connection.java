@@ -1,9 +1,5 @@
 package io.cairn.server.tool;
 
-import java.nio.file.Path;
-import java.nio.channels.SocketChannel;
-import java.nio.channels.Channels;
-import java.net.UnixDomainSocketAddress;
 import java.io.BufferedInputStream;
 import java.io.BufferedOutputStream;
 import java.io.Closeable;
@@ -13,7 +9,11 @@ import java.io.InputStream;
 import java.io.OutputStream;
 import java.net.InetSocketAddress;
 import java.net.Socket;
+import java.net.UnixDomainSocketAddress;
+import java.nio.channels.Channels;
+import java.nio.channels.SocketChannel;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import javax.net.ssl.SSLSocket;
@@ -89,7 +89,9 @@ public final class Connection implements Closeable {
             return this;
         } catch (RefusedException e) {
             close();
-            String cause = e.error().startsWith("WRONGPASS") ? "wrong password or user name for " : "authentication failed at ";
+            String cause = e.error().startsWith("WRONGPASS")
+                    ? "wrong password or user name for "
+                    : "authentication failed at ";
             throw new IOException(cause + address + ": " + e.error(), e);
         } catch (IOException e) {
             close();
@@ -108,8 +110,8 @@ public final class Connection implements Closeable {
     /** Sets the reply timeout of a TCP connection; 0 waits indefinitely. */
     public void patience(int millis) throws IOException {
         if (transport instanceof Socket socket) {
-socket.setSoTimeout(millis);
-}
+            socket.setSoTimeout(millis);
+        }
     }
 
     /** Sends a command and returns its reply, which must be a string or an integer. */
@@ -236,6 +238,6 @@ socket.setSoTimeout(millis);
 
     @Override
     public void close() throws IOException {
-transport.close();
+        transport.close();
     }
 }

@@ -13,7 +13,8 @@ public final class RefusedException extends IOException {
     private final String error;
 
     RefusedException(String error) {
-        super("the server replied: " + error + (error.startsWith("NOAUTH") ? " Give the password with --pass or REDISCLI_AUTH." : ""));
+        super("the server replied: " + error
+                + (error.startsWith("NOAUTH") ? " Give the password with --pass or REDISCLI_AUTH." : ""));
         this.error = error;
     }
 

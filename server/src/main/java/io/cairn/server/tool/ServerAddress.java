@@ -1,8 +1,8 @@
 package io.cairn.server.tool;
 
-import java.nio.file.Path;
 import io.cairn.server.tls.ClientTls;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.List;
 import javax.net.ssl.SSLSocketFactory;
 import org.jspecify.annotations.Nullable;
@@ -28,7 +28,10 @@ public final class ServerAddress {
             description = "Its port. Default: ${DEFAULT-VALUE}")
     private int port;
 
-    @Option(names = {"-s", "--socket"}, paramLabel = "FILE", description = "Its Unix socket, instead of host and port")
+    @Option(
+            names = {"-s", "--socket"},
+            paramLabel = "FILE",
+            description = "Its Unix socket, instead of host and port")
     private @Nullable Path socket;
 
     @Option(names = "--user", paramLabel = "USER", description = "The ACL user. Default: default")

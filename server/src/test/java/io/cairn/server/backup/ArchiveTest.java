@@ -1,7 +1,5 @@
 package io.cairn.server.backup;
 
-import java.nio.file.AccessDeniedException;
-import java.nio.file.FileSystemException;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -11,15 +9,13 @@ import io.cairn.engine.EngineOptions;
 import io.cairn.server.EngineSettings;
 import io.cairn.server.config.ConfigFile;
 import io.cairn.server.config.Configuration;
-import io.cairn.wal.FsDirectory;
 import io.cairn.wal.LogIdentity;
-import io.cairn.wal.Wal;
-import io.cairn.wal.WalOptions;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.RandomAccessFile;
-import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -28,7 +24,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What is in an archive, without a server. */
+/** Pruning, verification and the files of an archive, without a server. */
 final class ArchiveTest {
     private static final long TAKEN = 1_797_689_002_345L;
     private static final long GIB = 1L << 30;
@@ -49,7 +45,7 @@ final class ArchiveTest {
     void pruningDeletesUnfinishedDataFilesButNotUnfinishedParts() throws IOException {
         LogPart former = sample.part(SampleArchive.history(10), Link.unchained(0), 100, 200);
         LogPart present = sample.part(SampleArchive.history(300), Link.unchained(0), 300, 400);
-        Path unfinished = sample.write(former.name() + Archive.UNFINISHED, "half");
+        Path unfinished = sample.write(Archive.partName(former) + Archive.UNFINISHED, "half");
         Path rows = sample.write(Archive.rowsName(Sums.of("rows")) + Archive.UNFINISHED, "half");
         sample.base(present, TAKEN);
         Pruning.run(archive, 1, TAKEN);
@@ -72,7 +68,7 @@ final class ArchiveTest {
     void anInaccessibleDirectoryIsNotReportedAsEmpty() throws IOException {
         Path loop = Files.createSymbolicLink(folder.resolve("loop"), folder.resolve("loop"));
         assertThrows(FileSystemException.class, () -> Archive.open(loop));
-        String reason = BackupService.reason(new AccessDeniedException("/backup"));
+        String reason = IoErrors.reason(new AccessDeniedException("/backup"));
         assertTrue(reason.startsWith("permission denied for /backup: the server runs as user "), reason);
     }
 
@@ -122,14 +118,14 @@ final class ArchiveTest {
         assertEquals(List.of(), archive.unfinishedRowFiles());
     }
 
-    /** A server that ends waits for it. */
+    /** A shutdown waits for the pause. */
     @Test
-    void whoeverTakesABaseDoesNotRestForLong() {
+    void theThrottlingPauseIsBounded() {
         assertEquals(30, CheckpointCopy.pauseMillis(30_000_000));
         assertEquals(1000, CheckpointCopy.pauseMillis(3_600_000_000_000L));
     }
 
-    /** Names of folders are in any language. */
+    /** Directory names need not be ASCII. */
     @Test
     void progressIsReadAsItWasWritten() throws IOException {
         Progress progress = Progress.from("/mnt/\u0440\u0435\u0437\u0435\u0440\u0432 \u65e5\u672c", "history", 7, "id");
@@ -138,7 +134,7 @@ final class ArchiveTest {
         assertEquals(progress, Progress.read(file));
     }
 
-    /** A log that was cut off before its last base and written on does not lead on from that: not all of it was archived by then. */
+    /** A WAL that was rewound to before its last base backup does not continue that backup. */
     @Test
     void aLogThatWentAnotherWayThanItsBaseIsAnotherHistory() throws IOException {
         Manifest base = sample.first("history", 1000, 0, TAKEN);
@@ -147,7 +143,9 @@ final class ArchiveTest {
         assertTrue(progress.isOf(LogIdentity.of("id")));
         assertTrue(progress.isOf(LogIdentity.of("id").continuedAs("next", 1000)));
         assertFalse(progress.isOf(cutBefore));
-        assertTrue(progress.at(Link.unchained(1100), "next").isOf(cutBefore), "it was archived as far as the base, so it leads on");
+        assertTrue(
+                progress.at(Link.unchained(1100), "next").isOf(cutBefore),
+                "it was archived as far as the base, so it leads on");
     }
 
     private String refusal(Path directory) {
@@ -160,7 +158,7 @@ final class ArchiveTest {
                 .getMessage());
     }
 
-    /** What an interrupted restore has left counts as room, or it could not go on. */
+    /** The files of an interrupted restore count as free space, or it could never be resumed. */
     @Test
     void restoresOnlyWhereThereIsRoom() throws IOException {
         long usable = Files.getFileStore(folder).getUsableSpace();

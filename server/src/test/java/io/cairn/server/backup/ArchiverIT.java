@@ -32,8 +32,8 @@ final class ArchiverIT {
                 Engine.open(new EngineSettings(configuration).options(), FileCommands.ofLog(), SnapshotSource.NONE)) {
             Path scratch = Files.createDirectory(data.resolve("archive"));
             AtomicLong stallMillis = new AtomicLong(3_600_000);
-            Destination destination =
-                    new CommandDestination("touch began; until test -e go; do sleep 0.05; done", data, scratch, () -> 0);
+            Destination destination = new CommandDestination(
+                    "touch began; until test -e go; do sleep 0.05; done", data, scratch, () -> 0);
             Archiver archiver = new Archiver(
                     engine, destination, scratch, () -> new Archiver.Settings(0, Long.MAX_VALUE, stallMillis.get()));
             archiver.start();
@@ -55,8 +55,7 @@ final class ArchiverIT {
 
     @Test
     void expandsPlaceholdersInOnePass() {
-        assertEquals(
-                "cp a$1%f n %f %p %n %Y %", CommandDestination.expand("cp %p %f %%f %%p %%%f %Y %", "a$1%f", "n"));
+        assertEquals("cp a$1%f n %f %p %n %Y %", CommandDestination.expand("cp %p %f %%f %%p %%%f %Y %", "a$1%f", "n"));
     }
 
     @Test

@@ -37,12 +37,13 @@ final class SampleArchive {
     /** Adds a part with one PING for each timestamp. */
     LogPart part(String history, Link start, long... millis) throws IOException {
         Path directory = Files.createTempDirectory(scratch, "wal");
-        try (Wal wal = Wal.open(FsDirectory.open(directory), WalOptions.defaults(), () -> 1, start.offset(), () -> "id")) {
+        try (Wal wal =
+                Wal.open(FsDirectory.open(directory), WalOptions.defaults(), () -> 1, start.offset(), () -> "id")) {
             for (long each : millis) {
                 wal.append(ByteBuffer.wrap("*1\r\n$4\r\nPING\r\n".getBytes(StandardCharsets.US_ASCII)), 0, each);
             }
             LogPart part = LogPart.write(scratch.resolve("part"), wal, history, start, wal.end());
-            Path file = archive.root().resolve(part.name());
+            Path file = archive.root().resolve(Archive.partName(part));
             Files.createDirectories(file.resolveSibling(""));
             return part.at(Files.move(part.file(), file), part.checksum());
         }
@@ -50,12 +51,21 @@ final class SampleArchive {
 
     /** Adds a base backup at the end of a part. */
     Manifest base(LogPart part, long takenMillis, Manifest.RowFile... rows) throws IOException {
-        return base(new Manifest.Lineage(part.history(), part.end(), "", takenMillis), part.to(), part.lastMillis(), takenMillis, rows);
+        return base(
+                new Manifest.Lineage(part.history(), part.end(), "", takenMillis),
+                part.to(),
+                part.lastMillis(),
+                takenMillis,
+                rows);
     }
 
     /** Adds a base backup at the start of a history. */
     Manifest first(String history, long offset, long recordMillis, long takenMillis) throws IOException {
-        return base(new Manifest.Lineage(history, Link.unchained(offset), "", takenMillis), offset, recordMillis, takenMillis);
+        return base(
+                new Manifest.Lineage(history, Link.unchained(offset), "", takenMillis),
+                offset,
+                recordMillis,
+                takenMillis);
     }
 
     Manifest standalone(long takenMillis, Manifest.RowFile... rows) throws IOException {
@@ -65,7 +75,18 @@ final class SampleArchive {
     Manifest base(Manifest.Lineage lineage, long offset, long recordMillis, long takenMillis, Manifest.RowFile... rows)
             throws IOException {
         Manifest base = new Manifest(
-                Manifest.VERSION, takenMillis, recordMillis, lineage, LogIdentity.of("id"), offset, 0, 16, false, "1", 0, List.of(rows));
+                Manifest.VERSION,
+                takenMillis,
+                recordMillis,
+                lineage,
+                LogIdentity.of("id"),
+                offset,
+                0,
+                16,
+                false,
+                "1",
+                0,
+                List.of(rows));
         write(Archive.manifestName(base), base.text());
         return base;
     }

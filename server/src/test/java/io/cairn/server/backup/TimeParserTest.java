@@ -15,7 +15,8 @@ import java.util.Random;
 import org.junit.jupiter.api.Test;
 
 final class TimeParserTest {
-    private static final ZonedDateTime NOW = Instant.parse("2026-12-20T00:30:00Z").atZone(ZoneId.of("Europe/Berlin"));
+    private static final ZonedDateTime NOW =
+            Instant.parse("2026-12-20T00:30:00Z").atZone(ZoneId.of("Europe/Berlin"));
 
     private static final List<String> SAME_TIME = List.of(
             "2026-12-19 14:03:22 UTC",

@@ -2,7 +2,6 @@ package io.cairn.server.backup;
 
 import static io.cairn.server.backup.SampleArchive.RECORD_BYTES;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -43,7 +42,8 @@ final class TimelinesTest {
     }
 
     private void assertRefused(String reason, Target target) {
-        String message = String.valueOf(assertThrows(IOException.class, () -> plan(target)).getMessage());
+        String message = String.valueOf(
+                assertThrows(IOException.class, () -> plan(target)).getMessage());
         assertTrue(message.contains(reason), message);
     }
 
@@ -211,6 +211,16 @@ final class TimelinesTest {
         Files.delete(part.file());
         assertRefused("is missing", Target.LATEST);
         assertEquals(1, faults().size());
+    }
+
+    /** Version 1 could archive a base backup ahead of its WAL, which an upgraded server then sends in version 2. */
+    @Test
+    void aBaseBackupWithoutAnAnchorKeepsItsWalThroughAPrune() throws IOException {
+        LogPart first = sample.part(HISTORY, START, 100);
+        sample.base(new Manifest.Lineage(HISTORY, null, "", 150), first.to(), 100, 150);
+        LogPart second = sample.part(HISTORY, first.end(), 200);
+        prune(1);
+        assertEquals(List.of(second), plan(Target.LATEST).parts());
     }
 
     @Test

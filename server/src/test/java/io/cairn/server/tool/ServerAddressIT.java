@@ -77,7 +77,8 @@ class ServerAddressIT {
     void reportsAWrongOrMissingPasswordAsSuch() throws IOException {
         try (RunningServer server = RunningServer.inMemory("--requirepass", "secret")) {
             String plain = Integer.toString(server.port());
-            IOException wrong = assertThrows(IOException.class, () -> address("-p", plain, "-a", "guess").connect());
+            IOException wrong = assertThrows(
+                    IOException.class, () -> address("-p", plain, "-a", "guess").connect());
             assertTrue(wrong.getMessage().startsWith("wrong password or user name for 127.0.0.1:"), wrong.getMessage());
             try (Connection connection = address("-p", plain, "-a", "").connect()) {
                 IOException missing = assertThrows(RefusedException.class, () -> connection.call("PING"));

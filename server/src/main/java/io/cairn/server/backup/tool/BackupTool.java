@@ -1,17 +1,17 @@
 package io.cairn.server.backup.tool;
 
-import java.nio.charset.StandardCharsets;
-import java.io.PrintWriter;
-import picocli.CommandLine.Model.OptionSpec;
-import picocli.CommandLine.Model.CommandSpec;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.LoggerContext;
 import io.cairn.server.Main;
 import io.cairn.server.Version;
 import io.cairn.server.tool.Console;
+import java.io.PrintWriter;
+import java.nio.charset.StandardCharsets;
 import org.slf4j.LoggerFactory;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Model.OptionSpec;
 
 /**
  * {@code bin/cairn-backup}: takes, lists, verifies, prunes and restores backups.
@@ -42,7 +42,7 @@ public final class BackupTool {
         CommandLine line = new CommandLine(new BackupTool());
         line.addSubcommand(new TakeCommand(console));
         line.addSubcommand(new FlushCommand(console));
-line.addSubcommand(new ListCommand(console));
+        line.addSubcommand(new ListCommand(console));
         line.addSubcommand(new VerifyCommand(console));
         line.addSubcommand(new PruneCommand(console));
         line.addSubcommand(new ShowCommand(console));
@@ -52,9 +52,12 @@ line.addSubcommand(new ListCommand(console));
         for (CommandLine subcommand : line.getSubcommands().values()) {
             CommandSpec spec = subcommand.getCommandSpec();
             String[] names = spec.findOption('h') == null ? new String[] {"-h", "--help"} : new String[] {"--help"};
-            spec.addOption(OptionSpec.builder(names).usageHelp(true).description("Show this help").build());
+            spec.addOption(OptionSpec.builder(names)
+                    .usageHelp(true)
+                    .description("Show this help")
+                    .build());
         }
-        
+
         line.setOut(new PrintWriter(console.out(), true, StandardCharsets.UTF_8));
         line.setErr(new PrintWriter(console.messages(), true, StandardCharsets.UTF_8));
         line.setUsageHelpAutoWidth(true);

@@ -11,7 +11,6 @@ import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -88,7 +87,8 @@ final class ExportCommand implements Callable<Integer> {
                     report(write(from, commandFile), "in " + commandFile);
                 } else {
                     try (Connection connection = server.connect()) {
-                        RestoredData.Exported sent = from.each(pattern.getBytes(StandardCharsets.UTF_8), connection::sendOneOfMany);
+                        RestoredData.Exported sent =
+                                from.each(pattern.getBytes(StandardCharsets.UTF_8), connection::sendOneOfMany);
                         connection.awaitAnswers();
                         report(sent, "sent");
                     }

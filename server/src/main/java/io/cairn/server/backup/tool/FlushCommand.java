@@ -11,7 +11,8 @@ import picocli.CommandLine.Mixin;
 /** {@code flush}. */
 @Command(
         name = "flush",
-        description = "Archives a running server's pending WAL now, and waits until that is done. Run this before a restore.",
+        description =
+                "Archives a running server's pending WAL now, and waits until that is done. Run this before a restore.",
         sortOptions = false)
 final class FlushCommand implements Callable<Integer> {
     private final Console console;

@@ -14,8 +14,7 @@ import picocli.CommandLine.Parameters;
 /** {@code follow}. */
 @Command(
         name = "follow",
-        description =
-                "Archives a Redis, Valkey or Cairn server by running a small replica of it, until it is stopped.",
+        description = "Archives a Redis, Valkey or Cairn server by running a small replica of it, until it is stopped.",
         sortOptions = false)
 final class FollowCommand implements Callable<Integer> {
     @Parameters(index = "0", paramLabel = "HOST", description = "The server")
@@ -24,13 +23,13 @@ final class FollowCommand implements Callable<Integer> {
     @Parameters(index = "1", paramLabel = "PORT", description = "Its port")
     private int port;
 
-    @Parameters(index = "2", paramLabel = "ARCHIVE", description = "The archive directory: empty, or used for this server before")
+    @Parameters(
+            index = "2",
+            paramLabel = "ARCHIVE",
+            description = "The archive directory: empty, or used for this server before")
     private Path folder = Path.of("");
 
-    @Option(
-            names = "--dir",
-            paramLabel = "DIR",
-            description = "The replica's data directory. Default: ARCHIVE.replica")
+    @Option(names = "--dir", paramLabel = "DIR", description = "The replica's data directory. Default: ARCHIVE.replica")
     private @Nullable Path directory;
 
     @Parameters(
@@ -52,7 +51,7 @@ final class FollowCommand implements Callable<Integer> {
         all.addAll(List.of("--dir", data.toString(), "--port", "0", "--unixsocket", "cairn.sock"));
         all.addAll(List.of("--bind", "127.0.0.1", "--memory-budget", "512mb", "--replica-priority", "0"));
         all.addAll(List.of("--backup-follower", "yes"));
-all.addAll(more);
+        all.addAll(more);
         return all;
     }
 

@@ -1,7 +1,7 @@
 package io.cairn.server.backup.tool;
 
-import io.cairn.server.backup.Catalog;
 import io.cairn.server.backup.Archive;
+import io.cairn.server.backup.Catalog;
 import io.cairn.server.backup.Manifest;
 import io.cairn.server.backup.Moments;
 import io.cairn.server.backup.Timeline;

@@ -18,7 +18,11 @@ final class PruneCommand implements Callable<Integer> {
     @Parameters(paramLabel = "ARCHIVE", description = "The archive directory")
     private Path folder = Path.of("");
 
-    @Option(names = "--keep", paramLabel = "NUMBER", required = true, description = "The number of base backups to keep, at least 1")
+    @Option(
+            names = "--keep",
+            paramLabel = "NUMBER",
+            required = true,
+            description = "The number of base backups to keep, at least 1")
     private int keep;
 
     PruneCommand(Console console) {
@@ -33,7 +37,9 @@ final class PruneCommand implements Callable<Integer> {
         Pruning pruned = Pruning.run(Archive.open(folder.toAbsolutePath().normalize()), keep, Long.MAX_VALUE);
         console.line("%d bases deleted, %s", pruned.bases(), Console.size(pruned.bytes()));
         for (Path file : pruned.pending()) {
-            console.say("data files were kept because archive-command is sending a base backup; if that server no longer runs, delete " + file);
+            console.say(
+                    "data files were kept because archive-command is sending a base backup; if that server no longer runs, delete "
+                            + file);
         }
         return 0;
     }

@@ -1,6 +1,5 @@
 package io.cairn.server.backup.tool;
 
-import io.cairn.server.backup.Target;
 import io.cairn.engine.EngineOptions;
 import io.cairn.server.EngineSettings;
 import io.cairn.server.backup.Archive;
@@ -8,6 +7,7 @@ import io.cairn.server.backup.Expiring;
 import io.cairn.server.backup.Manifest;
 import io.cairn.server.backup.Moments;
 import io.cairn.server.backup.Restorer;
+import io.cairn.server.backup.Target;
 import io.cairn.server.tool.Console;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -21,7 +21,8 @@ import picocli.CommandLine.Parameters;
 /** {@code restore}. */
 @Command(
         name = "restore",
-        description = "Restores the data as of a point in time into a new data directory. Without a target, restores everything that is archived.",
+        description =
+                "Restores the data as of a point in time into a new data directory. Without a target, restores everything that is archived.",
         sortOptions = false)
 final class RestoreCommand implements Callable<Integer> {
     private final Console console;
@@ -29,7 +30,10 @@ final class RestoreCommand implements Callable<Integer> {
     @Parameters(index = "0", paramLabel = "ARCHIVE", description = "The archive directory")
     private Path archive = Path.of("");
 
-    @Parameters(index = "1", paramLabel = "DIR", description = "The data directory to create; it must be empty or not exist")
+    @Parameters(
+            index = "1",
+            paramLabel = "DIR",
+            description = "The data directory to create; it must be empty or not exist")
     private Path directory = Path.of("");
 
     @Mixin
@@ -40,7 +44,8 @@ final class RestoreCommand implements Callable<Integer> {
             paramLabel = "POLICY",
             defaultValue = "AS_IT_WAS",
             description =
-                    "How to treat keys that have expired since the target: as_it_was (the server deletes them), shifted (all TTLs resume" + " from now) or kept (they become persistent)")
+                    "How to treat keys that have expired since the target: as_it_was (the server deletes them), shifted (all TTLs resume"
+                            + " from now) or kept (they become persistent)")
     private Expiring expiring = Expiring.AS_IT_WAS;
 
     @Mixin
@@ -53,22 +58,20 @@ final class RestoreCommand implements Callable<Integer> {
     @Override
     public Integer call() throws IOException {
         Target wanted = target.target(console);
-Restorer restorer = new Restorer(Archive.open(archive.toAbsolutePath().normalize()), console::say);
+        Restorer restorer = new Restorer(Archive.open(archive.toAbsolutePath().normalize()), console::say);
         Restorer.Result result = LargeStack.call(() -> restorer.restore(wanted, this::options, expiring));
         console.line(
                 "%,d keys of %s in %s, offset %d",
                 result.keys(), Moments.text(result.momentMillis()), directory, result.offset());
         if (result.expired() > 0) {
-            console.say(String.format(
-                            Locale.ROOT,
-                            "%,d of the keys and fields have expired since then: ",
-                            result.expired())
-                    + switch (expiring) {
-                        case AS_IT_WAS ->
-                            "a server deletes them when it starts; --expired shifted or --expired kept keeps them";
-                        case SHIFTED -> "all TTLs resume from now";
-                        case KEPT -> "they are now persistent";
-                    });
+            console.say(
+                    String.format(Locale.ROOT, "%,d of the keys and fields have expired since then: ", result.expired())
+                            + switch (expiring) {
+                                case AS_IT_WAS ->
+                                    "a server deletes them when it starts; --expired shifted or --expired kept keeps them";
+                                case SHIFTED -> "all TTLs resume from now";
+                                case KEPT -> "they are now persistent";
+                            });
         }
         return 0;
     }

@@ -44,8 +44,10 @@ final class ShowCommand implements Callable<Integer> {
         LoggedUnits found = LoggedUnits.around(
                 Archive.open(folder.toAbsolutePath().normalize()), target.target(console), Math.max(1, lines));
         found.notes().forEach(console::say);
-found.before().forEach(this::line);
-        console.line("---- --offset %d%s restores up to here", found.position(), found.timeline() == 0 ? "" : " --timeline " + found.timeline());
+        found.before().forEach(this::line);
+        console.line(
+                "---- --offset %d%s restores up to here",
+                found.position(), found.timeline() == 0 ? "" : " --timeline " + found.timeline());
         found.after().forEach(this::line);
         return 0;
     }

@@ -26,7 +26,8 @@ final class TakeCommand implements Callable<Integer> {
     @Parameters(
             paramLabel = "ARCHIVE",
             arity = "0..1",
-            description = "An empty directory or one with earlier backups; the server's user must be able to write to it. Default: the server's archive")
+            description =
+                    "An empty directory or one with earlier backups; the server's user must be able to write to it. Default: the server's archive")
     private @Nullable Path folder;
 
     TakeCommand(Console console) {

@@ -20,8 +20,9 @@ final class TargetOptions {
     @Option(
             names = "--until",
             paramLabel = "TIME",
-            description = "Include the writes up to a time: '2026-12-19 14:03:22 UTC', 'yesterday 12:00', '10 minutes ago'."
-                    + " The default time zone is that of this machine")
+            description =
+                    "Include the writes up to a time: '2026-12-19 14:03:22 UTC', 'yesterday 12:00', '10 minutes ago'."
+                            + " The default time zone is that of this machine")
     private @Nullable String until;
 
     @Option(names = "--offset", paramLabel = "OFFSET", description = "Include the writes up to a WAL offset")

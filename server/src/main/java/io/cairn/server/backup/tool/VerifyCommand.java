@@ -14,8 +14,7 @@ import picocli.CommandLine.Parameters;
 /** {@code verify}. */
 @Command(
         name = "verify",
-        description =
-                "Checks every file against its checksum, and reports each one that is damaged or missing.")
+        description = "Checks every file against its checksum, and reports each one that is damaged or missing.")
 final class VerifyCommand implements Callable<Integer> {
     private final Console console;
 
@@ -39,7 +38,9 @@ final class VerifyCommand implements Callable<Integer> {
         List<Timeline> timelines = found.catalog().timelines();
         console.line(
                 "%,d files are intact, %s; the archive reaches %s",
-                found.files(), Console.size(found.bytes()), timelines.get(timelines.size() - 1).end());
+                found.files(),
+                Console.size(found.bytes()),
+                timelines.get(timelines.size() - 1).end());
         return 0;
     }
 }

@@ -22,7 +22,8 @@ final class BackupFollowerIT {
 
     @Test
     void followRunsABackupFollower() {
-        List<String> directives = CommandLine.populateCommand(new FollowCommand(), "127.0.0.1", "1", "archive").directives();
+        List<String> directives = CommandLine.populateCommand(new FollowCommand(), "127.0.0.1", "1", "archive")
+                .directives();
         assertEquals("yes", directives.get(directives.indexOf("--backup-follower") + 1));
     }
 
@@ -64,9 +65,11 @@ final class BackupFollowerIT {
     }
 
     private static void awaitOnline(RespClient client, int index) throws IOException {
-        Await.await("replica " + index + " is online", () -> client.text("INFO", "replication")
-                .lines()
-                .anyMatch(line -> line.startsWith("slave" + index + ":") && line.contains("state=online")));
+        Await.await(
+                "replica " + index + " is online",
+                () -> client.text("INFO", "replication")
+                        .lines()
+                        .anyMatch(line -> line.startsWith("slave" + index + ":") && line.contains("state=online")));
     }
 
     private static void assertIgnoredByWait(RespClient client, RunningServer follower) throws IOException {
@@ -84,7 +87,9 @@ final class BackupFollowerIT {
             client.succeed("SET", "key", "2");
             assertEquals(1L, client.call("WAIT", 1, 0));
             client.succeed("FAILOVER");
-            Await.await("the failover", () -> client.text("INFO", "replication").contains("master_failover_state:no-failover"));
+            Await.await(
+                    "the failover",
+                    () -> client.text("INFO", "replication").contains("master_failover_state:no-failover"));
             String info = client.text("INFO", "replication");
             assertTrue(info.contains("master_port:" + replica.port() + "\r"), info);
         }

@@ -35,7 +35,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What the tool does and refuses, and how the archive follows a server. */
+/** The subcommands of the backup tool, and WAL archiving through failures and role changes. */
 final class BackupIT {
     @TempDir
     private Path folder;
@@ -65,9 +65,9 @@ final class BackupIT {
         return times;
     }
 
-    /** A base into a folder, without an archive: files stay as they are, and a later base brings only what is new. */
+    /** Standalone base backups: existing files are unchanged, and a later backup adds only new ones. */
     @Test
-    void takesBasesIntoAFolder() throws IOException {
+    void takesStandaloneBaseBackups() throws IOException {
         try (RunningServer server = start();
                 RespClient client = new RespClient(server.port())) {
             client.succeed("SET", "a", "1");
@@ -110,7 +110,7 @@ final class BackupIT {
     }
 
     @Test
-    void saysWhatCannotBeBeforeAnythingIsWritten() throws IOException {
+    void refusesInvalidRequestsBeforeWritingAnything() throws IOException {
         try (RunningServer server = start("--archive-dir", archive.toString());
                 RespClient client = new RespClient(server.port())) {
             client.succeed("SET", "a", "1");
@@ -144,9 +144,9 @@ final class BackupIT {
         }
     }
 
-    /** Keys that have run out since are counted, and kept at wish; one of them alone goes back into a server that runs. */
+    /** Expired keys are counted, and kept on request; a single key is exported to a running server. */
     @Test
-    void keepsWhatHasRunOutSince() throws Exception {
+    void keepsExpiredKeysOnRequest() throws Exception {
         long due = System.currentTimeMillis() + 3000;
         try (RunningServer server = start("--archive-dir", archive.toString());
                 RespClient client = new RespClient(server.port())) {
@@ -156,13 +156,14 @@ final class BackupIT {
             client.succeed("SET", "other", "1");
             String offset = Await.field(client.text("INFO", "replication"), "master_repl_offset");
             Await.await(
-                    "both have run out",
+                    "both have expired",
                     () -> client.call("GET", "cart:7") == null && client.call("HGET", "hash", "field") == null);
             awaitArchived(client);
             ToolRun gone = ToolRun.of("restore", archive, folder.resolve("gone"), "--offset", offset);
             assertTrue(gone.messages().contains("2 of the keys and fields"), gone.messages());
             client.succeed("SET", "cart:7", "pears");
-            ToolRun skipped = ToolRun.of("export", folder.resolve("gone"), "--keys", "cart:*", "--to-server", "-p", server.port());
+            ToolRun skipped = ToolRun.of(
+                    "export", folder.resolve("gone"), "--keys", "cart:*", "--to-server", "-p", server.port());
             assertTrue(skipped.messages().contains("1 keys were skipped"), skipped.toString());
             assertEquals("pears", client.text("GET", "cart:7"), "an expired key must not delete the live one");
             ToolRun.succeed("restore", archive, restored, "--offset", offset, "--expired", "kept");
@@ -213,9 +214,9 @@ final class BackupIT {
         assertKeys(restored, "a", "1", "b", "two words", "c", null);
     }
 
-    /** Another primary's data comes by a full synchronization: the rest of the old log is archived, and then a new base. */
+    /** After a full resync the rest of the old WAL is archived, followed by a new base backup. */
     @Test
-    void aFullSynchronizationEndsAHistory() throws IOException {
+    void aFullResyncEndsAHistory() throws IOException {
         try (RunningServer one = start();
                 RunningServer other = start();
                 RunningServer replica = start(
@@ -232,7 +233,7 @@ final class BackupIT {
             second.succeed("SET", "b", "1");
             Await.awaitInStep(first, client);
             Await.await("a base of it", () -> ToolRun.of("list", archive).out().contains(" 1 "));
-            first.succeed("SET", "a", "2"); // the archive does not ask for it: nothing is full, and no time is over
+            first.succeed("SET", "a", "2"); // stays unarchived: the segment is not full and the timeout is long
             Await.awaitInStep(first, client);
             client.succeed("REPLICAOF", "127.0.0.1", other.port());
             Await.awaitInStep(second, client);
@@ -274,7 +275,7 @@ final class BackupIT {
         }
     }
 
-    /** An operator's command fails until there is too much log; then it works again, and the archive begins anew. */
+    /** archive-command fails until the retention limit is exceeded; once it works again, a new history starts. */
     @Test
     void aCommandThatFailsForLongLeavesAGap() throws IOException {
         Path flag = folder.resolve("works");
@@ -300,7 +301,7 @@ final class BackupIT {
         assertKeys(restored, "a", "1", "c", "3");
     }
 
-    /** The folder that other subcommands name is the archive: a base without its log would hide what follows. */
+    /** A standalone base backup in the archive would hide the WAL that follows it. */
     @Test
     void aBaseTakenIntoTheArchiveByNameBelongsToItsLog() throws IOException {
         try (RunningServer server = start("--archive-dir", archive.toString());
@@ -315,7 +316,7 @@ final class BackupIT {
         assertKeys(restored, "a", "1", "b", "2");
     }
 
-    /** Rows that the command before has taken are not where the next one puts them. */
+    /** A different command has a different destination, which lacks the data files. */
     @Test
     void anotherCommandGetsAllRows() throws IOException {
         Path data = Files.createDirectory(folder.resolve("data"));
@@ -333,7 +334,7 @@ final class BackupIT {
         assertKeys(restored, "a", "1");
     }
 
-    /** Logs without a gap from which something can be restored. */
+    /** The number of timelines that can be restored. */
     private long histories() {
         return ToolRun.of("list", archive)
                 .out()
@@ -349,7 +350,7 @@ final class BackupIT {
         wal.retain(System.currentTimeMillis());
     }
 
-    /** The log waits for the archive, though the server begins anew meanwhile. */
+    /** Unarchived WAL is retained across a restart. */
     @Test
     void aRestartWhileACommandFailsLeavesNoGap() throws IOException {
         Path data = Files.createDirectory(folder.resolve("data"));
@@ -386,9 +387,9 @@ final class BackupIT {
         assertKeys(restored, "a", "1", "b0", "x".repeat(15_000), "b9", null);
     }
 
-    /** Clients are served as long as the disk has room: the log gives way, and the archive gets another base. */
+    /** Clients take priority: unarchived WAL is released before the disk fills up. */
     @Test
-    void aDiskThatIsShortOfRoomEndsTheWaitForTheArchive() throws IOException {
+    void lowDiskSpaceReleasesUnarchivedWal() throws IOException {
         Path flag = Files.createFile(folder.resolve("works"));
         String command = "test -e " + flag + " && install -D %p " + archive + "/%f";
         try (RunningServer server = start("--archive-command", command, "--wal-segment-bytes", "20000");
@@ -406,7 +407,7 @@ final class BackupIT {
         }
     }
 
-    /** While the rest of a log waits for its archive, no base is taken that no log would lead on from, and nothing is given up. */
+    /** While the rest of a replaced WAL is unarchived, it is retained and no base backup is taken. */
     @Test
     void theRestOfALogIsArchivedHoweverLongThatTakes() throws IOException {
         Path flag = Files.createFile(folder.resolve("works"));
@@ -442,7 +443,7 @@ final class BackupIT {
         }
     }
 
-    /** A command that does not end is no reason for a server not to. */
+    /** A hung command does not block a shutdown. */
     @Test
     void aCommandThatHangsIsEndedWithTheServer() throws IOException {
         Path began = folder.resolve("began");
@@ -452,7 +453,7 @@ final class BackupIT {
         }
     }
 
-    /** Nor is a network folder that does not answer, neither for the log nor for a base; the next start goes on. */
+    /** An unresponsive network file system does not block a shutdown, and the next start resumes archiving. */
     @Test
     void aFolderThatHangsDoesNotKeepAServerFromEnding() throws Exception {
         Path data = Files.createDirectory(folder.resolve("data"));
@@ -497,7 +498,7 @@ final class BackupIT {
                 .anyMatch(frame -> frame.getClassName().endsWith(".Archive"));
     }
 
-    /** What is damaged in the log is lost to the archive, and nothing else: a new base leads on. */
+    /** Corrupt WAL causes a gap, after which a new base backup continues the archive. */
     @Test
     void damageInTheLogIsAGap() throws IOException {
         Path data = Files.createDirectory(folder.resolve("data"));
@@ -536,7 +537,7 @@ final class BackupIT {
         assertKeys(restored, "a", "1", "b9", "x".repeat(15_000), "c", null);
     }
 
-    /** In a segment that is full, and not archived yet. */
+    /** Corrupts a segment that is full but not archived yet. */
     private static void flipAByteOfTheLog(Path data) throws IOException {
         try (Stream<Path> files = Files.walk(data)) {
             Path segment = files.filter(file -> file.getFileName().toString().matches("[0-9]{20}[.]log"))
@@ -550,7 +551,7 @@ final class BackupIT {
         }
     }
 
-    /** What was damaged before it was archived is made anew, or given up: the log goes on. */
+    /** Corrupt staging files are rewritten or discarded, and archiving continues. */
     @Test
     void damagedLeftoversDoNotEndTheArchive() throws IOException {
         Path data = Files.createDirectory(folder.resolve("data"));
@@ -573,7 +574,7 @@ final class BackupIT {
         assertKeys(restored, "a", "1", "b", "2");
     }
 
-    /** Or an archive that is too small for the next base would soon have no room for the log. */
+    /** Otherwise an archive that is too small for a base backup would have no space left for the WAL. */
     @Test
     void aBaseThatFailsLeavesNoRows() throws IOException {
         Files.createDirectory(archive);
@@ -589,7 +590,7 @@ final class BackupIT {
         }
     }
 
-    /** What the archiving replica could not run is not in a restore either. */
+    /** A command that failed on the archiving replica is skipped by a restore too. */
     @Test
     void aRestoreSaysWhatItLeavesOut() throws Exception {
         assumeTrue(Peer.isInstalled(), "no redis-server here");
@@ -614,7 +615,7 @@ final class BackupIT {
         assertKeys(restored, "text", "1", "behind", "2");
     }
 
-    /** Or a server whose clock was wrong once would take no base for years. */
+    /** Otherwise a clock that was wrong once would postpone base backups for years. */
     @Test
     void aBaseOfTheFutureIsFollowedByAnother() throws IOException {
         Path data = Files.createDirectory(folder.resolve("data"));

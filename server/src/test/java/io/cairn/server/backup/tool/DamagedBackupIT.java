@@ -5,7 +5,6 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.server.support.RunningServer;
-import io.cairn.snapshot.peer.Await;
 import io.cairn.snapshot.peer.RespClient;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -34,7 +33,7 @@ final class DamagedBackupIT {
         try (RunningServer server = RunningServer.start(
                         "--archive-dir", archive.toString(), "--archive-timeout", "1", "--backup-interval", "0");
                 RespClient client = new RespClient(server.port())) {
-            
+
             RestoreChecks.awaitArchived(client);
             for (int i = 0; i < 3; i++) {
                 client.succeed("SET", "key" + i, "value " + i);
@@ -112,7 +111,9 @@ final class DamagedBackupIT {
         }
         ToolRun.succeed("verify", folder.resolve("another"));
         Files.delete(folder.resolve("another/bases").resolve(names.get(1)));
-        assertTrue(ToolRun.of("verify", folder.resolve("another")).messages().contains(names.get(1).replaceFirst("Z-.*", "Z* is missing")));
+        assertTrue(ToolRun.of("verify", folder.resolve("another"))
+                .messages()
+                .contains(names.get(1).replaceFirst("Z-.*", "Z* is missing")));
     }
 
     private boolean isLastPart(Path file) throws IOException {

@@ -47,7 +47,9 @@ final class RestoreChecks {
             return String.join(
                     " ",
                     keys.stream()
-                            .map(key -> key instanceof byte[] bytes ? new String(bytes, StandardCharsets.UTF_8) : key.toString())
+                            .map(key -> key instanceof byte[] bytes
+                                    ? new String(bytes, StandardCharsets.UTF_8)
+                                    : key.toString())
                             .sorted()
                             .toList());
         }

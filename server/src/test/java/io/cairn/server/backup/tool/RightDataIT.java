@@ -1,6 +1,5 @@
 package io.cairn.server.backup.tool;
 
-import io.cairn.snapshot.peer.FreePort;
 import static io.cairn.server.backup.tool.RestoreChecks.assertRefused;
 import static io.cairn.server.backup.tool.RestoreChecks.awaitArchived;
 import static io.cairn.server.backup.tool.RestoreChecks.info;
@@ -11,6 +10,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.server.support.RunningServer;
 import io.cairn.snapshot.peer.Await;
+import io.cairn.snapshot.peer.FreePort;
 import io.cairn.snapshot.peer.RespClient;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -36,7 +36,8 @@ final class RightDataIT {
 
     private RunningServer start(String data, String... directives) throws IOException {
         List<String> all = new ArrayList<>(List.of("--archive-timeout", "0", "--backup-interval", "0"));
-        all.addAll(List.of("--dir", Files.createDirectories(directory.resolve(data)).toString()));
+        all.addAll(List.of(
+                "--dir", Files.createDirectories(directory.resolve(data)).toString()));
         all.addAll(List.of(directives));
         return RunningServer.start(all.toArray(String[]::new));
     }
@@ -55,7 +56,14 @@ final class RightDataIT {
     @Test
     void beforeNamesTheOccurrenceAndTheEndOfTheArchiveAndFlushMovesThatEnd() throws IOException {
         Path socket = directory.resolve("socket");
-        try (RunningServer server = start("data", "--archive-dir", archive.toString(), "--unixsocket", socket.toString(), "--port", Integer.toString(FreePort.find()));
+        try (RunningServer server = start(
+                        "data",
+                        "--archive-dir",
+                        archive.toString(),
+                        "--unixsocket",
+                        socket.toString(),
+                        "--port",
+                        Integer.toString(FreePort.find()));
                 RespClient client = new RespClient(server.port())) {
             awaitArchived(client);
             client.succeed("SET", "old", "1");
@@ -98,7 +106,11 @@ final class RightDataIT {
         write("data", directives, "first");
         try (Stream<Path> files = Files.walk(directory.resolve("data"))) {
             for (Path file : files.toList()) {
-                Files.copy(file, directory.resolve("snapshot").resolve(directory.resolve("data").relativize(file)));
+                Files.copy(
+                        file,
+                        directory
+                                .resolve("snapshot")
+                                .resolve(directory.resolve("data").relativize(file)));
             }
         }
         write("data", directives, "old1", "BACKUP", "old2", "old3");
@@ -168,7 +180,8 @@ final class RightDataIT {
         try (Stream<Path> files = Files.walk(archive)) {
             for (Path file : files.skip(1).toList()) {
                 String name = file.getFileName().toString();
-                for (String other : List.of("." + name + ".Ab12Cd", name + ".1a2b3c4d.partial", ".nfs0001", "._" + name)) {
+                for (String other :
+                        List.of("." + name + ".Ab12Cd", name + ".1a2b3c4d.partial", ".nfs0001", "._" + name)) {
                     stray.add(Files.writeString(file.resolveSibling(other), "stray"));
                 }
             }

@@ -1,0 +1,33 @@
+package io.cairn.server.backup;
+
+import java.io.IOException;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.FileSystemException;
+import java.nio.file.Path;
+
+/**
+ * Completes Java's I/O errors, which name either the file or the cause, but often not both.
+ *
+ * <p><i>Immutable.</i>
+ */
+final class IoErrors {
+    private IoErrors() {}
+
+    /** Adds the file name to a write error. Subclasses of {@link IOException} are returned unchanged. */
+    static IOException writing(Path file, IOException e) {
+        return e.getClass() == IOException.class
+                ? new IOException("file " + file + " could not be written (" + e.getMessage() + ")", e)
+                : e;
+    }
+
+    /** The message of an error in the server, with its cause. */
+    static String reason(Throwable e) {
+        if (e instanceof AccessDeniedException denied) {
+            return "permission denied for " + denied.getFile() + ": the server runs as user "
+                    + System.getProperty("user.name");
+        }
+        return e instanceof FileSystemException failed && failed.getReason() == null
+                ? e.toString()
+                : String.valueOf(e.getMessage());
+    }
+}
