@@ -279,8 +279,13 @@ class ArchitectureTest {
             new Together("all of them and one of them", "wal", "Pin", "Pins"),
             new Together(
                     "a restore is told of fields that are due", "engine", "DirectoryRestore", "ExpiringFieldFilter"),
-            new Together("all of them and one of them", "server.tls", "Arrival", "Handshakes"),
-            new Together("the settings, and handlers that ask for them", "server.tls", "Greeting", "PlainText", "Tls"));
+            new Together("all of them and one of them", "server.tls", "Handshakes", "IncomingHandshake"),
+            new Together(
+                    "the settings, and handlers that ask for them",
+                    "server.tls",
+                    "OutgoingHandshake",
+                    "PlaintextPortGuard",
+                    "Tls"));
 
     private record Together(String why, String folder, String... classes) {
         Circles.Circle circle() {

@@ -1,52 +1,56 @@
 package io.cairn.server.tls;
 
-import java.security.cert.CertificateParsingException;
+import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
-import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collection;
 import java.util.List;
 import java.util.Objects;
-import javax.naming.InvalidNameException;
-import javax.naming.ldap.LdapName;
-import javax.naming.ldap.Rdn;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSession;
+import org.bouncycastle.asn1.ASN1ObjectIdentifier;
+import org.bouncycastle.asn1.ASN1String;
+import org.bouncycastle.asn1.x500.X500Name;
+import org.bouncycastle.asn1.x500.style.BCStyle;
+import org.bouncycastle.asn1.x509.GeneralName;
 
 /**
- * What a client's certificate calls it.
+ * The names in a client certificate that {@code tls-auth-clients-user} maps to an ACL user.
  *
  * <p><i>Immutable.</i>
  */
 final class CertificateNames {
-    private static final int URI = 6;
-
     private CertificateNames() {}
 
-    /** Its common name, or its alternative names that are URIs; none without a certificate. */
+    /** The first common name, or the URI subject alternative names; empty without a client certificate. */
     static List<String> of(SSLSession session, boolean areUris) {
         try {
-            X509Certificate certificate = (X509Certificate) session.getPeerCertificates()[0];
-            return areUris ? uris(certificate) : commonName(certificate);
-        } catch (SSLPeerUnverifiedException | CertificateParsingException | InvalidNameException e) {
+            X509Certificate certificate = Certificates.parse(session.getPeerCertificates()[0].getEncoded());
+            if (areUris) {
+                return uris(certificate);
+            }
+            X500Name subject =
+                    X500Name.getInstance(certificate.getSubjectX500Principal().getEncoded());
+            return attributes(subject, BCStyle.CN).stream().limit(1).toList();
+        } catch (SSLPeerUnverifiedException | CertificateException e) {
             return List.of();
         }
     }
 
-    private static List<String> uris(X509Certificate certificate) throws CertificateParsingException {
+    private static List<String> uris(X509Certificate certificate) throws CertificateException {
         Collection<List<?>> names = certificate.getSubjectAlternativeNames();
         return Objects.requireNonNullElse(names, List.<List<?>>of()).stream()
-                .filter(name -> Objects.equals(name.get(0), URI))
+                .filter(name -> Objects.equals(name.get(0), GeneralName.uniformResourceIdentifier))
                 .map(name -> String.valueOf(name.get(1)))
                 .toList();
     }
 
-    private static List<String> commonName(X509Certificate certificate) throws InvalidNameException {
-        List<String> names = new ArrayList<>();
-        for (Rdn part : new LdapName(certificate.getSubjectX500Principal().getName()).getRdns()) {
-            if (part.getType().equalsIgnoreCase("CN") && part.getValue() instanceof String text) {
-                names.add(text);
-            }
-        }
-        return names.isEmpty() ? names : names.subList(0, 1);
+    /** The string values of one attribute type in a distinguished name. */
+    static List<String> attributes(X500Name name, ASN1ObjectIdentifier type) {
+        return Arrays.stream(name.getRDNs(type))
+                .flatMap(rdn -> Arrays.stream(rdn.getTypesAndValues()))
+                .filter(attribute -> attribute.getType().equals(type) && attribute.getValue() instanceof ASN1String)
+                .map(attribute -> ((ASN1String) attribute.getValue()).getString())
+                .toList();
     }
 }

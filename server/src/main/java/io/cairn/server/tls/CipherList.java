@@ -1,143 +1,79 @@
 package io.cairn.server.tls;
 
-import io.netty.handler.ssl.CipherSuiteConverter;
-import io.netty.handler.ssl.OpenSsl;
-import io.netty.handler.ssl.SslProvider;
-import java.security.NoSuchAlgorithmException;
+import io.cairn.server.config.ConfigException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
-import java.util.HashSet;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
-import java.util.Set;
-import javax.net.ssl.SSLContext;
+import java.util.function.Predicate;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /**
- * The ciphers that a list in OpenSSL's words stands for, among those that there are.
+ * The value of {@code tls-ciphers}, evaluated as in OpenSSL's {@code ciphers} manual page.
  *
  * <pre>
- *   list := part ( ( ':' | ',' | blank ) part )*
- *   part := '!' sort        never, whatever comes later
- *         | '-' sort        not so far
- *         | '+' sort        last
- *         | sort | '@STRENGTH'
- *   sort := word ( '+' word )*        all of the words are true of it
+ *   list     := [ 'DEFAULT' ] ( rule | ':' | ',' | ';' | ' ' )*
+ *   rule     := selector                  append
+ *             | '-' selector              remove
+ *             | '!' selector              remove, and ignore in later rules
+ *             | '+' selector              move to the end
+ *             | '@STRENGTH' | '@SECLEVEL=' digit
+ *   selector := word ( '+' word )*        the suites that match every word
  * </pre>
  *
- * <p>As with OpenSSL a word that is not known stands for no cipher.
- *
  * <p><i>Immutable.</i>
+ *
+ * @param suites in order of preference, before the security level is applied
  */
-final class CipherList {
-    private static final String VERSION_13 = "TLS_";
+record CipherList(List<CipherSuite> suites, SecurityLevel securityLevel) {
+    private static final String DEFAULT = "DEFAULT";
+    private static final Pattern RULE = Pattern.compile("[:,; ]+|([-+!@]?)([\\w.=-][\\w.=+-]*)");
 
-    /** The ciphers of TLSv1.3. Of the two providers only that of Java can leave some of them out. */
-    static final Set<String> SUITES =
-            Set.of("TLS_AES_256_GCM_SHA384", "TLS_CHACHA20_POLY1305_SHA256", "TLS_AES_128_GCM_SHA256");
-
-    private CipherList() {}
-
-    /** Names of ciphers up to TLSv1.2 as OpenSSL has them, by names that the provider takes. */
-    static Map<String, String> available(SslProvider provider) {
-        Map<String, String> names = new LinkedHashMap<>();
-        if (provider != SslProvider.JDK) {
-            OpenSsl.availableOpenSslCipherSuites().forEach(name -> names.put(name, name));
-        } else {
-            for (String name : javaSuites()) {
-                String known = SUITES.contains(name) ? null : CipherSuiteConverter.toOpenSsl(name, false);
-                if (known != null) {
-                    names.put(known, name);
-                }
+    /** Evaluates a list; the empty one means {@code DEFAULT}. */
+    static CipherList parse(String list) {
+        List<CipherSuite> enabled = new ArrayList<>();
+        List<CipherSuite> disabled = new ArrayList<>(CipherSuite.UP_TO_TLS_12);
+        SecurityLevel level = SecurityLevel.DEFAULT;
+        String rules =
+                list.isEmpty() ? "ALL" : list.startsWith(DEFAULT) ? "ALL:" + list.substring(DEFAULT.length()) : list;
+        Matcher rule = RULE.matcher(rules);
+        for (int at = 0; at < rules.length(); at = rule.end()) {
+            if (!rule.region(at, rules.length()).lookingAt()) {
+                throw new ConfigException("tls-ciphers has a syntax error at '" + rules.substring(at) + "'");
             }
-        }
-        names.keySet().removeIf(name -> name.startsWith(VERSION_13));
-        return names;
-    }
-
-    private static List<String> javaSuites() {
-        try {
-            return Arrays.asList(
-                    SSLContext.getDefault().getSupportedSSLParameters().getCipherSuites());
-        } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("this Java has no TLS", e);
-        }
-    }
-
-    /** The names that a list chooses, in its order. */
-    static List<String> chosen(String list, Iterable<String> names) {
-        List<String> all = new ArrayList<>();
-        names.forEach(all::add);
-        List<String> chosen = new ArrayList<>();
-        Set<String> never = new HashSet<>();
-        for (String part : list.split("[:, ]+")) {
-            if (part.equals("@STRENGTH")) {
-                chosen.sort(Comparator.comparingInt(CipherList::bits).reversed());
+            String selector = rule.group(2);
+            if (selector == null) {
                 continue;
             }
-            char operator = part.isEmpty() ? ' ' : part.charAt(0);
-            List<String> words = List.of(part.replaceFirst("^[!+-]", "").split("\\+"));
-            List<String> meant = all.stream()
-                    .filter(name -> words.stream().allMatch(word -> isTrue(word, name)))
-                    .toList();
-            switch (operator) {
-                case '!' -> {
-                    never.addAll(meant);
-                    chosen.removeAll(meant);
+            Predicate<CipherSuite> selected =
+                    suite -> Arrays.stream(selector.split("\\+")).allMatch(suite::matches);
+            switch (rule.group(1)) {
+                case "" -> enabled.addAll(remove(disabled, selected));
+                case "+" -> enabled.addAll(remove(enabled, selected));
+                case "-" -> disabled.addAll(0, remove(enabled, selected));
+                case "!" -> {
+                    enabled.removeIf(selected);
+                    disabled.removeIf(selected);
                 }
-                case '-' -> chosen.removeAll(meant);
-                case '+' -> {
-                    List<String> last = chosen.stream().filter(meant::contains).toList();
-                    chosen.removeAll(last);
-                    chosen.addAll(last);
+                default -> {
+                    if (selector.equals("STRENGTH")) {
+                        enabled.sort(
+                                Comparator.comparingInt(CipherSuite::keyBits).reversed());
+                    } else if (selector.matches("SECLEVEL=[0-5]")) {
+                        level = new SecurityLevel(selector.charAt(selector.length() - 1) - '0');
+                    } else {
+                        throw new ConfigException("tls-ciphers has an unknown command: @" + selector);
+                    }
                 }
-                default ->
-                    meant.stream()
-                            .filter(name -> !never.contains(name) && !chosen.contains(name))
-                            .forEach(chosen::add);
             }
         }
-        return chosen;
+        return new CipherList(List.copyOf(enabled), level);
     }
 
-    private static int bits(String name) {
-        if (name.contains("DES-CBC3")) {
-            return 112;
-        }
-        return name.contains("AES256") || name.contains("CAMELLIA256") || name.contains("CHACHA20") ? 256 : 128;
-    }
-
-    private static boolean isTrue(String word, String name) {
-        boolean isCurve = name.startsWith("ECDHE-");
-        boolean isField = name.startsWith("DHE-") || name.startsWith("EDH-");
-        boolean isShared = name.contains("PSK");
-        boolean isAnonymous = name.startsWith("ADH-") || name.startsWith("AECDH-");
-        boolean isEcdsa = name.contains("-ECDSA-");
-        boolean isOfRsaKey = !isCurve && !isField && !isShared && !isAnonymous && !name.startsWith("ECDH-");
-        boolean isPlain = name.contains("NULL");
-        boolean isModern = name.contains("GCM") || name.contains("CHACHA20") || name.contains("CCM");
-        return switch (word) {
-            case "ALL", "DEFAULT" -> !isPlain && !(isAnonymous && word.equals("DEFAULT"));
-            case "HIGH" -> !isPlain && (name.contains("AES") || name.contains("CHACHA20") || name.contains("CAMELLIA"));
-            case "aNULL", "ADH", "AECDH" -> isAnonymous;
-            case "eNULL", "NULL" -> isPlain;
-            case "ECDHE", "EECDH", "kECDHE", "kEECDH" -> isCurve;
-            case "DHE", "EDH", "kDHE", "kEDH" -> isField;
-            case "kRSA" -> isOfRsaKey;
-            case "RSA", "aRSA" -> isOfRsaKey || name.contains("-RSA-");
-            case "ECDSA", "aECDSA" -> isEcdsa;
-            case "PSK", "kPSK", "aPSK" -> isShared;
-            case "AES" -> name.contains("AES");
-            case "AES128", "AES256", "CHACHA20", "CAMELLIA" -> name.contains(word);
-            case "AESGCM" -> name.contains("AES") && name.contains("GCM");
-            case "AESCCM" -> name.contains("CCM");
-            case "3DES" -> name.contains("DES-CBC3");
-            case "SHA", "SHA1" -> name.endsWith("-SHA");
-            case "SHA256" -> !isModern && name.endsWith("-SHA256");
-            case "SHA384" -> !isModern && name.endsWith("-SHA384");
-            case "TLSv1.2" -> isModern || name.endsWith("-SHA256") || name.endsWith("-SHA384");
-            default -> word.equals(name);
-        };
+    private static List<CipherSuite> remove(List<CipherSuite> from, Predicate<CipherSuite> selected) {
+        List<CipherSuite> removed = from.stream().filter(selected).toList();
+        from.removeAll(removed);
+        return removed;
     }
 }

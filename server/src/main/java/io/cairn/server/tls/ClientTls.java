@@ -14,7 +14,7 @@ import java.util.List;
 import javax.net.ssl.SSLSocketFactory;
 
 /**
- * TLS of a tool at the command line, which is a client and needs no certificate of its own.
+ * TLS for the command-line tools, which are clients and need no certificate of their own.
  *
  * <p><i>Immutable.</i>
  */
@@ -22,15 +22,15 @@ public final class ClientTls {
     private ClientTls() {}
 
     /**
-     * What makes sockets that speak TLS.
+     * Creates a factory for TLS sockets.
      *
-     * @param authorities file of those that may have signed a server's certificate; empty for those that Java knows
-     * @param certificate file of a certificate to show, with that of its key; both empty for none
-     * @throws ConfigException with the file if something is wrong with one
+     * @param authorities the CA file; empty for the JDK's trust store
+     * @param certificate the client certificate file; empty, like {@code key}, for none
+     * @throws ConfigException naming the file that cannot be used
      */
     public static SSLSocketFactory sockets(String authorities, String certificate, String key) throws IOException {
         if (certificate.isEmpty() != key.isEmpty()) {
-            throw new ConfigException("a certificate and its key go together");
+            throw new ConfigException("a client certificate and its key must be given together");
         }
         List<String> files = new ArrayList<>();
         name(files, TlsDirectives.CA_FILE.name(), authorities);
@@ -39,13 +39,15 @@ public final class ClientTls {
         Configuration configuration = new Configuration();
         ConfigFile.load(configuration, files.toArray(String[]::new));
         SslContextBuilder client = SslContextBuilder.forClient().sslProvider(SslProvider.JDK);
+        TrustStore trust = TrustStore.read(configuration);
         if (!authorities.isEmpty()) {
-            client.trustManager(Authorities.read(configuration));
+            // The tools have no option for the security level, so only the minimums of the JDK apply.
+            client.trustManager(new PeerVerifier(trust, new SecurityLevel(0)));
         }
         if (!certificate.isEmpty()) {
             Credentials own = Credentials.read(
-                    configuration, TlsDirectives.CERT_FILE, TlsDirectives.KEY_FILE, TlsDirectives.KEY_PASS);
-            client.keyManager(own.key(), own.chain());
+                    configuration, TlsDirectives.CERT_FILE, TlsDirectives.KEY_FILE, TlsDirectives.KEY_PASS, trust);
+            client.keyManager(own);
         }
         return ((JdkSslContext) client.endpointIdentificationAlgorithm(null).build())
                 .context()

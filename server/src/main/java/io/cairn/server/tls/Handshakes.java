@@ -13,108 +13,108 @@ import java.util.function.IntConsumer;
 /**
  * The handshakes of connections that one event loop accepts.
  *
- * <p>Only so many are under way at a time, since each takes memory for a client that is not known yet. The others wait for their turn, which takes next
- * to none. A handshake that lasts too long is ended, sooner if others wait.
+ * <p>The number in progress is limited, because each uses memory for an unauthenticated client. The others wait in a queue, which costs little. A
+ * handshake that takes too long is closed, and sooner while others wait.
  *
  * <pre>
- *   connected --its first bytes--> waits --its turn--> under way --> done
- *            \_____________ too late ____________________/     \--> failed
+ *   connected --first bytes--> queued --free slot--> in progress --> complete
+ *           \________________ timeout ______________/          \--> failed
  * </pre>
  *
  * <p><i>Confined to the event loop thread.</i>
  */
 public final class Handshakes {
-    private static final long MOST_MILLIS = 10_000;
-    private static final long MOST_MILLIS_IF_OTHERS_WAIT = 3_000;
-    private static final int CROWD = 2_000;
+    private static final long TIMEOUT_MILLIS = 10_000;
+    private static final long BUSY_TIMEOUT_MILLIS = 3_000;
+    private static final int MAX_QUEUED = 2_000;
 
-    /** While the process stood still no handshake could get on, so a longer time counts as this. */
-    private static final long MOMENT_MILLIS = 1_000;
+    /** No handshake advances while the process is stalled, so a longer interval between checks counts as this. */
+    private static final long MAX_INTERVAL_MILLIS = 1_000;
 
     private final Tls tls;
-    private final int most;
+    private final int maxInProgress;
     private final boolean areNodes;
-    private final int arrivingMost;
+    private final int maxPending;
     private final IntConsumer counts;
-    private final Set<Arrival> all = new LinkedHashSet<>();
-    private final Queue<Arrival> waiting = new ArrayDeque<>();
-    private int underWay;
-    private long lookedMillis = Long.MAX_VALUE;
+    private final Set<IncomingHandshake> all = new LinkedHashSet<>();
+    private final Queue<IncomingHandshake> waiting = new ArrayDeque<>();
+    private int inProgress;
+    private long checkedMillis = Long.MAX_VALUE;
 
     /**
-     * None yet.
+     * Creates an empty set.
      *
-     * @param most that are under way at a time
-     * @param areNodes whether other nodes of a cluster connect, not clients
-     * @param arrivingMost connections whose handshake is not done: beyond, the one that came first gives way
-     * @param counts is told how many more there are, or fewer
+     * @param maxInProgress the number of handshakes that may run at once
+     * @param areNodes whether the connections are to the cluster bus
+     * @param maxPending the number of connections without a completed handshake; beyond it, the oldest is closed
+     * @param counts receives each change in that number
      */
-    public Handshakes(Tls tls, int most, boolean areNodes, int arrivingMost, IntConsumer counts) {
+    public Handshakes(Tls tls, int maxInProgress, boolean areNodes, int maxPending, IntConsumer counts) {
         this.tls = tls;
-        this.most = most;
+        this.maxInProgress = maxInProgress;
         this.areNodes = areNodes;
-        this.arrivingMost = arrivingMost;
+        this.maxPending = maxPending;
         this.counts = counts;
     }
 
     /**
-     * The first handler of a new connection: the next ones are told that it is active when its handshake is done.
+     * The first handler of a new connection. The following handlers see the channel become active when the handshake completes.
      *
-     * @param done is run then
+     * @param done runs at that moment
      */
     public ChannelHandler arrival(Consumer<Channel> done) {
-        return new Arrival(this, tls, areNodes, done);
+        return new IncomingHandshake(this, tls, areNodes, done);
     }
 
-    /** Whether so many wait that another one would be of no use. */
+    /** Whether the queue is so long that a new connection should be refused. */
     public boolean isCrowded() {
-        return waiting.size() > CROWD;
+        return waiting.size() > MAX_QUEUED;
     }
 
-    /** Whether any is under way; then {@link #look} is to be called several times a second. */
+    /** Whether any handshake is pending, in which case {@link #look} must be called several times per second. */
     public boolean isAny() {
         return !all.isEmpty();
     }
 
-    /** Ends those that last too long. */
+    /** Closes the connections whose handshake has timed out. */
     public void look(long nowMillis) {
-        long passed = Math.max(0, Math.min(MOMENT_MILLIS, nowMillis - lookedMillis));
-        lookedMillis = nowMillis;
+        long elapsed = Math.max(0, Math.min(MAX_INTERVAL_MILLIS, nowMillis - checkedMillis));
+        checkedMillis = nowMillis;
         if (!all.isEmpty()) {
-            long patience = waiting.isEmpty() ? MOST_MILLIS : MOST_MILLIS_IF_OTHERS_WAIT;
-            List.copyOf(all).forEach(arrival -> arrival.look(passed, patience));
+            long timeout = waiting.isEmpty() ? TIMEOUT_MILLIS : BUSY_TIMEOUT_MILLIS;
+            List.copyOf(all).forEach(arrival -> arrival.checkTimeout(elapsed, timeout));
         }
     }
 
-    void add(Arrival arrival) {
+    void add(IncomingHandshake arrival) {
         all.add(arrival);
         counts.accept(1);
-        if (all.size() > arrivingMost) {
-            all.iterator().next().giveWay();
+        if (all.size() > maxPending) {
+            all.iterator().next().evict();
         }
     }
 
-    /** Lets it begin, now or when others have ended. */
-    void letIn(Arrival arrival) {
-        if (underWay < most) {
-            underWay++;
+    /** Starts a handshake, or queues it until a slot is free. */
+    void admit(IncomingHandshake arrival) {
+        if (inProgress < maxInProgress) {
+            inProgress++;
             arrival.begin();
         } else {
             waiting.add(arrival);
         }
     }
 
-    void remove(Arrival arrival, boolean hadBegun) {
+    void remove(IncomingHandshake arrival, boolean hadBegun) {
         if (!all.remove(arrival)) {
             return;
         }
         counts.accept(-1);
         waiting.remove(arrival);
         if (hadBegun) {
-            underWay--;
-            Arrival next = waiting.poll();
+            inProgress--;
+            IncomingHandshake next = waiting.poll();
             if (next != null) {
-                underWay++;
+                inProgress++;
                 next.begin();
             }
         }

@@ -14,11 +14,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * TLS over a socket that does not block and is no channel of Netty's. As with the socket itself, a call that moves no bytes is to be tried again when the
- * socket is ready.
+ * TLS over a non-blocking socket outside Netty. As with the socket itself, a call that transfers no bytes must be repeated when the socket is
+ * ready.
  *
- * <p>Life cycle: {@link #handshake} until it is done; then {@link #read}, {@link #write}, and {@link #flush} behind what is written;
- * {@link #close}, which leaves the socket to its owner.
+ * <p>Life cycle: {@link #handshake} until it returns true; then {@link #read}, and {@link #write} followed by {@link #flush}; finally
+ * {@link #close}, which does not close the socket.
  *
  * <p><i>Confined to the thread that uses the socket.</i>
  */
@@ -28,15 +28,15 @@ public final class SecureSocket implements ByteChannel {
 
     private final SocketChannel socket;
     private final SSLEngine engine;
-    private final ByteBuffer received; // encrypted, to be written into
-    private final ByteBuffer toSend; // encrypted, to be read from
-    private final ByteBuffer plain; // to be read from
+    private final ByteBuffer received; // ciphertext, in write mode
+    private final ByteBuffer toSend; // ciphertext, in read mode
+    private final ByteBuffer plain; // in read mode
     private int awaited = SelectionKey.OP_WRITE;
 
-    /** The side of a client, over a socket that is connected. */
+    /** The client side of a connected socket. */
     public SecureSocket(Tls tls, SocketChannel socket, String host, int port) {
         this.socket = socket;
-        engine = tls.towards(host, port);
+        engine = tls.newClientEngine(host, port);
         received = ByteBuffer.allocateDirect(engine.getSession().getPacketBufferSize());
         toSend = ByteBuffer.allocateDirect(engine.getSession().getPacketBufferSize())
                 .limit(0);
@@ -44,7 +44,7 @@ public final class SecureSocket implements ByteChannel {
                 .limit(0);
     }
 
-    /** Gets on with the handshake; returns whether it is done. If not, the socket must be {@link #awaited} first. */
+    /** Advances the handshake and returns whether it is complete. If it is not, wait for the {@link #awaited} operation. */
     public boolean handshake() throws IOException {
         try {
             engine.beginHandshake();
@@ -61,20 +61,20 @@ public final class SecureSocket implements ByteChannel {
                     awaited = SelectionKey.OP_READ;
                     return false;
                 }
-                settle();
+                advance();
             }
         } catch (SSLException e) {
-            throw new IOException("TLS: " + Reasons.of(e), e);
+            throw new IOException("TLS: " + HandshakeFailures.describe(e), e);
         }
     }
 
-    /** What the socket must be ready for before it goes on. */
+    /** The selection operation that the handshake waits for. */
     public int awaited() {
         return awaited;
     }
 
-    /** Does what the engine wants to do besides. */
-    private void settle() throws IOException {
+    /** Runs delegated tasks and produces pending handshake messages. */
+    private void advance() throws IOException {
         if (engine.getHandshakeStatus() == HandshakeStatus.NEED_TASK) {
             for (Runnable task = engine.getDelegatedTask(); task != null; task = engine.getDelegatedTask()) {
                 task.run();
@@ -85,7 +85,7 @@ public final class SecureSocket implements ByteChannel {
         }
     }
 
-    /** Decrypts what there is; returns false if more has to come first. */
+    /** Decrypts one record; returns false if it has not arrived completely. */
     private boolean unwrap() throws IOException {
         plain.clear();
         try {
@@ -98,14 +98,14 @@ public final class SecureSocket implements ByteChannel {
                     received.compact();
                 }
                 if (result.getStatus() == SSLEngineResult.Status.CLOSED) {
-                    throw new IOException("the other side has closed the connection");
+                    throw new IOException("the peer closed the connection");
                 }
                 if (result.getStatus() != SSLEngineResult.Status.BUFFER_UNDERFLOW) {
                     return true;
                 }
                 int read = socket.read(received);
                 if (read < 0) {
-                    throw new IOException("the other side has closed the connection");
+                    throw new IOException("the peer closed the connection");
                 }
                 if (read == 0) {
                     return false;
@@ -125,10 +125,10 @@ public final class SecureSocket implements ByteChannel {
         }
     }
 
-    /** Sends what is encrypted; returns whether that is all under way. */
+    /** Writes pending ciphertext; returns whether the socket accepted all of it. */
     public boolean flush() throws IOException {
         while (toSend.hasRemaining() && socket.write(toSend) > 0) {
-            // it takes more
+            // continue while the socket accepts bytes
         }
         return !toSend.hasRemaining();
     }
@@ -139,7 +139,7 @@ public final class SecureSocket implements ByteChannel {
             if (!unwrap()) {
                 return 0;
             }
-            settle(); // keys may be exchanged at any time
+            advance(); // a key update can arrive at any time
             flush();
         }
         int bytes = Math.min(plain.remaining(), into.remaining());
@@ -165,7 +165,7 @@ public final class SecureSocket implements ByteChannel {
             wrap(NOTHING);
             flush();
         } catch (IOException e) {
-            LOG.debug("the end of a connection could not be told", e);
+            LOG.debug("cannot send close_notify", e);
         } finally {
             ReferenceCountUtil.release(engine);
         }

@@ -10,7 +10,6 @@ import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.ssl.SslHandler;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import javax.net.ssl.SSLEngine;
@@ -19,10 +18,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * TLS as the configuration wants it now. A change counts for connections that are made from then on; one that cannot be had is refused, and
- * everything stays as it was.
+ * The current TLS configuration. A change applies to new connections; an invalid one is refused, and the previous configuration stays in effect.
  *
- * <p>Files are read only while a port, replication or the cluster has use for them.
+ * <p>Files are read, and the TLS libraries loaded, only if a port, replication or the cluster uses TLS.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -30,22 +28,23 @@ public final class Tls {
     private static final Logger LOG = LoggerFactory.getLogger(Tls.class);
 
     private final Configuration configuration;
-    private final Seldom plainText = new Seldom();
-    private final Seldom encrypted = new Seldom();
-    private final Seldom refusals = new Seldom();
-    private final AtomicLong lookedNanos = new AtomicLong(System.nanoTime());
+    private final LogRateLimiter plainText = new LogRateLimiter();
+    private final LogRateLimiter encrypted = new LogRateLimiter();
+    private final LogRateLimiter failures = new LogRateLimiter();
+    private final AtomicLong checkedNanos = new AtomicLong(System.nanoTime());
     private volatile @Nullable Contexts contexts;
     private boolean isFollowing;
-    private FileTimes files = new FileTimes(Map.of());
+    private @Nullable Fingerprint loaded; // of contexts; null if a file changed while it was read
+    private @Nullable Fingerprint attempted; // of the last load, even if it failed
 
     private Tls(Configuration configuration) {
         this.configuration = configuration;
     }
 
     /**
-     * Reads what the configuration names, and follows its changes.
+     * Loads the configuration and follows its changes.
      *
-     * @throws ConfigException with directive and file if something is wrong with it
+     * @throws ConfigException naming the directive and the file that cannot be used
      */
     public static Tls follow(Configuration configuration) {
         Tls tls = new Tls(configuration);
@@ -67,40 +66,51 @@ public final class Tls {
         }
     }
 
-    /** Reads the files again if they have changed and the configuration wants that; to be called now and then. */
+    /** Reloads changed files if {@code tls-auto-reload-interval} has elapsed. Call it periodically. */
     public void look() {
         long seconds = configuration.number(TlsDirectives.RELOAD_SECONDS);
-        long last = lookedNanos.get();
+        long last = checkedNanos.get();
         long now = System.nanoTime();
         if (contexts != null
                 && seconds > 0
                 && now - last >= TimeUnit.SECONDS.toNanos(seconds)
-                && lookedNanos.compareAndSet(last, now)) {
+                && checkedNanos.compareAndSet(last, now)) {
             new Thread(this::loadIfChanged, "tls-files")
                     .start(); // the caller, an event loop, must not wait for the disk
         }
     }
 
     private synchronized void loadIfChanged() {
-        if (FileTimes.of(configuration).equals(files)) {
+        if (contexts == null || Fingerprint.of(configuration).equals(attempted)) {
             return;
         }
         try {
             load();
-            LOG.info("the files of TLS have changed, and count from now on");
+            LOG.info("reloaded TLS certificates");
         } catch (ConfigException e) {
-            LOG.warn(
-                    "the files of TLS have changed and are of no use, what they were stays in force: {}",
-                    e.getMessage());
+            LOG.warn("cannot reload TLS certificates; the previous ones stay in use: {}", e.getMessage());
         }
     }
 
     private void load() {
-        files = FileTimes.of(configuration); // first: what is written meanwhile is read once more
         boolean isUsed = configuration.number(TlsDirectives.PORT) > 0
                 || configuration.isYes(TlsDirectives.REPLICATION)
                 || configuration.isYes(TlsDirectives.CLUSTER);
-        contexts = isUsed ? Contexts.of(configuration) : null;
+        if (!isUsed) {
+            contexts = null;
+            return;
+        }
+        Contexts previous = contexts;
+        attempted = Fingerprint.of(configuration); // before reading, so that a concurrent write triggers another reload
+        if (previous != null && attempted.equals(loaded)) {
+            return; // one CONFIG SET notifies once for each directive
+        }
+        Contexts next = Contexts.of(configuration);
+        contexts = next;
+        loaded = Fingerprint.of(configuration).equals(attempted) ? attempted : null;
+        if (previous == null || previous.provider() != next.provider()) {
+            LOG.info("TLS enabled provider={}", next.provider());
+        }
     }
 
     private Contexts contexts() {
@@ -111,33 +121,32 @@ public final class Tls {
         return known;
     }
 
-    /** Whether this server speaks TLS to its primary. */
+    /** Whether this server uses TLS to connect to its primary. */
     public boolean isForReplication() {
         return configuration.isYes(TlsDirectives.REPLICATION);
     }
 
-    /** Whether the nodes of a cluster speak TLS with each other. */
+    /** Whether the nodes of a cluster use TLS with each other. */
     public boolean isForCluster() {
         return configuration.isYes(TlsDirectives.CLUSTER);
     }
 
     /**
-     * Has a new connection to another server speak TLS: what is added to its pipeline later is told that it is active when the handshake is
-     * done.
+     * Adds TLS to an outgoing connection. Handlers that are added later see the channel become active when the handshake completes.
      */
     public void connecting(Channel channel, String host, int port) {
-        SslHandler handler = new SslHandler(contexts().towards(channel.alloc(), host, port));
-        channel.pipeline().addLast(handler).addLast(new Greeting(this));
+        SslHandler handler = new SslHandler(contexts().newClientEngine(channel.alloc(), host, port));
+        channel.pipeline().addLast(handler).addLast(new OutgoingHandshake(this));
     }
 
-    /** Whether a channel speaks TLS. */
+    /** Whether a channel uses TLS. */
     public static boolean isOn(Channel channel) {
         return channel.pipeline().get(SslHandler.class) != null;
     }
 
-    /** Adds a handler in front of all others but those of TLS. */
+    /** Adds a handler at the front of the pipeline, but after the TLS handlers. */
     public static void addFirst(Channel channel, ChannelHandler handler) {
-        ChannelHandlerContext secured = channel.pipeline().context(Faults.class);
+        ChannelHandlerContext secured = channel.pipeline().context(TlsErrorHandler.class);
         if (secured == null) {
             channel.pipeline().addFirst(handler);
         } else {
@@ -145,24 +154,19 @@ public final class Tls {
         }
     }
 
-    /** An engine for a connection to another server that is no channel of Netty's. */
-    SSLEngine towards(String host, int port) {
-        return contexts().towards(ByteBufAllocator.DEFAULT, host, port);
+    /** An engine for an outgoing connection outside Netty. */
+    SSLEngine newClientEngine(String host, int port) {
+        return contexts().newClientEngine(ByteBufAllocator.DEFAULT, host, port);
     }
 
-    /** An engine for a connection that a client, or another node, has made to this server; null if TLS was switched off since. */
+    /** An engine for an incoming connection; null if TLS was disabled after the connection was accepted. */
     @Nullable
-    SSLEngine accepted(ByteBufAllocator buffers, boolean isNode) {
+    SSLEngine newServerEngine(ByteBufAllocator allocator, boolean isNode, List<Integer> offeredSuiteIds) {
         Contexts known = contexts;
-        if (known == null) {
-            return null;
-        }
-        return isNode
-                ? known.acceptedNode(buffers)
-                : known.accepted(buffers, configuration.text(TlsDirectives.AUTH_CLIENTS));
+        return known == null ? null : known.newServerEngine(allocator, isNode, offeredSuiteIds);
     }
 
-    /** The users that a client's certificate names, the first that exists to be taken; none if that is not wanted. */
+    /** The user names in the client's certificate, in order of preference; empty if {@code tls-auth-clients-user} is off. */
     public List<String> users(Channel channel) {
         SslHandler handler = channel.pipeline().get(SslHandler.class);
         String part = configuration.text(TlsDirectives.CLIENTS_USER);
@@ -171,42 +175,42 @@ public final class Tls {
                 : CertificateNames.of(handler.engine().getSession(), part.equals("URI"));
     }
 
-    /** The first handler of a connection without TLS: it finds clients that try to speak TLS. */
+    /** The first handler of a connection without TLS, which detects clients that attempt a handshake. */
     public ChannelHandler plainText() {
-        return new PlainText(this);
+        return new PlaintextPortGuard(this);
     }
 
-    void toldPlainText(Channel channel) {
-        long times = plainText.times();
+    void logPlaintextOnTlsPort(Channel channel) {
+        long times = plainText.record();
         if (times > 0) {
             LOG.warn(
-                    "plain text came to a port for TLS, the connection is closed from={} to={} times={}",
+                    "closing a plaintext connection to a TLS port from={} to={} times={}",
                     channel.remoteAddress(),
                     channel.localAddress(),
                     times);
         }
     }
 
-    void toldEncrypted(Channel channel) {
-        long times = encrypted.times();
+    void logTlsOnPlaintextPort(Channel channel) {
+        long times = encrypted.record();
         if (times > 0) {
             LOG.warn(
-                    "TLS came to a port for plain text, the connection is closed from={} to={} times={}",
+                    "closing a TLS connection to a plaintext port from={} to={} times={}",
                     channel.remoteAddress(),
                     channel.localAddress(),
                     times);
         }
     }
 
-    void refused(Channel channel, Throwable cause) {
-        long times = refusals.times();
+    void logHandshakeFailure(Channel channel, Throwable cause) {
+        long times = failures.record();
         if (times > 0) {
             LOG.warn(
-                    "a handshake of TLS failed from={} to={} times={} reason={}",
+                    "TLS handshake failed from={} to={} times={} reason={}",
                     channel.remoteAddress(),
                     channel.localAddress(),
                     times,
-                    Reasons.of(cause));
+                    HandshakeFailures.describe(cause));
         }
     }
 }

@@ -1,8 +1,7 @@
 /**
- * TLS: certificates, keys and authorities as the configuration names them, handshakes in both directions, and what the log says of those that
- * fail.
+ * TLS: reads keys and certificates, validates peers with the rules of OpenSSL, chooses a provider, and runs handshakes in both directions.
  *
- * <p>{@link io.cairn.server.tls.Tls} is the central type. The owners of sockets ask it for handlers; nothing here knows commands.
+ * <p>{@link io.cairn.server.tls.Tls} is the central type. The owners of sockets obtain their handlers from it; nothing here depends on commands.
  */
 @NullMarked
 package io.cairn.server.tls;

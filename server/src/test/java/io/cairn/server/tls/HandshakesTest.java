@@ -18,7 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Connections before their handshake is done. */
 class HandshakesTest {
     @TempDir
-    private Path folder;
+    private Path directory;
 
     /** Files that the server needs itself would else be open for strangers. */
     @Test
@@ -34,15 +34,15 @@ class HandshakesTest {
     @Test
     void endsConnectionsThatCameBeforeTlsWasSwitchedOff() throws Exception {
         TestAuthority authority = new TestAuthority("Authority");
-        authority.write(folder, "server", authority.issue("server"));
-        List<String> args = new ArrayList<>(TestAuthority.directives(folder, "server"));
+        authority.write(directory, "server", authority.issue("server"));
+        List<String> args = new ArrayList<>(TestAuthority.directives(directory, "server"));
         args.addAll(List.of("--tls-port", "1"));
         Configuration configuration = new Configuration();
         ConfigFile.load(configuration, args.toArray(String[]::new));
         Handshakes handshakes = new Handshakes(Tls.follow(configuration), 1, false, 9, more -> {});
         EmbeddedChannel channel = new EmbeddedChannel(handshakes.arrival(done -> {}));
         configuration.set(List.of(new Configuration.Change("tls-port", "0")));
-        ByteBuf begun = Unpooled.buffer().writeByte(Arrival.HANDSHAKE);
+        ByteBuf begun = Unpooled.buffer().writeByte(ClientHello.HANDSHAKE_RECORD);
         channel.writeInbound(begun);
         assertFalse(channel.isOpen());
         assertEquals(0, begun.refCnt(), "what it has sent is let go of");

@@ -27,7 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** A port with TLS beside one without: clients that speak the other language or nothing, and certificates that change. */
 class PortsIT {
     @TempDir
-    private Path folder;
+    private Path directory;
 
     private TestAuthority authority;
     private int securePort;
@@ -35,13 +35,13 @@ class PortsIT {
     @BeforeEach
     void writeFiles() throws Exception {
         authority = new TestAuthority("Authority");
-        authority.write(folder, "server", authority.issue("server"));
-        authority.write(folder, "client", authority.issue("client"));
+        authority.write(directory, "server", authority.issue("server"));
+        authority.write(directory, "client", authority.issue("client"));
         securePort = FreePort.find();
     }
 
     private RunningServer start(String... more) throws IOException {
-        List<String> directives = new ArrayList<>(TestAuthority.directives(folder, "server"));
+        List<String> directives = new ArrayList<>(TestAuthority.directives(directory, "server"));
         directives.addAll(List.of("--tls-port", Integer.toString(securePort), "--engine", "memory", "--wal", "no"));
         directives.addAll(List.of("--port", Integer.toString(FreePort.find())));
         directives.addAll(List.of(more));
@@ -52,7 +52,7 @@ class PortsIT {
     void servesBothPorts() throws Exception {
         try (RunningServer server = start();
                 RespClient plain = new RespClient(server.port());
-                SecureClient secure = new SecureClient(securePort, folder, "client")) {
+                SecureClient secure = new SecureClient(securePort, directory, "client")) {
             plain.succeed("SET", "trail", "ridge");
             assertEquals("ridge", secure.call("GET trail"));
             String info = plain.text("INFO", "server");
@@ -65,8 +65,8 @@ class PortsIT {
         try (RunningServer server = start("--maxclients", "2");
                 RespClient plain = new RespClient(server.port())) {
             Await.awaitText("connected_clients:1\r\n", () -> plain.text("INFO", "clients"));
-            try (SecureClient second = new SecureClient(securePort, folder, "client");
-                    SecureClient third = new SecureClient(securePort, folder, "client")) {
+            try (SecureClient second = new SecureClient(securePort, directory, "client");
+                    SecureClient third = new SecureClient(securePort, directory, "client")) {
                 assertEquals("+PONG", second.call("PING"));
                 assertEquals("-ERR max number of clients reached", third.call("PING"));
             }
@@ -75,15 +75,15 @@ class PortsIT {
 
     @Test
     void saysOnceThatClientsSpeakTheOtherLanguage() throws Exception {
-        try (Told told = new Told();
+        try (CapturedLog log = new CapturedLog();
                 RunningServer server = start()) {
             for (int i = 0; i < 3; i++) {
-                assertEquals("-ERR This port takes TLS only\r\n", answer(securePort, "PING\r\n"));
+                assertEquals("-ERR This port requires TLS\r\n", answer(securePort, "PING\r\n"));
                 int plainPort = server.port();
-                assertThrows(SSLException.class, () -> new SecureClient(plainPort, folder, "client").call("PING"));
+                assertThrows(SSLException.class, () -> new SecureClient(plainPort, directory, "client").call("PING"));
             }
-            assertEquals(1, told.with("plain text came to a port for TLS").size());
-            assertEquals(1, told.with("TLS came to a port for plain text").size());
+            assertEquals(1, log.with("plaintext connection to a TLS port").size());
+            assertEquals(1, log.with("TLS connection to a plaintext port").size());
         }
     }
 
@@ -109,7 +109,7 @@ class PortsIT {
                     socket.getOutputStream().write(begun);
                 }
             }
-            try (SecureClient client = new SecureClient(securePort, folder, "client")) {
+            try (SecureClient client = new SecureClient(securePort, directory, "client")) {
                 assertEquals("+PONG", client.call("PING"));
             }
             for (Socket socket : idle) {
@@ -128,15 +128,15 @@ class PortsIT {
     @Test
     void takesNewCertificatesWhileItRuns() throws Exception {
         TestAuthority next = new TestAuthority("Next Authority");
-        Path later = Files.createDirectory(folder.resolve("later"));
+        Path later = Files.createDirectory(directory.resolve("later"));
         next.write(later, "client", next.issue("client"));
         try (RunningServer server = start("--tls-auth-clients", "no");
                 RespClient plain = new RespClient(server.port());
-                SecureClient before = new SecureClient(securePort, folder, "client")) {
+                SecureClient before = new SecureClient(securePort, directory, "client")) {
             assertEquals("+PONG", before.call("PING"));
             assertThrows(IOException.class, () -> new SecureClient(securePort, later, "client").call("PING"));
-            next.write(folder, "server", next.issue("server"));
-            plain.succeed("CONFIG", "SET", "tls-cert-file", folder.resolve("server.crt"));
+            next.write(directory, "server", next.issue("server"));
+            plain.succeed("CONFIG", "SET", "tls-cert-file", directory.resolve("server.crt"));
             try (SecureClient after = new SecureClient(securePort, later, "client")) {
                 assertEquals("+PONG", after.call("PING"));
             }
@@ -147,10 +147,10 @@ class PortsIT {
     @Test
     void readsFilesAgainThatHaveChanged() throws Exception {
         TestAuthority next = new TestAuthority("Next Authority");
-        Path later = Files.createDirectory(folder.resolve("later"));
+        Path later = Files.createDirectory(directory.resolve("later"));
         next.write(later, "client", next.issue("client"));
         try (RunningServer server = start("--tls-auth-clients", "no", "--tls-auto-reload-interval", "1")) {
-            next.write(folder, "server", next.issue("server"));
+            next.write(directory, "server", next.issue("server"));
             Await.await("the new certificate is shown", () -> {
                 try (SecureClient client = new SecureClient(securePort, later, "client")) {
                     return client.call("PING").equals("+PONG");
@@ -164,21 +164,46 @@ class PortsIT {
         }
     }
 
+    /** The files are valid, but an RSA key cannot serve the only enabled cipher suite. */
+    @Test
+    void keepsItsCertificateIfTheTestHandshakeFails() throws Exception {
+        String[] ecdsaOnly = {"--tls-protocols", "TLSv1.2", "--tls-ciphers", "ECDSA", "--tls-auto-reload-interval", "1"
+        };
+        try (CapturedLog log = new CapturedLog();
+                RunningServer server = start(ecdsaOnly);
+                RespClient plain = new RespClient(server.port())) {
+            Object reply = plain.call("CONFIG", "SET", "tls-ciphers", "aRSA");
+            assertTrue(
+                    String.valueOf(reply).contains("a test handshake with certificate CN=server failed"), "" + reply);
+
+            OpenSslFiles files = new OpenSslFiles(directory);
+            files.key("server", "RSA");
+            files.certificate("server", null, OpenSslFiles.LEAF);
+            log.await("the previous ones stay in use: a test handshake with certificate CN=server failed");
+            try (SecureClient client = new SecureClient(securePort, directory, "client")) {
+                assertEquals("+PONG", client.call("PING"));
+            }
+        }
+        String message = String.valueOf(
+                assertThrows(RuntimeException.class, () -> start(ecdsaOnly)).getMessage());
+        assertTrue(message.startsWith("a test handshake with certificate CN=server failed"), message);
+    }
+
     @Test
     void refusesWrongFilesAndChangesNothing() throws Exception {
-        authority.write(folder, "other", authority.issue("other"));
+        authority.write(directory, "other", authority.issue("other"));
         try (RunningServer server = start();
                 RespClient plain = new RespClient(server.port())) {
-            String key = folder.resolve("other.key").toString();
+            String key = directory.resolve("other.key").toString();
             assertEquals(
                     "ERR CONFIG SET failed (possibly related to argument 'tls-key-file') - tls-key-file " + key
-                            + ": the key does not belong to the certificate in tls-cert-file (CN=server)",
+                            + ": the private key does not match the certificate in tls-cert-file (CN=server)",
                     ((RespClient.Failure) plain.call("CONFIG", "SET", "tls-key-file", key)).message());
             assertEquals(
-                    folder.resolve("server.key").toString(),
+                    directory.resolve("server.key").toString(),
                     text(plain.list("CONFIG", "GET", "tls-key-file").get(1)));
-            plain.succeed("CONFIG", "SET", "tls-key-file", key, "tls-cert-file", folder.resolve("other.crt"));
-            try (SecureClient client = new SecureClient(securePort, folder, "client")) {
+            plain.succeed("CONFIG", "SET", "tls-key-file", key, "tls-cert-file", directory.resolve("other.crt"));
+            try (SecureClient client = new SecureClient(securePort, directory, "client")) {
                 assertEquals("+PONG", client.call("PING"));
             }
         }
@@ -190,10 +215,12 @@ class PortsIT {
 
     @Test
     void doesNotStartWithWrongFiles() throws Exception {
-        Files.writeString(folder.resolve("server.crt"), "-----BEGIN CERTIFICATE-----\nMIIB\n");
+        Files.writeString(directory.resolve("server.crt"), "-----BEGIN CERTIFICATE-----\nMIIB\n");
         String message =
                 String.valueOf(assertThrows(RuntimeException.class, this::start).getMessage());
-        assertEquals("tls-cert-file " + folder.resolve("server.crt") + ": it is cut off within a CERTIFICATE", message);
+        assertTrue(
+                message.startsWith("tls-cert-file " + directory.resolve("server.crt") + ": PEM block 1 is truncated"),
+                message);
     }
 
     @Test
@@ -201,10 +228,10 @@ class PortsIT {
         try (RunningServer server = start("--tls-port", "0");
                 RespClient plain = new RespClient(server.port())) {
             plain.succeed("CONFIG", "SET", "tls-port", securePort);
-            try (SecureClient client = new SecureClient(securePort, folder, "client")) {
+            try (SecureClient client = new SecureClient(securePort, directory, "client")) {
                 assertEquals("+PONG", client.call("PING"));
                 plain.succeed("CONFIG", "SET", "tls-port", 0);
-                assertThrows(IOException.class, () -> new SecureClient(securePort, folder, "client"));
+                assertThrows(IOException.class, () -> new SecureClient(securePort, directory, "client"));
                 assertEquals("+PONG", client.call("PING"));
             }
         }
@@ -212,10 +239,12 @@ class PortsIT {
 
     @Test
     void logsClientsInByTheirCertificates() throws Exception {
-        authority.write(folder, "bob", authority.issue("bob"));
-        authority.write(folder, "eve", authority.issue("bob\0eve"));
+        authority.write(directory, "bob", authority.issue("bob"));
+        authority.write(directory, "eve", authority.issue("bob\0eve"));
         authority.write(
-                folder, "uri", authority.issue("x", Duration.ofDays(-1), Duration.ofDays(1), "localhost", "urn:bob"));
+                directory,
+                "uri",
+                authority.issue("x", Duration.ofDays(-1), Duration.ofDays(1), "localhost", "urn:bob"));
         try (RunningServer server = start("--tls-auth-clients-user", "CN");
                 RespClient plain = new RespClient(server.port())) {
             plain.succeed("ACL", "SETUSER", "bob", "on", "nopass", "+@all", "~*");
@@ -238,7 +267,7 @@ class PortsIT {
     void whoHasComeWithACertificateMaySendMuchAtOnce() throws Exception {
         try (RunningServer server = start(
                         "--requirepass", "x", "--tls-auth-clients-user", "CN", "--user", "client", "on", "~*", "+del");
-                SecureClient client = new SecureClient(securePort, folder, "client")) {
+                SecureClient client = new SecureClient(securePort, directory, "client")) {
             assertTrue(server.port() > 0);
             String request = RawClient.request("DEL 1 2 3 4 5 6 7 8 9 10".split(" "));
             assertEquals(":0", client.call(request.strip()));
@@ -246,7 +275,7 @@ class PortsIT {
     }
 
     private String whoami(String certificate) throws Exception {
-        try (SecureClient client = new SecureClient(securePort, folder, certificate)) {
+        try (SecureClient client = new SecureClient(securePort, directory, certificate)) {
             return client.call("ACL WHOAMI");
         }
     }

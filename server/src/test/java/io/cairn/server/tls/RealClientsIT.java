@@ -32,7 +32,7 @@ class RealClientsIT {
     private static final int PATIENCE_MILLIS = 60_000;
 
     @TempDir
-    private Path folder;
+    private Path directory;
 
     private TestAuthority authority;
     private int port;
@@ -41,10 +41,10 @@ class RealClientsIT {
     @BeforeEach
     void startServer() throws Exception {
         authority = new TestAuthority("Authority");
-        authority.write(folder, "server", authority.issue("server"));
-        authority.write(folder, "client", authority.issue("client"));
+        authority.write(directory, "server", authority.issue("server"));
+        authority.write(directory, "client", authority.issue("client"));
         port = FreePort.find();
-        List<String> directives = new ArrayList<>(TestAuthority.directives(folder, "server"));
+        List<String> directives = new ArrayList<>(TestAuthority.directives(directory, "server"));
         directives.addAll(List.of("--tls-port", Integer.toString(port), "--engine", "memory", "--wal", "no"));
         server = RunningServer.start(directives.toArray(String[]::new));
     }
@@ -56,11 +56,12 @@ class RealClientsIT {
 
     private String run(String program, String certificate, String... more) throws Exception {
         List<String> command = new ArrayList<>(List.of(program, "-p", Integer.toString(port), "--tls"));
-        command.addAll(List.of("--cacert", folder.resolve("ca.crt").toString()));
+        command.addAll(List.of("--cacert", directory.resolve("ca.crt").toString()));
         if (!certificate.isEmpty()) {
             command.addAll(
-                    List.of("--cert", folder.resolve(certificate + ".crt").toString()));
-            command.addAll(List.of("--key", folder.resolve(certificate + ".key").toString()));
+                    List.of("--cert", directory.resolve(certificate + ".crt").toString()));
+            command.addAll(
+                    List.of("--key", directory.resolve(certificate + ".key").toString()));
         }
         command.addAll(List.of(more));
         Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
@@ -81,13 +82,12 @@ class RealClientsIT {
     void redisCliIsRefusedAndTheLogSaysWhy() throws Exception {
         TestAuthority other = new TestAuthority("Other Authority");
         TestAuthority.Issued foreign = other.issue("foreign");
-        Files.writeString(folder.resolve("foreign.crt"), foreign.pem());
-        Files.writeString(folder.resolve("foreign.key"), foreign.keyPem());
-        try (Told told = new Told()) {
+        Files.writeString(directory.resolve("foreign.crt"), foreign.pem());
+        Files.writeString(directory.resolve("foreign.key"), foreign.keyPem());
+        try (CapturedLog log = new CapturedLog()) {
             String output = run("redis-cli", "foreign", "PING");
             assertTrue(!output.contains("PONG"), output);
-            told.await("certificate CN=foreign of authority CN=Other Authority: that authority is not among those of"
-                    + " tls-ca-cert-file and tls-ca-cert-dir");
+            log.await("certificate CN=foreign issued by CN=Other Authority: the issuer is not in tls-ca-cert-file");
         }
     }
 
@@ -102,7 +102,7 @@ class RealClientsIT {
     void jedis() throws Exception {
         DefaultJedisClientConfig config = DefaultJedisClientConfig.builder()
                 .ssl(true)
-                .sslSocketFactory(SecureClient.context(folder, "client").getSocketFactory())
+                .sslSocketFactory(SecureClient.context(directory, "client").getSocketFactory())
                 .timeoutMillis(PATIENCE_MILLIS)
                 .build();
         try (Jedis jedis = new Jedis(new HostAndPort("127.0.0.1", port), config)) {
@@ -128,10 +128,10 @@ class RealClientsIT {
         client.setOptions(ClientOptions.builder()
                 .sslOptions(SslOptions.builder()
                         .jdkSslProvider()
-                        .trustManager(folder.resolve("ca.crt").toFile())
+                        .trustManager(directory.resolve("ca.crt").toFile())
                         .keyManager(
-                                folder.resolve("client.crt").toFile(),
-                                folder.resolve("client.key").toFile(),
+                                directory.resolve("client.crt").toFile(),
+                                directory.resolve("client.key").toFile(),
                                 new char[0])
                         .build())
                 .build());

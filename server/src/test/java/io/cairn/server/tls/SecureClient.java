@@ -11,47 +11,39 @@ import java.net.InetAddress;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
-import java.security.KeyStore;
-import java.security.cert.X509Certificate;
 import java.util.ArrayList;
 import java.util.List;
-import javax.net.ssl.KeyManagerFactory;
+import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLSocket;
 import javax.net.ssl.TrustManager;
 
 /**
- * A client with TLS, in Java's own: lines go out and lines come back.
+ * A line-based client that uses the JDK's TLS.
  *
  * <p><i>Confined to the test's thread.</i>
  */
 final class SecureClient implements AutoCloseable {
-    private static final char[] PASSWORD = "in memory".toCharArray();
-
     private final SSLSocket socket;
     private final BufferedReader in;
 
     /** Connects with the certificate in {@code name.crt}, and trusts {@code ca.crt} beside it. */
-    SecureClient(int port, Path folder, String name) throws IOException, GeneralSecurityException {
+    SecureClient(int port, Path directory, String name) throws IOException, GeneralSecurityException {
         socket = (SSLSocket)
-                context(folder, name).getSocketFactory().createSocket(InetAddress.getLoopbackAddress(), port);
+                context(directory, name).getSocketFactory().createSocket(InetAddress.getLoopbackAddress(), port);
         socket.setSoTimeout(Await.PATIENCE_MILLIS);
         in = new BufferedReader(new InputStreamReader(socket.getInputStream(), StandardCharsets.UTF_8));
     }
 
-    static SSLContext context(Path folder, String name) throws GeneralSecurityException, IOException {
+    static SSLContext context(Path directory, String name) throws GeneralSecurityException, IOException {
         Configuration configuration = new Configuration();
-        List<String> args = new ArrayList<>(TestAuthority.directives(folder, name));
+        List<String> args = new ArrayList<>(TestAuthority.directives(directory, name));
         ConfigFile.load(configuration, args.toArray(String[]::new));
+        TrustStore trust = TrustStore.read(configuration);
         Credentials own = Credentials.read(
-                configuration, TlsDirectives.CERT_FILE, TlsDirectives.KEY_FILE, TlsDirectives.KEY_PASS);
-        KeyStore keys = KeyStore.getInstance("PKCS12");
-        keys.load(null, PASSWORD);
-        keys.setKeyEntry("own", own.key(), PASSWORD, own.chain().toArray(X509Certificate[]::new));
-        KeyManagerFactory managers = KeyManagerFactory.getInstance("PKIX");
-        managers.init(keys, PASSWORD);
+                configuration, TlsDirectives.CERT_FILE, TlsDirectives.KEY_FILE, TlsDirectives.KEY_PASS, trust);
         SSLContext context = SSLContext.getInstance("TLS");
-        context.init(managers.getKeyManagers(), new TrustManager[] {Authorities.read(configuration)}, null);
+        context.init(new KeyManager[] {own}, new TrustManager[] {new PeerVerifier(trust, SecurityLevel.DEFAULT)}, null);
         return context;
     }
 

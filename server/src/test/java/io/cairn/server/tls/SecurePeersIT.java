@@ -102,9 +102,9 @@ class SecurePeersIT {
         try (RunningServer primary = RunningServer.start();
                 RunningServer replica = cairn(port);
                 RespClient client = new RespClient(replica.port());
-                Told told = new Told()) {
+                CapturedLog log = new CapturedLog()) {
             client.succeed("REPLICAOF", "127.0.0.1", primary.port());
-            told.await("the other side speaks no TLS");
+            log.await("the peer does not use TLS");
             client.succeed("CONFIG", "SET", "tls-replication", "no");
             Await.awaitInfo(client, "master_link_status:up");
         }

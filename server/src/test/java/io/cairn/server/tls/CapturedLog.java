@@ -9,20 +9,20 @@ import java.util.List;
 import org.slf4j.LoggerFactory;
 
 /**
- * What TLS writes into the log of this process while a test looks.
+ * Captures the log lines of the TLS package in this process.
  *
  * <p><i>Thread-safe.</i>
  */
-final class Told implements AutoCloseable {
+final class CapturedLog implements AutoCloseable {
     private final Logger logger = (Logger) LoggerFactory.getLogger("io.cairn.server.tls");
     private final ListAppender<ILoggingEvent> lines = new ListAppender<>();
 
-    Told() {
+    CapturedLog() {
         lines.start();
         logger.addAppender(lines);
     }
 
-    /** The lines that have a text. */
+    /** The lines that contain the text. */
     List<String> with(String text) {
         return List.copyOf(lines.list).stream()
                 .map(ILoggingEvent::getFormattedMessage)

@@ -6,26 +6,26 @@ import io.netty.handler.ssl.SslHandshakeCompletionEvent;
 import java.io.IOException;
 
 /**
- * Stands behind the handshake of a connection to another server. The next handlers are told that the connection is active when the handshake is
- * done, or else why it failed, as an {@link IOException}.
+ * An outgoing connection until its handshake completes. The following handlers then see the channel become active, or receive the failure as an
+ * {@link IOException}.
  *
  * <p><i>Confined to the channel's event loop.</i>
  */
-final class Greeting extends ChannelInboundHandlerAdapter {
+final class OutgoingHandshake extends ChannelInboundHandlerAdapter {
     private final Tls tls;
 
-    Greeting(Tls tls) {
+    OutgoingHandshake(Tls tls) {
         this.tls = tls;
     }
 
     @Override
     public void channelActive(ChannelHandlerContext ctx) {
-        // the handlers behind hear of it later
+        // deferred until the handshake completes
     }
 
     @Override
     public void channelReadComplete(ChannelHandlerContext ctx) {
-        // nothing was read for them
+        // nothing was passed to the following handlers
     }
 
     @Override
@@ -33,10 +33,11 @@ final class Greeting extends ChannelInboundHandlerAdapter {
         if (event instanceof SslHandshakeCompletionEvent end) {
             if (end.isSuccess()) {
                 ctx.fireChannelActive();
-                ctx.pipeline().replace(this, null, Faults.SHARED);
+                ctx.pipeline().replace(this, null, TlsErrorHandler.SHARED);
             } else {
-                tls.refused(ctx.channel(), end.cause());
-                ctx.fireExceptionCaught(new IOException("TLS: " + Reasons.of(end.cause()), end.cause()));
+                tls.logHandshakeFailure(ctx.channel(), end.cause());
+                ctx.fireExceptionCaught(
+                        new IOException("TLS: " + HandshakeFailures.describe(end.cause()), end.cause()));
                 ctx.close();
             }
         }
@@ -44,6 +45,6 @@ final class Greeting extends ChannelInboundHandlerAdapter {
 
     @Override
     public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
-        // the event has told it
+        // reported through the completion event
     }
 }

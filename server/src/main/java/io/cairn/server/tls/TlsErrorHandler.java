@@ -8,21 +8,20 @@ import io.netty.handler.ssl.SslCloseCompletionEvent;
 import java.io.IOException;
 
 /**
- * Stands behind TLS once its handshake is done, so that the next handlers need not know of TLS: an error in the encryption becomes a failure of the
- * connection, and a peer that says it sends nothing more has ended the connection.
+ * Hides TLS from the following handlers after the handshake: a TLS error becomes an I/O error, and {@code close_notify} closes the connection.
  *
  * <p><i>Immutable.</i>
  */
 @ChannelHandler.Sharable
-final class Faults extends ChannelInboundHandlerAdapter {
-    static final Faults SHARED = new Faults();
+final class TlsErrorHandler extends ChannelInboundHandlerAdapter {
+    static final TlsErrorHandler SHARED = new TlsErrorHandler();
 
-    private Faults() {}
+    private TlsErrorHandler() {}
 
     @Override
     public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
-        boolean isOfTls = cause instanceof DecoderException && cause.getCause() instanceof IOException;
-        ctx.fireExceptionCaught(isOfTls ? cause.getCause() : cause);
+        boolean isTlsError = cause instanceof DecoderException && cause.getCause() instanceof IOException;
+        ctx.fireExceptionCaught(isTlsError ? cause.getCause() : cause);
     }
 
     @Override

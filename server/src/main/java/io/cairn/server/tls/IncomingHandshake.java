@@ -16,28 +16,25 @@ import javax.net.ssl.SSLEngine;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A connection to a port for TLS, until its handshake is done. The handlers behind this one hear of the connection only then.
+ * A connection to a TLS port until its handshake completes. The following handlers receive no events before that.
  *
  * <p><i>Confined to the channel's event loop.</i>
  */
-final class Arrival extends ChannelInboundHandlerAdapter {
-    /** With which all handshakes begin, and no request. */
-    static final byte HANDSHAKE = 22;
-
-    private static final byte[] REFUSAL = "-ERR This port takes TLS only\r\n".getBytes(StandardCharsets.US_ASCII);
+final class IncomingHandshake extends ChannelInboundHandlerAdapter {
+    private static final byte[] REFUSAL = "-ERR This port requires TLS\r\n".getBytes(StandardCharsets.US_ASCII);
 
     private final Handshakes handshakes;
     private final Tls tls;
     private final boolean isNode;
     private final Consumer<Channel> done;
     private @Nullable ChannelHandlerContext context;
-    private @Nullable ByteBuf first; // until it is its turn
+    private @Nullable ByteBuf first; // held until the handshake may start
     private boolean isWaiting;
     private boolean hasBegun;
     private boolean isOver;
     private long ageMillis;
 
-    Arrival(Handshakes handshakes, Tls tls, boolean isNode, Consumer<Channel> done) {
+    IncomingHandshake(Handshakes handshakes, Tls tls, boolean isNode, Consumer<Channel> done) {
         this.handshakes = handshakes;
         this.tls = tls;
         this.isNode = isNode;
@@ -61,17 +58,17 @@ final class Arrival extends ChannelInboundHandlerAdapter {
 
     @Override
     public void channelActive(ChannelHandlerContext ctx) {
-        // the handlers behind hear of it later
+        // deferred until the handshake completes
     }
 
     @Override
     public void channelInactive(ChannelHandlerContext ctx) {
-        // the handlers behind have not heard of it
+        // the following handlers never saw the channel as active
     }
 
     @Override
     public void channelReadComplete(ChannelHandlerContext ctx) {
-        // nothing was read for them
+        // nothing was passed to the following handlers
     }
 
     @Override
@@ -81,31 +78,31 @@ final class Arrival extends ChannelInboundHandlerAdapter {
             in.release();
         } else if (first != null) {
             first = Unpooled.wrappedBuffer(first, in);
-        } else if (in.getByte(in.readerIndex()) == HANDSHAKE) {
+        } else if (in.getByte(in.readerIndex()) == ClientHello.HANDSHAKE_RECORD) {
             first = in;
             isWaiting = true;
             ctx.channel().config().setAutoRead(false);
-            handshakes.letIn(this);
+            handshakes.admit(this);
         } else {
             in.release();
             isOver = true;
-            tls.toldPlainText(ctx.channel());
+            tls.logPlaintextOnTlsPort(ctx.channel());
             ctx.writeAndFlush(isNode ? Unpooled.EMPTY_BUFFER : Unpooled.wrappedBuffer(REFUSAL))
                     .addListener(ChannelFutureListener.CLOSE);
         }
     }
 
-    /** It is its turn. */
+    /** Starts the handshake with the bytes received so far. */
     void begin() {
         ChannelHandlerContext ctx = context;
         ByteBuf bytes = first;
         if (ctx == null || bytes == null) {
-            throw new IllegalStateException("nothing has come yet");
+            throw new IllegalStateException("no data has been received");
         }
         isWaiting = false;
         hasBegun = true;
         Channel channel = ctx.channel();
-        SSLEngine engine = tls.accepted(channel.alloc(), isNode);
+        SSLEngine engine = tls.newServerEngine(channel.alloc(), isNode, ClientHello.cipherSuites(bytes));
         if (engine == null) {
             ctx.close();
             return;
@@ -113,23 +110,23 @@ final class Arrival extends ChannelInboundHandlerAdapter {
         first = null;
         ChannelPipeline pipeline = channel.pipeline();
         SslHandler handler = new SslHandler(engine);
-        handler.setHandshakeTimeoutMillis(0); // this class has its own
+        handler.setHandshakeTimeoutMillis(0); // see checkTimeout
         pipeline.addFirst(handler);
         pipeline.fireChannelRead(bytes);
         pipeline.fireChannelReadComplete();
         channel.config().setAutoRead(true);
     }
 
-    /** Time has passed; it must not take more than some. */
-    void look(long passedMillis, long mostMillis) {
-        ageMillis += isWaiting ? 0 : passedMillis;
-        if (ageMillis > mostMillis && context != null) {
+    /** Closes the connection after the timeout. Time spent in the queue does not count. */
+    void checkTimeout(long elapsedMillis, long timeoutMillis) {
+        ageMillis += isWaiting ? 0 : elapsedMillis;
+        if (ageMillis > timeoutMillis && context != null) {
             context.close();
         }
     }
 
-    /** There are too many; its place is free at once. */
-    void giveWay() {
+    /** Closes the connection to make room for a newer one, and frees its slot immediately. */
+    void evict() {
         handshakes.remove(this, hasBegun);
         if (context != null) {
             context.close();
@@ -143,9 +140,9 @@ final class Arrival extends ChannelInboundHandlerAdapter {
             if (end.isSuccess()) {
                 ctx.fireChannelActive();
                 done.accept(ctx.channel());
-                ctx.pipeline().replace(this, null, Faults.SHARED);
+                ctx.pipeline().replace(this, null, TlsErrorHandler.SHARED);
             } else {
-                tls.refused(ctx.channel(), end.cause());
+                tls.logHandshakeFailure(ctx.channel(), end.cause());
                 ctx.close();
             }
         } else if (event instanceof ChannelInputShutdownEvent) {
@@ -155,6 +152,6 @@ final class Arrival extends ChannelInboundHandlerAdapter {
 
     @Override
     public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
-        ctx.close(); // what went wrong with TLS was told by then
+        ctx.close(); // a TLS error has already been logged from the completion event
     }
 }

@@ -8,31 +8,31 @@ import io.netty.channel.ChannelInboundHandlerAdapter;
 import java.nio.charset.StandardCharsets;
 
 /**
- * Looks at the first byte that comes to a port without TLS, and goes. A client that speaks TLS there would wait for an answer for ever.
+ * Inspects the first byte on a plaintext port and then removes itself. Without it, a TLS client would wait forever for a reply.
  *
  * <p><i>Confined to the channel's event loop.</i>
  */
-final class PlainText extends ChannelInboundHandlerAdapter {
-    /** Clients take it for a wrong version of TLS, and their messages say so: the known sign of a port without it. */
-    private static final byte[] REFUSAL = "-ERR This port takes no TLS\r\n".getBytes(StandardCharsets.US_ASCII);
+final class PlaintextPortGuard extends ChannelInboundHandlerAdapter {
+    /** TLS clients report this as "wrong version number", the familiar symptom of a plaintext port. */
+    private static final byte[] REFUSAL = "-ERR This port does not use TLS\r\n".getBytes(StandardCharsets.US_ASCII);
 
     private final Tls tls;
 
-    PlainText(Tls tls) {
+    PlaintextPortGuard(Tls tls) {
         this.tls = tls;
     }
 
     @Override
     public void channelRead(ChannelHandlerContext ctx, Object message) {
         ByteBuf in = (ByteBuf) message;
-        if (in.getByte(in.readerIndex()) == Arrival.HANDSHAKE) {
+        if (in.getByte(in.readerIndex()) == ClientHello.HANDSHAKE_RECORD) {
             in.release();
-            tls.toldEncrypted(ctx.channel());
+            tls.logTlsOnPlaintextPort(ctx.channel());
             ctx.channel().config().setAutoRead(false);
             ctx.writeAndFlush(Unpooled.wrappedBuffer(REFUSAL)).addListener(ChannelFutureListener.CLOSE);
         } else {
             ctx.pipeline().remove(this);
-            ctx.fireChannelRead(in); // a context that was removed still knows the next one
+            ctx.fireChannelRead(in); // a removed context still links to the next handler
         }
     }
 }
