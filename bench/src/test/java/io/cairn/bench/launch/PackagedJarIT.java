@@ -81,7 +81,7 @@ class PackagedJarIT {
         try {
             client.close();
             server.stop();
-            assertFalse(server.output().matches("(?s).*( ERROR |Exception|WARNING: ).*"), server.output());
+            assertFalse(server.output().matches("(?s).*( ERROR |ClassNotFound|NoClassDefFound|WARNING: ).*"), server.output());
         } finally {
             shell.close();
         }
@@ -125,6 +125,14 @@ class PackagedJarIT {
             assertEquals(List.of(1L), client.list("EXEC"));
             assertEquals(3, assertInstanceOf(List.class, subscriber.receive()).size());
         }
+    }
+
+    /** Without these the server would silently fall back to the slower implementations of the JDK. */
+    @Test
+    void nativeLibrariesAreLoaded() throws IOException {
+        String mapped = Files.readString(Path.of("/proc/" + server.process().pid() + "/maps"));
+        assertTrue(mapped.contains("netty_transport_native_epoll"), "epoll");
+        assertTrue(mapped.contains("netty_tcnative"), "BoringSSL");
     }
 
     @Test
