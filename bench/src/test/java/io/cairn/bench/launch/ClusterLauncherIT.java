@@ -86,10 +86,16 @@ class ClusterLauncherIT {
             assertTrue(info.contains("cluster_known_nodes:6") && info.contains("cluster_size:3"), info);
         }
         assertRefused("runs already", "--dir", "data");
+        long pid = Long.parseLong(
+                Files.readString(folder.resolve("data/" + serves.group(1) + "/pid")).strip());
+        ProcessHandle node = ProcessHandle.of(pid).orElseThrow();
+        node.destroyForcibly();
+        node.onExit().get();
         Result stopped = finish("stop", "--dir", "data");
         assertEquals(0, stopped.status(), stopped.output());
         assertTrue(launcher.waitFor(PATIENCE_MINUTES, TimeUnit.MINUTES), "the launcher ends with its nodes");
-        assertEquals(0, launcher.exitValue(), Files.readString(output));
+        assertEquals(1, launcher.exitValue(), Files.readString(output));
+        assertTrue(Files.readString(output).contains("1 of 6 nodes exited abnormally"), Files.readString(output));
         assertRefused("no cluster runs", "stop", "--dir", "data");
     }
 
