@@ -199,6 +199,9 @@ public final class Main {
             if (pidFile != null) {
                 Files.deleteIfExists(pidFile);
             }
+            if (server.finalSaveFailed()) {
+                Runtime.getRuntime().halt(1);
+            }
         } catch (IOException | RuntimeException e) {
             LoggerFactory.getLogger(Main.class).error("Cairn did not end cleanly", e);
             Runtime.getRuntime().halt(1);

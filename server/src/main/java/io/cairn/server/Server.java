@@ -132,6 +132,7 @@ public final class Server implements AutoCloseable {
     private final SavePoints savePoints;
     private final Monitoring monitoring;
     private final BackupService backups;
+    private volatile boolean finalSaveFailed;
     private volatile boolean isEndSaved; // or somebody wants none
     private final ClusterCommands clusterCommands;
     private boolean closed;
@@ -676,8 +677,14 @@ public final class Server implements AutoCloseable {
                 saveLast();
             } catch (CommandException e) {
                 LOG.error("the server ends without a new dump file reason={}", e.reply());
+                finalSaveFailed = true;
             }
         }
+    }
+
+    /** Whether {@link #close} had to save an RDB file and could not. */
+    boolean finalSaveFailed() {
+        return finalSaveFailed;
     }
 
     /** Ends everything that uses the engine. */

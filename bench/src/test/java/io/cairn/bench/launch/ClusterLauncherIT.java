@@ -86,8 +86,8 @@ class ClusterLauncherIT {
             assertTrue(info.contains("cluster_known_nodes:6") && info.contains("cluster_size:3"), info);
         }
         assertRefused("runs already", "--dir", "data");
-        long pid = Long.parseLong(
-                Files.readString(folder.resolve("data/" + serves.group(1) + "/pid")).strip());
+        long pid = Long.parseLong(Files.readString(folder.resolve("data/" + serves.group(1) + "/pid"))
+                .strip());
         ProcessHandle node = ProcessHandle.of(pid).orElseThrow();
         node.destroyForcibly();
         node.onExit().get();

@@ -150,7 +150,8 @@ class ManualIT {
                     "NODE ID",
                     "NODE " + nodes.get(0).cluster().topology().myself().id());
             // If the machine stalls, the migration times out before it is cancelled.
-            examples.substitute("CANCELSLOTMIGRATIONS", "CANCELSLOTMIGRATIONS 2>&1 | grep -E 'OK|No migrations ongoing'");
+            examples.substitute(
+                    "CANCELSLOTMIGRATIONS", "CANCELSLOTMIGRATIONS 2>&1 | grep -E 'OK|No migrations ongoing'");
             examples.before("--cluster check", this::awaitStableCluster);
             try (RespClient target = examples.connect(7001)) {
                 // The migration must still be in progress when the page cancels it.

@@ -81,7 +81,9 @@ class PackagedJarIT {
         try {
             client.close();
             server.stop();
-            assertFalse(server.output().matches("(?s).*( ERROR |ClassNotFound|NoClassDefFound|WARNING: ).*"), server.output());
+            assertFalse(
+                    server.output().matches("(?s).*( ERROR |ClassNotFound|NoClassDefFound|WARNING: ).*"),
+                    server.output());
         } finally {
             shell.close();
         }

@@ -154,6 +154,22 @@ final class MigratedConfigurationIT {
         }
     }
 
+    /** Without the WAL, the writes since the last save are lost. */
+    @Test
+    void exitsWithAnErrorIfTheSaveAtSigtermFails() throws Exception {
+        int port = FreePort.find();
+        Process process = start("engine memory\nwal no\nsave 900 1\nbind 127.0.0.1\nport " + port + "\n");
+        try (RawClient wire = connect(process, port)) {
+            Await.awaitText("ready to accept connections", this::output);
+            assertEquals("+OK\r\n", wire.call("SET", "k", "v"));
+            Files.createDirectories(directory.resolve("data/dump.rdb/obstacle"));
+            process.destroy();
+            assertEquals(1, process.waitFor(), output());
+        } finally {
+            process.destroyForcibly().waitFor();
+        }
+    }
+
     private static Channel listen(EventLoopGroup group, Path socket, BlockingQueue<String> told)
             throws InterruptedException {
         return new Bootstrap()
