@@ -131,7 +131,7 @@ final class ProcessIT {
         int port = FreePort.find();
         Files.createDirectories(directory.resolve("data"));
         Process process = startServer(port);
-        try (Peer peer = Peer.start();
+        try (Peer peer = Peer.startInstalled();
                 RawClient wire = connect(process, port);
                 RawClient there = new RawClient(peer.port())) {
             byte[] random = new byte[1 << 20];

@@ -1,10 +1,12 @@
 package io.cairn.engine.keyspace;
 
+import io.cairn.engine.entry.ValueType;
+
 /**
  * How a value is encoded, under the names that OBJECT ENCODING gives; the ordinal is stored on disk and never changes.
  *
- * <p>Says what Redis 7.0 would call the value. Whether its elements stand in the meta row or in rows of their own is a
- * bit beside it ({@link MetaRow#inRows}): a small set of words is a {@code hashtable} to clients, and packed on disk.
+ * <p>Whether the elements are packed in the meta row or have rows of their own is a separate bit ({@link MetaRow#inRows}). A packed
+ * list is stored as {@link #QUICKLIST} and a packed set of words as {@link #HASHTABLE}; clients see both as {@code listpack}.
  *
  * <p><i>Immutable.</i>
  */
@@ -28,9 +30,10 @@ public enum Encoding {
         this.objectEncoding = objectEncoding;
     }
 
-    /** The name that OBJECT ENCODING replies. */
-    public String objectEncoding() {
-        return objectEncoding;
+    /** The name that OBJECT ENCODING replies for a value of that type and layout. */
+    String objectEncoding(ValueType type, boolean inRows) {
+        boolean hasListpack = this == QUICKLIST || this == HASHTABLE && type == ValueType.SET;
+        return (hasListpack && !inRows ? LISTPACK : this).objectEncoding;
     }
 
     static Encoding of(int code) {

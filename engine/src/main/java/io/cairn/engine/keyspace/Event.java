@@ -24,9 +24,9 @@ public enum Event {
     MODULE('d'),
     /** A key came into being; not one of those that {@code A} stands for. */
     NEW('n'),
-    /** A whole value took the place of another, for Redis 8.2 and later: nothing here ever happens under it. */
+    /** A new value replaced the value of a key; not one of those that {@code A} stands for. */
     OVERWRITTEN('o'),
-    /** And it is of another type: the same. */
+    /** The new value has another type than the one that it replaced; not one of those that {@code A} stands for. */
     TYPE_CHANGED('c');
 
     private final char letter;

@@ -98,6 +98,11 @@ public final class MetaRow {
         return Encoding.of(row[1] & 0x0F);
     }
 
+    /** The name that OBJECT ENCODING replies. */
+    public static String objectEncoding(byte[] row) {
+        return encoding(row).objectEncoding(type(row), inRows(row));
+    }
+
     /** Whether the elements stand in rows of their own (ROWS, SCORES) under {@link #version}. */
     public static boolean inRows(byte[] row) {
         return (row[1] & IN_ROWS) != 0;

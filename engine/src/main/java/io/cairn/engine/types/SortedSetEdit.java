@@ -35,6 +35,7 @@ public final class SortedSetEdit {
     private byte[] nameKey = ElementRows.NOTHING;
     private long added;
     private boolean changed;
+    private boolean converted;
     private @Nullable Scored end;
     private boolean endIsHighest;
 
@@ -66,12 +67,20 @@ public final class SortedSetEdit {
      */
     public static SortedSetEdit replacing(CommandBatch batch, int db, byte[] key, long count, int memberBytes) {
         SortedSetEdit edit = new SortedSetEdit(batch, db, key, null);
-        PackedScores small = edit.packed;
-        if (small != null && !isListpack(batch.limits(), count, memberBytes)) {
-            edit.listpack = false;
-            edit.moveToRows(small);
-        }
+        edit.expect(count, memberBytes);
         return edit;
+    }
+
+    /** Leaves the listpack encoding in advance if that many members, or one of that length, would not fit it, as Redis does. */
+    public void expect(long members, int memberBytes) {
+        if (listpack && !isListpack(batch.limits(), members, memberBytes)) {
+            listpack = false;
+            converted = row != null;
+            PackedScores small = packed;
+            if (small != null) {
+                moveToRows(small);
+            }
+        }
     }
 
     /** Number of members. */
@@ -202,7 +211,7 @@ public final class SortedSetEdit {
 
     /** Sets the key's meta row, or deletes the key if the set is empty. Does nothing if there were no changes. */
     public void finish() {
-        if (!changed) {
+        if (!changed && !converted) {
             return;
         }
         PackedScores small = packed;
@@ -225,8 +234,10 @@ public final class SortedSetEdit {
                     && SortedSetMeta.isCounted(before) == counted
                     && !ends.haveChanged()) {
                 batch.touch(db, key);
-            } else {
+            } else if (changed) {
                 batch.set(db, key, ends.row(encoding(), expireAtMillis, count, counted));
+            } else {
+                batch.amend(db, key, ends.row(encoding(), expireAtMillis, count, counted));
             }
         }
     }

@@ -10,8 +10,10 @@ import io.cairn.engine.keyspace.Obstacle;
 import io.cairn.engine.rows.WouldBlockException;
 import io.cairn.server.command.BlockRequest;
 import io.cairn.server.command.Call;
+import io.cairn.server.command.Command;
 import io.cairn.server.command.CommandException;
 import io.cairn.server.command.Failures;
+import io.cairn.server.command.Flag;
 import io.cairn.server.command.Reply;
 import io.cairn.server.session.Session;
 import java.nio.ByteBuffer;
@@ -19,6 +21,7 @@ import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -26,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  * Serves clients that wait, in the batch that made their keys ready, right behind the command that did.
  *
  * <p>Each client is served as a unit of its own, and then the clients that this makes ready. Until all are served all of it can be
- * taken back: if a value is not in memory, or a key that a client's command writes beside the ready one (BLMOVE) is another
+ * taken back: if a value is not in memory, or one of the other keys of a client's command is another
  * batch's, the command and all it led to are abandoned, to be run again where they may wait. So a client is served before
  * anybody else's next command, or the command has not run yet.
  *
@@ -51,8 +54,8 @@ public final class BlockedClientServer {
     }
 
     /** Has a client wait after its command found nothing; it is looked at again after a while, or with 0 only when a key changes. */
-    public void add(Session session, byte[][] args, BlockRequest waiting, long againMillis) {
-        Waiter waiter = waiters.add(batch, session, args, waiting);
+    public void add(Session session, Command command, BlockRequest waiting, long againMillis) {
+        Waiter waiter = waiters.add(batch, session, command, waiting);
         waiting.keys().forEach(key -> again(waiter, key, againMillis));
     }
 
@@ -209,28 +212,28 @@ public final class BlockedClientServer {
         }
     }
 
-    /** Runs a client's command as a unit of its own. */
+    /** Runs a client's command again, as a unit of its own; returns null if it blocks again. */
     private @Nullable Reply attempt(Waiter waiter, byte[] key) {
         String refusal = waiters.refusesCall(waiter);
         if (refusal != null) {
             return Reply.error(refusal);
         }
-        byte[] other = waiter.waiting().other();
-        if (other != null) {
-            batch.wants().require(waiter.db(), other);
-        }
+        Command command = waiter.command();
+        command.eachKey(waiter.db(), waiter.args(), (each, db) -> batch.wants().require(db, each));
         CommandBatch.Mark mark = batch.mark();
         try {
-            batch.beginUnit(true);
+            batch.beginUnit(command.is(Flag.WRITE));
+            batch.quiet(waiter.session().noTouch());
             Call call = new Call(batch, waiter.db(), waiter.args(), waiter.session());
-            Reply reply = waiter.waiting().attempt().run(call, key);
-            if (reply == null) {
+            Reply reply = Objects.requireNonNull(command.handler()).run(call);
+            boolean blocks = call.waiting() != null;
+            if (blocks) {
                 again(waiter, key, call.again());
             }
             call.finish();
             batch.nextUnit();
             collect(batch.changedKeys(mark));
-            return reply;
+            return blocks ? null : reply;
         } catch (CommandException e) {
             batch.rollback(mark);
             String elsewhere = typeOf(waiter.db(), key) == null ? waiters.refusesGone(waiter, key) : null;

@@ -5,6 +5,7 @@ import io.cairn.engine.rows.OutcomeUnknownException;
 import io.cairn.engine.rows.StorageException;
 import io.cairn.server.command.BlockRequest;
 import io.cairn.server.command.Call;
+import io.cairn.server.command.Command;
 import io.cairn.server.command.Reply;
 import io.cairn.server.session.Deferral;
 import io.cairn.server.session.Session;
@@ -52,7 +53,7 @@ final class Waiter implements Suspension, Outcome {
     private final long number;
     private final Session session;
     private final int db;
-    private final byte[][] args;
+    private final Command command;
     private final BlockRequest waiting;
     private final Deferral deferral;
 
@@ -63,15 +64,17 @@ final class Waiter implements Suspension, Outcome {
     private Map<ByteBuffer, Runnable> looks = Map.of();
     private volatile @Nullable Reply reply;
 
-    Waiter(Waiters table, long number, Session session, byte[][] args, BlockRequest waiting) {
+    Waiter(Waiters table, long number, Session session, Command command, BlockRequest waiting) {
         this.table = table;
         this.number = number;
         this.session = session;
         this.db = session.db();
-        this.args = args;
+        this.command = command;
         this.waiting = waiting;
         this.deferral = new Deferral(
-                this, Call.heapBytes(args) + (long) KEY_BYTES * waiting.keys().size());
+                this,
+                Call.heapBytes(waiting.args())
+                        + (long) KEY_BYTES * waiting.keys().size());
     }
 
     /** Lets others end the waiting, and time. */
@@ -117,8 +120,12 @@ final class Waiter implements Suspension, Outcome {
         return db;
     }
 
+    Command command() {
+        return command;
+    }
+
     byte[][] args() {
-        return args;
+        return waiting.args();
     }
 
     BlockRequest waiting() {

@@ -7,6 +7,7 @@ import io.cairn.engine.keyspace.KeyHash;
 import io.cairn.engine.keyspace.Outcome;
 import io.cairn.engine.rows.StorageException;
 import io.cairn.server.command.BlockRequest;
+import io.cairn.server.command.Command;
 import io.cairn.server.command.Reply;
 import io.cairn.server.session.Session;
 import java.util.Arrays;
@@ -96,11 +97,9 @@ public final class Waiters {
 
     /**
      * Has a client wait after its command found nothing in {@code batch}, which holds the stripes of its keys.
-     *
-     * @param args the command
      */
-    Waiter add(CommandBatch batch, Session session, byte[][] args, BlockRequest waiting) {
-        Waiter waiter = new Waiter(this, arrivals.incrementAndGet(), session, args, waiting);
+    Waiter add(CommandBatch batch, Session session, Command command, BlockRequest waiting) {
+        Waiter waiter = new Waiter(this, arrivals.incrementAndGet(), session, command, waiting);
         count.incrementAndGet();
         if (waiting.noticesLoss()) {
             noticingLoss.incrementAndGet();

@@ -74,6 +74,16 @@ public final class Call {
         return Numbers.parseLong(args[index]);
     }
 
+    /** An argument as an integer that can be negated. Older servers accepted and logged the smallest long too. */
+    public long negatable(int index) {
+        long value = integer(index);
+        if (value == Long.MIN_VALUE && !batch.isStreaming()) {
+            throw new CommandException(
+                    "ERR value is out of range, value must between " + -Long.MAX_VALUE + " and " + Long.MAX_VALUE);
+        }
+        return value;
+    }
+
     /** An argument as an integer of at least {@code min}, or an error with this text for whatever it is instead. */
     public long atLeast(int index, long min, String error) {
         long value = Numbers.parseLongOr(args[index], min - 1);
@@ -230,6 +240,23 @@ public final class Call {
     /** As {@link #notify(Event, String, byte[])}, in another database. */
     public void notify(Event kind, String name, int inDb, byte[] key) {
         batch.events().notify(kind, name, inDb, key);
+    }
+
+    /** Publishes that a new value of that type is about to replace the key's value, if it has one. The stripe must be held. */
+    public void notifyOverwriting(byte[] key, ValueType type) {
+        if (batch.events().wants(Event.OVERWRITTEN) || batch.events().wants(Event.TYPE_CHANGED)) {
+            notifyOverwritten(db, key, batch.write(db, key), type);
+        }
+    }
+
+    /** Publishes that a new value of that type has replaced the value with the meta row {@code before}, if there was one. */
+    public void notifyOverwritten(int inDb, byte[] key, byte @Nullable [] before, ValueType type) {
+        if (before != null) {
+            notify(Event.OVERWRITTEN, "overwritten", inDb, key);
+            if (MetaRow.type(before) != type) {
+                notify(Event.TYPE_CHANGED, "type_changed", inDb, key);
+            }
+        }
     }
 
     /** Logs the call as it is if it changed something and was not logged as something else, and counts it; for the dispatcher. */

@@ -9,7 +9,7 @@ public interface Caller {
     /** RESP version of the connection, 2 or 3: some commands shape their reply by it. */
     int protocol();
 
-    /** Whether a command may wait for what it does not find: not inside of a transaction. */
+    /** Whether a command may wait for what it does not find: not in a transaction or a script. */
     default boolean mayWait() {
         return false;
     }

@@ -117,6 +117,13 @@ public final class Doubles {
         return scan.end == text.length || text[scan.end] == 0 ? scan.value : Double.NaN;
     }
 
+    /** Whether the text from index {@code from} on has neither a leading blank nor a hexadecimal prefix. */
+    public static boolean isDecimal(byte[] text, int from) {
+        int digits = from < text.length && (text[from] == '-' || text[from] == '+') ? from + 1 : from;
+        boolean isHexadecimal = digits + 1 < text.length && (text[digits + 1] | 0x20) == 'x';
+        return !isHexadecimal && (from == text.length || !isBlank(text[from]));
+    }
+
     private static boolean isBlank(byte b) {
         return b == ' ' || b >= '\t' && b <= '\r';
     }

@@ -13,9 +13,6 @@ import java.util.List;
 public final class ElementScan {
     private static final long DEFAULT_COUNT = 10;
 
-    /** The largest cursor that can take another digit. */
-    private static final long LAST_TENTH = Long.divideUnsigned(-1, 10);
-
     private final Glob glob;
     private final boolean all;
     private final long count;
@@ -29,33 +26,23 @@ public final class ElementScan {
     }
 
     /**
-     * The cursor at {@code index}, an unsigned 64-bit integer; signs are taken as strtoul takes them.
+     * The cursor at {@code index}, an unsigned 64-bit integer.
      *
      * @throws CommandException "invalid cursor"
      */
     public static long cursor(Call call, int index) {
-        byte[] text = call.arg(index);
-        boolean negative = text.length > 0 && text[0] == '-';
-        int at = negative || text.length > 0 && text[0] == '+' ? 1 : 0;
-        if (at == 1 && text.length == 1) {
-            throw invalidCursor();
+        Long cursor = Numbers.parseUnsignedOrNull(call.arg(index));
+        if (cursor == null) {
+            throw new CommandException("ERR invalid cursor");
         }
-        long value = 0;
-        for (; at < text.length; at++) {
-            int digit = text[at] - '0';
-            if (digit < 0 || digit > 9 || Long.compareUnsigned(value, LAST_TENTH) > 0) {
-                throw invalidCursor();
-            }
-            value = value * 10 + digit;
-            if (Long.compareUnsigned(value, digit) < 0) {
-                throw invalidCursor();
-            }
-        }
-        return negative ? -value : value;
+        return cursor;
     }
 
-    private static CommandException invalidCursor() {
-        return new CommandException("ERR invalid cursor");
+    /** The error for an option that the command does not have. */
+    public static CommandException unknownOption(Call call, int index) {
+        return call.is(index, "novalues")
+                ? new CommandException("ERR NOVALUES option can only be used in HSCAN")
+                : CommandException.syntax();
     }
 
     /** The options from the argument at {@code from} to the last. */
@@ -81,7 +68,7 @@ public final class ElementScan {
                 namesOnly = true;
                 at--; // it has no value
             } else {
-                throw CommandException.syntax();
+                throw unknownOption(call, at);
             }
         }
         return new ElementScan(new Glob(pattern), count, namesOnly);

@@ -1,6 +1,7 @@
 package io.cairn.server.command;
 
 import java.nio.charset.StandardCharsets;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Numbers in arguments, as strictly as Redis reads them.
@@ -69,5 +70,31 @@ public final class Numbers {
     /** Digits of an integer. */
     public static byte[] bytes(long value) {
         return Long.toString(value).getBytes(StandardCharsets.US_ASCII);
+    }
+
+    /** An unsigned 64-bit integer, or null. A negative long is refused; otherwise the syntax is that of C's strtoull. */
+    public static @Nullable Long parseUnsignedOrNull(byte[] text) {
+        if (isLong(text)) {
+            long value = parseLong(text);
+            return value < 0 ? null : Long.valueOf(value);
+        }
+        int at = 0;
+        while (at < text.length && (text[at] == ' ' || text[at] >= '\t' && text[at] <= '\r')) {
+            at++;
+        }
+        boolean negative = at < text.length && text[at] == '-';
+        if (negative || at < text.length && text[at] == '+') {
+            at++;
+        }
+        String digits = new String(text, at, text.length - at, StandardCharsets.ISO_8859_1);
+        if (digits.isEmpty() || !digits.chars().allMatch(c -> c >= '0' && c <= '9')) {
+            return null;
+        }
+        try {
+            long value = Long.parseUnsignedLong(digits);
+            return negative ? -value : value;
+        } catch (NumberFormatException e) {
+            return null; // more than 64 bits
+        }
     }
 }

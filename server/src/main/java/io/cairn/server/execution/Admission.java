@@ -193,7 +193,8 @@ public final class Admission {
             int room = ECHOED_CHARS - echoed.length();
             echoed.append('\'').append(arg, 0, Math.min(arg.length(), room)).append("' ");
         }
-        return Reply.error("ERR unknown command '" + clipped(args[0]) + "', with args beginning with: " + echoed);
+        return Reply.error("ERR unknown command '" + clipped(args[0]) + "'"
+                + (args.length > 1 ? ", with args beginning with: " + echoed : ""));
     }
 
     private static String withoutPlainCode(String error) {

@@ -242,7 +242,7 @@ public final class Worker implements Committer {
             serving.endUnit(mark);
             BlockRequest waiting = call.waiting();
             if (waiting != null) {
-                serving.add(session, args, waiting, call.again());
+                serving.add(session, entry.command(), waiting, call.again());
             }
             hasPublished = batch.events().size() != told;
         } catch (WouldBlockException e) {

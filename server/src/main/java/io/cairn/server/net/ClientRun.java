@@ -4,8 +4,6 @@ import io.cairn.engine.keyspace.Obstacle;
 import io.cairn.engine.resp.ProtocolException;
 import io.cairn.engine.resp.RequestDecoder;
 import io.cairn.engine.rows.Need;
-import io.cairn.engine.rows.OutcomeUnknownException;
-import io.cairn.engine.rows.StorageException;
 import io.cairn.server.command.Call;
 import io.cairn.server.command.CommandTable;
 import io.cairn.server.command.Reply;
@@ -97,7 +95,6 @@ final class ClientRun {
 
     private List<Request> leaving = List.of();
     private boolean wasSlowed; // and the next command is not slowed down again
-    private boolean isAnswered; // its reply is about to be written
     private @Nullable Runnable early; // the answer to a command that has not come back from the pool yet
     private final Queue<Runnable> between = new ArrayDeque<>(0); // for when the session is back from the pool
 
@@ -320,32 +317,14 @@ final class ClientRun {
 
     // ---- replies
 
-    /** Answers a command that has run; what its client has published and hears itself comes first, but not into EXEC's reply. */
-    private void answer(CommandTable.Entry entry, Reply made) {
-        Reply reply = made;
-        boolean mayChange = requirements.mayChange(entry);
-        boolean hearsItself = connection.session().subscriptions().any() && worker.hasPublished();
-        boolean hearsFirst = hearsItself && !requirements.isExec(entry);
-        if (hearsFirst) {
-            isAnswered = true;
-            StorageException failure = loop.commit();
-            if (failure != null && mayChange) {
-                if (failure instanceof OutcomeUnknownException) {
-                    connection.kill();
-                }
-                reply = Reply.error(failure);
-            }
-        }
+    /** Answers a command that has run. Messages that it published to its own client follow the reply. */
+    private void answer(CommandTable.Entry entry, Reply reply) {
         if (connection.session().isDeferred()) {
             defer();
         } else {
-            reply(reply, mayChange && !hearsFirst);
+            reply(reply, requirements.mayChange(entry));
         }
-        if (hearsFirst) {
-            isAnswered = false;
-            runBetween();
-        }
-        loop.answered(hearsItself && !hearsFirst);
+        loop.answered(connection.session().subscriptions().any() && worker.hasPublished());
     }
 
     /** Writes a reply, if the client wants any. */
@@ -397,7 +376,7 @@ final class ClientRun {
 
     /** Runs a task when no command is under way; if it has to wait for one, {@code meanwhile} at once. */
     void between(Runnable task, Runnable meanwhile) {
-        if (isAnswered || state.isElsewhere()) {
+        if (state.isElsewhere()) {
             meanwhile.run();
             between.add(task);
         } else {
@@ -506,8 +485,7 @@ final class ClientRun {
     }
 
     /**
-     * Takes the replies, and what did not run. What the client heard meanwhile comes before the replies, but for a
-     * transaction, which may have subscribed it.
+     * Takes the replies, and what did not run. Messages that arrived for the client meanwhile follow the replies.
      */
     private void ranElsewhere(
             List<Request> requests,
@@ -525,10 +503,6 @@ final class ClientRun {
         room.cameBack(!left.isEmpty(), isAgain, missing);
         loop.messages().handFirst();
         state = State.IDLE;
-        if (!requirements.isExec(requests.get(0).entry()) && !connection.isGone()) {
-            loop.reach(durablePosition);
-            loop.messages().handKept(connection);
-        }
         goOn(durablePosition, () -> {
             connection.out().append(replies);
             if (connection.session().isDeferred()) {

@@ -13,6 +13,7 @@ import io.cairn.server.command.Flag;
 import io.cairn.server.command.Handler;
 import io.cairn.server.command.Numbers;
 import io.cairn.server.command.Reply;
+import io.cairn.server.command.Timeouts;
 import io.cairn.server.session.Deferral;
 import io.cairn.server.session.Session;
 import io.cairn.server.session.Suspension;
@@ -41,7 +42,7 @@ final class WaitCommands {
 
     private static Command.Builder declare(String name, int arity, Handler run) {
         return Command.of(name, arity, run)
-                .flags(Flag.NOSCRIPT, Flag.WHOLE_KEYSPACE)
+                .flags(Flag.BLOCKING, Flag.WHOLE_KEYSPACE)
                 .categories("connection")
                 .group("generic");
     }
@@ -53,7 +54,7 @@ final class WaitCommands {
                     + " replicas are just local and are not propagated.");
         }
         int replicas = (int) Math.min(Integer.MAX_VALUE, call.integer(1));
-        long timeoutMillis = timeoutMillis(call, 2);
+        long timeoutMillis = Timeouts.millis(call, 2);
         Wanted wanted = new Wanted(written(call), false, false, replicas);
         return await(call, wanted, timeoutMillis, reached -> Reply.integer(reached.replicas()));
     }
@@ -67,7 +68,7 @@ final class WaitCommands {
         if (replicas < 0) {
             throw new CommandException("ERR value is out of range, must be positive");
         }
-        long timeoutMillis = timeoutMillis(call, 3);
+        long timeoutMillis = Timeouts.millis(call, 3);
         if (engine.isReplica()) {
             throw new CommandException("ERR WAITAOF cannot be used with replica instances. Please also note that writes"
                     + " to replicas are just local and are not propagated.");
@@ -83,17 +84,6 @@ final class WaitCommands {
         return Reply.array(List.of(Reply.integer(reached.local()), Reply.integer(reached.replicas())));
     }
 
-    private static long timeoutMillis(Call call, int index) {
-        long millis = Numbers.parseLongOr(call.arg(index), Long.MIN_VALUE);
-        if (millis == Long.MIN_VALUE) {
-            throw new CommandException("ERR timeout is not an integer or out of range");
-        }
-        if (millis < 0) {
-            throw new CommandException("ERR timeout is negative");
-        }
-        return millis;
-    }
-
     private long written(Call call) {
         return Session.of(call).writtenUpTo(engine.offset());
     }
@@ -102,12 +92,10 @@ final class WaitCommands {
         Session session = Session.of(call);
         AckWaiters waiters = replication.feeds().waiters();
         Reached reached = replication.feeds().reached(wanted);
-        if (waiters.suffices(reached, wanted) || session.transaction().isRunning()) {
+        if (waiters.suffices(reached, wanted) || !session.mayWait()) {
             return answer.apply(reached);
         }
-        long now = System.currentTimeMillis();
-        boolean endless = timeoutMillis == 0 || timeoutMillis > Long.MAX_VALUE - now;
-        long deadline = endless ? Long.MAX_VALUE : now + timeoutMillis;
+        long deadline = timeoutMillis == 0 ? Long.MAX_VALUE : call.batch().nowMillis() + timeoutMillis;
         BlockRequest waiting = new BlockRequest(session, wanted, deadline, answer);
         session.defer(waiting.deferral);
         session.wire().channel().eventLoop().execute(() -> {

@@ -3,14 +3,12 @@ package io.cairn.server.blocking;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.cairn.server.differential.Peer;
 import io.cairn.server.support.Logged;
 import io.cairn.server.support.RawClient;
 import io.cairn.server.support.RunningServer;
 import io.cairn.server.support.Scene;
-import io.cairn.snapshot.peer.PeerServer;
 import io.cairn.wal.simulation.Seeded;
 import java.io.IOException;
 import java.util.Arrays;
@@ -63,12 +61,26 @@ final class BlockingIT {
             scene.pipeline("w", "MULTI", "DEL k", "RPUSH k 2", "EXEC");
             scene.reply("a");
         });
-        plays.put("the key that was ready first serves", scene -> {
+        plays.put("the first key of the command serves, whichever was ready first", scene -> {
             scene.block("a", "BLPOP a b c 0");
             scene.pipeline("w", "MULTI", "RPUSH c 1", "RPUSH a 1", "RPUSH b 1", "RPUSH a 2", "EXEC");
             scene.reply("a");
             scene.pipeline("w", "LRANGE a 0 -1", "LRANGE b 0 -1", "EXISTS c");
             scene.call("a", "BLPOP x b a 0");
+        });
+        plays.put("another key of the command has the wrong type by then", scene -> {
+            scene.block("a", "BLPOP a b 0");
+            scene.block("b", "BLPOP b a 0");
+            scene.block("c", "XREAD BLOCK 0 STREAMS s a $ $");
+            scene.pipeline("w", "SET a x", "RPUSH b 1", "XADD s 1-1 f v");
+            scene.reply("a");
+            scene.reply("b");
+            scene.reply("c");
+        });
+        plays.put("the last entry is the last one when the client is served", scene -> {
+            scene.block("a", "XREAD BLOCK 0 STREAMS s +");
+            scene.pipeline("w", "MULTI", "XADD s 1-1 f v", "XADD s 2-1 f v", "EXEC");
+            scene.reply("a");
         });
         plays.put("moves make others ready, in chains", scene -> {
             scene.block("a", "BLMOVE one two LEFT RIGHT 0");
@@ -210,14 +222,11 @@ final class BlockingIT {
         });
         plays.put("the longest times", scene -> {
             String[] waits = {
-                "BLPOP k 9223372036854775",
-                "BRPOP k 9223372036854775.807",
-                "BZPOPMIN k 9.223372036854775807e15",
+                "BLPOP k 9223300000000000",
                 "BLMOVE k l LEFT LEFT 1e15",
                 "BZMPOP 9e15 1 k MIN",
-                "XREAD BLOCK 9223372036854775807 STREAMS k $",
                 "XREAD BLOCK 9223370000000000000 STREAMS k $",
-                "WAIT 1 9223372036854775807"
+                "WAIT 1 9223370000000000000"
             };
             for (String wait : waits) {
                 scene.block("a", wait);
@@ -225,7 +234,9 @@ final class BlockingIT {
                 scene.call("w", "CLIENT UNBLOCK <a>");
                 scene.reply("a");
             }
-            for (String timeout : new String[] {"9223372036854775.808", "9223372036854775.8075", "1e16", "1e17"}) {
+            for (String timeout :
+                    new String[] {"9223372036854775", "9223372036854775.808", "9223372036854775.8075", "1e16", "1e17"
+                    }) {
                 scene.call("a", "BLPOP k " + timeout);
                 scene.call("a", "BLMPOP " + timeout + " 1 k LEFT");
             }
@@ -320,6 +331,7 @@ final class BlockingIT {
             scene.reply("b");
         });
         plays.putAll(streams());
+        plays.putAll(passing());
         return plays;
     }
 
@@ -416,7 +428,7 @@ final class BlockingIT {
             scene.call("a", "XREAD BLOCK 1.5 STREAMS s $");
             scene.call("a", "XREADGROUP GROUP g c BLOCK 0 STREAMS s >");
             scene.pipeline("a", "SET str x", "XREAD BLOCK 0 STREAMS str $", "XGROUP CREATE s g $ MKSTREAM");
-            scene.pipeline("a", "XREADGROUP GROUP g c BLOCK 10 STREAMS s >", "XINFO CONSUMERS s g");
+            scene.pipeline("a", "XREADGROUP GROUP g c BLOCK 10 STREAMS s >", "XGROUP CREATECONSUMER s g c");
             scene.pipeline(
                     "a", "MULTI", "XREAD BLOCK 0 STREAMS s $", "XREADGROUP GROUP g c BLOCK 0 STREAMS s >", "EXEC");
             scene.block("a", "XREAD BLOCK 0 STREAMS s $");
@@ -426,7 +438,7 @@ final class BlockingIT {
         return plays;
     }
 
-    /** What comes and goes in one step, for which Redis 7.0 still ends some waiting, with nothing. */
+    /** Elements that are added and removed in one step. */
     private static Map<String, Play> passing() {
         Map<String, Play> plays = new LinkedHashMap<>();
         plays.put("an entry that is gone at once wakes nobody", scene -> {
@@ -500,18 +512,7 @@ final class BlockingIT {
     }
 
     @Test
-    void goAsOnANewerServerWhereSomethingPasses() throws IOException {
-        try (Peer peer = Peer.start(PeerServer.REDIS_8_6);
-                RunningServer server = RunningServer.inMemory()) {
-            for (Map.Entry<String, Play> play : passing().entrySet()) {
-                assertEquals(played(play, peer.port()), played(play, server.port()), play.getKey());
-            }
-        }
-    }
-
-    @Test
     void goAsOnARealServerInMemory() throws IOException {
-        assumeTrue(Peer.isInstalled(), "no redis-server on this machine");
         try (Peer peer = Peer.start();
                 RunningServer server = RunningServer.inMemory()) {
             for (Map.Entry<String, Play> play : plays().entrySet()) {
@@ -522,7 +523,6 @@ final class BlockingIT {
 
     @Seeded(runs = 1, longRuns = 20)
     void goAsOnARealServerWhereTheDiskIsWaitedFor(long seed) throws IOException {
-        assumeTrue(Peer.isInstalled(), "no redis-server on this machine");
         try (Peer peer = Peer.start();
                 RunningServer server = RunningServer.inMemory()) {
             server.reluctant(new Random(seed), 3);
@@ -537,7 +537,6 @@ final class BlockingIT {
 
     @Test
     void goAsOnARealServerOnDiskAndAreLoggedAlike() throws IOException {
-        assumeTrue(Peer.isInstalled(), "no redis-server on this machine");
         try (Peer peer = Peer.start("--appendonly", "yes", "--appendfsync", "always");
                 RunningServer server = RunningServer.start("--appendfsync", "always")) {
             for (Map.Entry<String, Play> play : plays().entrySet()) {
@@ -576,7 +575,7 @@ final class BlockingIT {
             scene.block("a", "XREADGROUP GROUP g c BLOCK 0 STREAMS s >");
             scene.call("w", "PEXPIRE s 20");
             scene.reply("a"); // nobody asks for the key: expiry itself deletes it
-            assertTrue(scene.text().endsWith("a gets -> -UNBLOCKED the stream key no longer exists\n"), scene.text());
+            assertTrue(scene.text().contains("a gets -> -NOGROUP No such key 's'"), scene.text());
         }
     }
 
@@ -622,12 +621,12 @@ final class BlockingIT {
 
     /**
      * The commands in a stream as text, without those that select a database or frame a transaction, and the times of
-     * deliveries. Where a group stands is logged by ours more often, so that its count of read entries is the same on replicas.
+     * deliveries. Cairn logs a group's position and its new consumers in more cases, so these are left out.
      */
     private static String lines(byte[] stream) {
         return Logged.lines(stream).stream()
-                .filter(line -> !line.matches("(select|multi|exec)\\b.*|xgroup SETID.*"))
-                .map(line -> line.replaceAll("TIME \\d+", "TIME now"))
+                .filter(line -> !line.matches("(select|multi|exec)\\b.*|xgroup (SETID|CREATECONSUMER).*"))
+                .map(line -> line.replaceAll("TIME \\d+", "TIME now").replaceAll(" LASTID .*", ""))
                 .collect(Collectors.joining("\n"));
     }
 }

@@ -7,7 +7,6 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import io.cairn.server.differential.Peer;
 import io.cairn.server.support.RawClient;
 import io.cairn.server.support.RunningServer;
-import io.cairn.snapshot.peer.PeerServer;
 import io.cairn.wal.simulation.Seeded;
 import java.io.IOException;
 import java.net.SocketTimeoutException;
@@ -15,7 +14,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
-import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -35,16 +33,6 @@ final class BlockingStreamsIT {
     private static final String[] ENDS = {"LEFT", "RIGHT"};
     private static final String[] TIMES = {"0", "1000", "12345.5"};
     private static final String[] MILLIS = {"0", "1000000"};
-
-    /** Why a client waits no longer that reads for a group: the words of Redis 7.0. */
-    private static final Set<String> GONE = Set.of(
-            "-UNBLOCKED the stream key no longer exists ",
-            "-NOGROUP the consumer group this client was blocked on no longer exists ");
-
-    /** Redis 8.6 says what it would say to the same command then. */
-    private static boolean isGone(String reply) {
-        return reply.startsWith("-NOGROUP No such key ") || reply.startsWith("-WRONGTYPE ");
-    }
 
     /** The clients of one server. */
     private static final class Side implements AutoCloseable {
@@ -229,11 +217,7 @@ final class BlockingStreamsIT {
             TreeMap<Integer, String> waiting = new TreeMap<>();
             for (int step = 0; step < STEPS; step++) {
                 List<String> lines = waiting.size() == CLIENTS ? List.of("CLIENT UNBLOCK <0>") : lines();
-                if (lines.toString().contains("SWAPDB")
-                        && waiting.values().stream().anyMatch(BlockingStreamsIT::namesSeveral)) {
-                    continue; // which of its keys is ready first then is up to a hash table at the real server
-                }
-                if (waiting.values().stream().anyMatch(line -> mayWakeForNothing(line, lines.toString()))) {
+                if (waiting.values().stream().anyMatch(line -> isOrderUnspecified(line, lines.toString()))) {
                     continue;
                 }
                 if (waiting.size() == CLIENTS) {
@@ -247,15 +231,14 @@ final class BlockingStreamsIT {
         }
     }
 
-    /** Whether a real server before 7.2 may tell the client that waits that there are no entries, though none were added. */
-    private static boolean mayWakeForNothing(String waiting, String lines) {
-        if (!waiting.startsWith("XREAD")) {
-            return false;
-        }
-        return lines.contains("SWAPDB")
-                || Stream.of("g", "h")
-                        .anyMatch(group -> lines.matches(".*XGROUP DESTROY s\\d " + group + "\\b.*")
-                                && !waiting.startsWith("XREADGROUP GROUP " + group + " "));
+    /** Whether the lines could make Redis serve a client that waits for several keys out of the order of arrival. */
+    private static boolean isOrderUnspecified(String waiting, String lines) {
+        // SWAPDB makes keys ready in the order of a hash table. A reader whose entry another one took is queued again
+        // at the end for all its
+        // streams, where Cairn keeps its position.
+        return namesSeveral(waiting)
+                && (lines.contains("SWAPDB")
+                        || waiting.startsWith("XREADGROUP") && lines.startsWith("[XREADGROUP GROUP g "));
     }
 
     private static boolean namesSeveral(String line) {
@@ -304,9 +287,7 @@ final class BlockingStreamsIT {
                 } catch (SocketTimeoutException e) {
                     throw new AssertionError(client + " waits still after\n" + history, e);
                 }
-                if (!GONE.contains(answer) || !isGone(expected)) {
-                    assertEquals(expected, answer, () -> "client " + client + " after\n" + history);
-                }
+                assertEquals(expected, answer, () -> "client " + client + " after\n" + history);
                 waiting.remove(client);
             }
         }
@@ -337,7 +318,7 @@ final class BlockingStreamsIT {
 
     @Seeded(runs = 4, longRuns = 300)
     void goAsOnARealServer(long seed) throws IOException {
-        try (Peer peer = Peer.start(PeerServer.REDIS_8_6);
+        try (Peer peer = Peer.start();
                 RunningServer server = RunningServer.inMemory()) {
             play(peer, server, seed);
         }
@@ -346,7 +327,7 @@ final class BlockingStreamsIT {
     @ParameterizedTest
     @ValueSource(strings = {"XREAD BLOCK 0 STREAMS s1 s2 $ $", "XREADGROUP GROUP g c BLOCK 0 STREAMS s1 s2 > >"})
     void aReaderGetsAllStreamsThatOneTransactionAddsTo(String read) throws IOException {
-        try (Peer peer = Peer.start(PeerServer.REDIS_8_6);
+        try (Peer peer = Peer.start();
                 RunningServer server = RunningServer.inMemory();
                 Side theirs = new Side(peer.port());
                 Side ours = new Side(server.port())) {
@@ -363,7 +344,7 @@ final class BlockingStreamsIT {
 
     @Seeded(runs = 2, longRuns = 100)
     void goAsOnARealServerWhereTheDiskIsWaitedFor(long seed) throws IOException {
-        try (Peer peer = Peer.start(PeerServer.REDIS_8_6);
+        try (Peer peer = Peer.start();
                 RunningServer server = RunningServer.inMemory()) {
             server.reluctant(new Random(seed), 4);
             play(peer, server, seed);

@@ -10,6 +10,7 @@ import io.cairn.engine.keyspace.CommandBatch;
 import io.cairn.engine.keyspace.EngineContext;
 import io.cairn.server.acl.Account;
 import io.cairn.server.command.BlockRequest;
+import io.cairn.server.command.Command;
 import io.cairn.server.command.Reply;
 import io.cairn.server.session.ClientConnection;
 import io.cairn.server.session.Cursors;
@@ -62,8 +63,12 @@ final class WaitersTest {
             for (int key : keys) {
                 awaited.add(KEYS[key]);
             }
-            BlockRequest waiting = BlockRequest.on(ValueType.LIST, awaited, 0, (call, key) -> Reply.OK);
-            waiters.add(batch, session, new byte[][] {{'x'}}, waiting);
+            BlockRequest waiting = new BlockRequest(ValueType.LIST, awaited, 0, false, new byte[][] {{'x'}});
+            waiters.add(
+                    batch,
+                    session,
+                    Command.of("x", 1, call -> Reply.OK).group("list").build(),
+                    waiting);
         }
     }
 

@@ -1,7 +1,6 @@
 package io.cairn.server.command;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.cairn.server.differential.Peer;
 import io.cairn.server.differential.RespClient;
@@ -30,7 +29,6 @@ final class CollectionsCrowdIT {
 
     @Seeded(runs = 1, longRuns = 50)
     void answersEachAsARealServerDoes(long seed) throws Exception {
-        assumeTrue(Peer.isInstalled(), "no redis-server on this machine");
         try (Peer peer = Peer.start();
                 RunningServer server = RunningServer.start(SMALL_CACHES)) {
             play(peer, server, seed);
@@ -39,7 +37,6 @@ final class CollectionsCrowdIT {
 
     @Seeded(runs = 1, longRuns = 50)
     void answersEachAsARealServerDoesWhereTheDiskIsWaitedFor(long seed) throws Exception {
-        assumeTrue(Peer.isInstalled(), "no redis-server on this machine");
         try (Peer peer = Peer.start();
                 RunningServer server = RunningServer.start(SMALL_CACHES)) {
             server.reluctant(new Random(seed), 500);

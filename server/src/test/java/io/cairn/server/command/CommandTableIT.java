@@ -1,7 +1,6 @@
 package io.cairn.server.command;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.cairn.server.differential.Peer;
 import io.cairn.server.differential.RespClient;
@@ -26,17 +25,6 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** COMMAND describes each of our commands as a real server's does. */
 final class CommandTableIT {
-    /** Described otherwise since Redis 7.0, with more options or hints. */
-    private static final Set<String> CHANGED = Set.of(
-            "client|no-touch",
-            "client|setinfo",
-            "cluster|replicate",
-            "script|debug",
-            "waitaof",
-            "xadd",
-            "zrank",
-            "zrevrank");
-
     /** Take more since Redis 7.0 or Valkey 8, where there was one argument without a choice. */
     private static final Set<String> WIDENED = Set.of("bitcount", "bitop", "cluster|replicate", "hsetex");
 
@@ -46,28 +34,17 @@ final class CommandTableIT {
     @TempDir
     private Path directory;
 
+    /** Commands that Redis does not have are described as by Valkey. */
     @Test
-    void describesCommandsAsARealServerDoes() throws IOException {
-        assumeTrue(Peer.isInstalled(), "no redis-server on this machine");
-        Map<String, String> mine = ours();
-        Map<String, String> theirs = described(PeerServer.INSTALLED);
-        mine.keySet().retainAll(theirs.keySet());
-        mine.keySet().removeAll(CHANGED);
-        assertAlike(mine, theirs);
-    }
-
-    /** Those that the installed server does not have are described as by the newest one that has them. */
-    @Test
-    void describesNewerCommandsAsNewerServersDo() throws IOException {
-        assumeTrue(Peer.isInstalled(), "no redis-server on this machine");
+    void describesCommandsAsRealServersDo() throws IOException {
         Map<String, String> theirs = described(PeerServer.VALKEY_9_1);
         theirs.putAll(described(PeerServer.REDIS_8_6));
         Map<String, String> mine = ours();
-        mine.keySet().removeAll(described(PeerServer.INSTALLED).keySet());
-        mine.remove("waitaof"); // as WAIT of Redis 7.0: not from scripts
         mine.remove("rename-asking"); // Cairn nodes send it each other
         mine.remove("backup"); // Cairn has it alone
         mine.remove("cluster|syncslots"); // takes the connection over: neither in transactions nor from scripts
+        mine.keySet().removeAll(Set.of("cluster|replicate", "script|debug")); // take the further arguments of Valkey
+        mine.keySet().removeAll(Set.of("cluster|shards", "cluster|slots")); // not available while loading
         assertAlike(mine, theirs);
     }
 
@@ -229,7 +206,7 @@ final class CommandTableIT {
         Random random = new Random(seed);
         try (RunningServer server = RunningServer.inMemory();
                 RespClient client = new RespClient(server.port());
-                RedisProcess process = RedisProcess.start(PeerServer.INSTALLED.program(), directory);
+                RedisProcess process = RedisProcess.start(PeerServer.REDIS_8_6.program(), directory);
                 RespClient peer = new RespClient(process.port())) {
             Map<String, String> known = new TreeMap<>();
             describe(items(client.call("COMMAND")), known);

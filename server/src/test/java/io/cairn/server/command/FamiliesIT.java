@@ -1,7 +1,5 @@
 package io.cairn.server.command;
 
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
-
 import io.cairn.server.differential.Differential;
 import io.cairn.server.differential.Families;
 import io.cairn.server.differential.Peer;
@@ -18,7 +16,6 @@ final class FamiliesIT {
 
     @Seeded(runs = 1, longRuns = 10)
     void answersAsARealServerDoesFromMemory(long seed) throws IOException {
-        assumeTrue(Peer.isInstalled(), "no redis-server on this machine");
         try (RunningServer ours = RunningServer.inMemory("--stream-node-max-entries", "1")) {
             compare(seed, ours);
         }
@@ -26,7 +23,6 @@ final class FamiliesIT {
 
     @Seeded(runs = 1, longRuns = 10)
     void answersAsARealServerDoesFromDisk(long seed) throws IOException {
-        assumeTrue(Peer.isInstalled(), "no redis-server on this machine");
         try (RunningServer ours = RunningServer.start("--stream-node-max-entries", "1")) {
             compare(seed, ours);
         }

@@ -1,7 +1,6 @@
 package io.cairn.server.command;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.cairn.server.differential.Peer;
 import io.cairn.server.support.RawClient;
@@ -21,7 +20,6 @@ final class TranscriptIT {
 
     @BeforeAll
     static void start() throws IOException {
-        assumeTrue(Peer.isInstalled(), "no redis-server on this machine");
         peer = Peer.start();
         ours = RunningServer.inMemory();
     }

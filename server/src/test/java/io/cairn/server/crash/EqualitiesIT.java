@@ -58,7 +58,7 @@ final class EqualitiesIT {
         directives.addAll(List.of("--repl-ping-replica-period", "3600"));
         ServerChild primary = start("primary", directives);
         try (Peer peer = Peer.start(thresholds.toArray(String[]::new));
-                Peer real = Peer.start(thresholds.toArray(String[]::new));
+                Peer real = Peer.startInstalled(thresholds.toArray(String[]::new));
                 ServerChild replica = start("replica", directives);
                 RespClient replicated = new RespClient(replica.port())) {
             follow(primary, real, replicated);

@@ -89,7 +89,7 @@ record Keys(Map<String, Object> values) {
             case "+list" -> call(server, key, "LRANGE", "0", "-1");
             case "+set" -> Answers.sorted(call(server, key, "SMEMBERS"));
             case "+hash" -> fields(server, key, fieldsExpire);
-            case "+zset" -> scores((List<?>) call(server, key, "ZRANGE", "0", "-1", "WITHSCORES"));
+            case "+zset" -> Answers.numericScores((List<?>) call(server, key, "ZRANGE", "0", "-1", "WITHSCORES"));
             case "+stream" ->
                 stream(server.call(
                         Draw.bytes("XINFO"),
@@ -101,16 +101,6 @@ record Keys(Map<String, Object> values) {
             default -> type;
         };
         return List.of(type, value, call(server, key, "PEXPIRETIME"));
-    }
-
-    /** Members with their scores as numbers: versions write out more digits or fewer, and one has no sign for zero. */
-    private static List<Object> scores(List<?> pairs) {
-        List<Object> scores = new ArrayList<>(pairs);
-        for (int i = 1; i < scores.size(); i += 2) {
-            String text = ((String) scores.get(i)).substring(1);
-            scores.set(i, text.endsWith("inf") ? text : Double.valueOf(0.0 + Double.parseDouble(text)));
-        }
-        return scores;
     }
 
     /** Fields, their values, and at wish when they expire. */
@@ -138,7 +128,7 @@ record Keys(Map<String, Object> values) {
         List<Object> told = new ArrayList<>(items);
         int at = told.indexOf("$radix-tree-keys");
         told.subList(at, at + 2).clear();
-        return Answers.timeless(told);
+        return Answers.portable(Answers.timeless(told));
     }
 
     private static Object call(Subject server, byte[] key, String name, String... more) {

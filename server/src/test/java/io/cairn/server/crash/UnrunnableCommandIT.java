@@ -47,7 +47,7 @@ class UnrunnableCommandIT {
     @Test
     void notesWhatFailedAndGoesOnUntilItIsSynchronizedAnew() throws Exception {
         assumeTrue(Peer.isInstalled(), "no redis-server here");
-        try (Peer primary = Peer.start();
+        try (Peer primary = Peer.startInstalled();
                 RespClient writes = new RespClient(primary.port())) {
             String port = Integer.toString(primary.port());
             writes.succeed("SET", "text", "1");
@@ -89,7 +89,7 @@ class UnrunnableCommandIT {
     @Test
     void stopsThereIfItIsToldTo() throws Exception {
         assumeTrue(Peer.isInstalled(), "no redis-server here");
-        try (Peer primary = Peer.start();
+        try (Peer primary = Peer.startInstalled();
                 RespClient writes = new RespClient(primary.port());
                 ServerChild replica = start(
                         "--replicaof",
@@ -109,7 +109,7 @@ class UnrunnableCommandIT {
     @Test
     void staysStoppedOverARestartAndKeepsWhatIsAppliedWithoutItsPrimary() throws Exception {
         assumeTrue(Peer.isInstalled(), "no redis-server here");
-        try (Peer primary = Peer.start("--rename-command", "APPEND", "STRANGE");
+        try (Peer primary = Peer.startInstalled("--rename-command", "APPEND", "STRANGE");
                 RespClient writes = new RespClient(primary.port())) {
             String[] replicaOf = {"--replicaof", "127.0.0.1", Integer.toString(primary.port())};
             writes.succeed("SET", "before", "1");

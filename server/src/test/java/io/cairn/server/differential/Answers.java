@@ -18,14 +18,14 @@ public final class Answers {
     /** Numbers greater than this are times of the present. */
     private static final long FAR_MILLIS = 1_000_000_000_000L;
 
-    /** What differs by nature; and of groups what Redis 7.0 counts wrongly, which {@code GroupLagIT} compares with 8.6. */
-    private static final Set<String> HIDDEN =
-            Set.of("$idle", "$seen-time", "$radix-tree-nodes", "$lag", "$entries-read");
+    /** Fields of XINFO that depend on the clock or on how entries are stored. */
+    private static final Set<String> HIDDEN = Set.of("$idle", "$seen-time", "$radix-tree-nodes");
 
-    /** Fields of XINFO that Redis has since 7.2 and 8.6. */
-    private static final Set<String> NEWER = Set.of(
+    /** Fields of XINFO that Redis 7.0 lacks or counts wrongly, or that replication and dump files do not preserve. */
+    private static final Set<String> NOT_PORTABLE = Set.of(
             "$active-time",
-            "$inactive",
+            "$lag",
+            "$entries-read",
             "$idmp-duration",
             "$idmp-maxsize",
             "$pids-tracked",
@@ -33,7 +33,7 @@ public final class Answers {
             "$iids-added",
             "$iids-duplicates");
 
-    /** What Redis makes the first id of an empty stream that it loads from RDB 9, which has no such field; else that is 0-0. */
+    /** The first ID that Redis gives an empty stream that it loads from RDB version 9; otherwise it is 0-0. */
     private static final String NO_FIRST_ID = "$18446744073709551615-18446744073709551615";
 
     private Answers() {}
@@ -85,17 +85,55 @@ public final class Answers {
         List<Object> timeless = new ArrayList<>();
         boolean pending = items.size() == 4 && items.get(2) instanceof Long && items.get(3) instanceof Long;
         for (int i = 0; i < items.size(); i++) {
-            if (i % 2 == 0 && NEWER.contains(items.get(i))) {
-                i++;
-                continue;
-            }
-            boolean hidden = pending && i == 2 || i % 2 == 1 && HIDDEN.contains(items.get(i - 1));
-            boolean isFirstOfNone = i % 2 == 1
-                    && "$recorded-first-entry-id".equals(items.get(i - 1))
-                    && NO_FIRST_ID.equals(items.get(i));
-            timeless.add(hidden ? "hidden" : isFirstOfNone ? "$0-0" : timeless(items.get(i)));
+            Object field = i % 2 == 1 ? items.get(i - 1) : "";
+            boolean wasActive = field.equals("$inactive") && !items.get(i).equals(-1L);
+            boolean hidden = pending && i == 2 || HIDDEN.contains(field) || wasActive;
+            // Redis reports a negative lag after XSETID has lowered the number of added entries.
+            boolean isNegativeLag = field.equals("$lag") && items.get(i) instanceof Long lag && lag < 0;
+            timeless.add(hidden ? "hidden" : isNegativeLag ? 0L : timeless(items.get(i)));
         }
         return timeless;
+    }
+
+    /** The part of an XINFO STREAM reply that must be equal on every server that has a copy of the stream. */
+    public static Object portable(Object answer) {
+        if (!(answer instanceof List<?> items)) {
+            return answer;
+        }
+        List<Object> portable = new ArrayList<>();
+        for (int i = 0; i < items.size(); i++) {
+            if (i % 2 == 0 && NOT_PORTABLE.contains(items.get(i))) {
+                i++;
+            } else {
+                boolean isFirstId = i % 2 == 1 && items.get(i - 1).equals("$recorded-first-entry-id");
+                portable.add(isFirstId && items.get(i).equals(NO_FIRST_ID) ? "$0-0" : portable(items.get(i)));
+            }
+        }
+        return portable;
+    }
+
+    /** Members with their scores as numbers, since versions differ in the digits that they print and in the sign of zero. */
+    public static List<Object> numericScores(List<?> pairs) {
+        List<Object> scores = new ArrayList<>(pairs);
+        for (int i = 1; i < scores.size(); i += 2) {
+            String text = ((String) scores.get(i)).substring(1);
+            scores.set(i, text.endsWith("inf") ? text : Double.valueOf(0.0 + Double.parseDouble(text)));
+        }
+        return scores;
+    }
+
+    /**
+     * The reply of OBJECT ENCODING, without the distinctions that depend on the memory layout of Redis: when a string, a list or a set of
+     * words leaves its compact encoding.
+     */
+    static Object encodingClass(Object type, Object encoding) {
+        if (type.equals("+string") && encoding.equals("$embstr")) {
+            return "$raw";
+        }
+        if (encoding.equals("$listpack")) {
+            return type.equals("+list") ? "$quicklist" : type.equals("+set") ? "$hashtable" : encoding;
+        }
+        return encoding;
     }
 
     /** The same answer with the items of a list in order. */

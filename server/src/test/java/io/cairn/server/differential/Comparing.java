@@ -8,6 +8,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /**
  * How the answers to a command are compared, where not byte for byte.
@@ -122,6 +123,14 @@ public enum Comparing {
                     || kind(ours).equals(kind(theirs)) && !kind(ours).equals("-");
         }
     },
+    /** Replies of OBJECT ENCODING that are of one {@linkplain Answers#encodingClass class} for some type. */
+    ENCODING {
+        @Override
+        boolean agree(Object ours, Object theirs) {
+            return Stream.of("+string", "+list", "+set")
+                    .anyMatch(type -> Answers.encodingClass(type, ours).equals(Answers.encodingClass(type, theirs)));
+        }
+    },
     /** Only errors and the absence of one. */
     ERRORS {
         @Override
@@ -174,7 +183,7 @@ public enum Comparing {
             BY_COMMAND.put(name, DISTANCES);
             BY_COMMAND.put(name + "_ro", DISTANCES);
         }
-        BY_COMMAND.put("object refcount", SHAPE);
+        BY_COMMAND.put("object encoding", ENCODING);
         BY_COMMAND.put("hgetall", PAIRS);
         BY_COMMAND.put("spop", EFFECTS);
         BY_COMMAND.put("dump", SHAPE);

@@ -1,7 +1,6 @@
 package io.cairn.server.differential;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.cairn.server.command.Command;
 import io.cairn.server.command.CommandText;
@@ -21,13 +20,12 @@ import org.junit.jupiter.api.Test;
 final class DeclarationsIT {
     @Test
     void declareWhatARealServerDeclares() throws IOException {
-        assumeTrue(Peer.isInstalled(), "no redis-server on this machine");
         try (Peer peer = Peer.start()) {
             List<String> ours = new ArrayList<>();
             List<String> theirs = new ArrayList<>();
             for (Command command : Families.commands()) {
-                if (isNewer(command)) {
-                    continue;
+                if (command.name().equals("delifeq")) {
+                    continue; // a command of Valkey
                 }
                 List<?> infos = list(peer.call("COMMAND", "INFO", command.name()));
                 Map<String, Object> docs =
@@ -39,12 +37,6 @@ final class DeclarationsIT {
             theirs.removeAll(ours);
             assertEquals(String.join("\n", theirs), String.join("\n", onlyOurs));
         }
-    }
-
-    /** What real servers of the version compared with do not have, or not with all of its options. */
-    private static boolean isNewer(Command command) {
-        return CommandText.of(command).since().compareTo("7.4") > 0
-                || List.of("waitaof", "zrank", "zrevrank").contains(command.name());
     }
 
     private static void compare(

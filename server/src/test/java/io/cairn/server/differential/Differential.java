@@ -92,16 +92,12 @@ public final class Differential {
         }
     }
 
-    /**
-     * Draws a command. SORT is treated with care: a real server changes the encoding of a sorted set that it sorts, so none
-     * is sorted here; and it may take an overflow in an earlier command for one of its own, which SCAN makes it forget.
-     */
+    /** Draws a command. Redis changes the encoding of a sorted set that it sorts, so none is sorted here. */
     private byte[][] draw(List<CommandGenerator> generators) {
         byte[][] args = generators.get(random.nextInt(generators.size())).next(random);
         if (!isSort(args)) {
             return args;
         }
-        theirs.call("SCAN", "0");
         return theirs.call(Draw.bytes("TYPE"), args[1]).equals("+zset")
                 ? new byte[][] {Draw.bytes("DEL"), args[1]}
                 : args;
@@ -235,7 +231,7 @@ public final class Differential {
         }
     }
 
-    /** Compares our state with a replica's, which may name encodings otherwise. */
+    /** Compares our state with a replica's, which may be of another version and have other encodings. */
     public void compareReplica(Subject replica) {
         for (int db = 0; db < DATABASES; db++) {
             String select = Integer.toString(db);
@@ -268,8 +264,8 @@ public final class Differential {
         }
     }
 
-    /** Each key with its type, encoding and value. */
-    private static Map<String, Object> state(Subject subject, boolean withEncoding) {
+    /** Each key with its type and value: {@code exact}, with its encoding, or only what a copy on any server preserves. */
+    private static Map<String, Object> state(Subject subject, boolean exact) {
         Map<String, Object> state = new TreeMap<>();
         if (!(subject.call("KEYS", "*") instanceof List<?> keys)) {
             throw new AssertionError("KEYS gave no list");
@@ -277,10 +273,24 @@ public final class Differential {
         for (Object key : keys) {
             byte[] name = Draw.bytes(((String) key).substring(1));
             Object type = subject.call(Draw.bytes("TYPE"), name);
-            Object encoding = withEncoding ? subject.call(Draw.bytes("OBJECT"), Draw.bytes("ENCODING"), name) : "any";
-            state.put(((String) key).substring(1), List.of(type, encoding, value(subject, name, (String) type)));
+            Object value = value(subject, name, (String) type);
+            Object described = exact
+                    ? List.of(
+                            Answers.encodingClass(
+                                    type, subject.call(Draw.bytes("OBJECT"), Draw.bytes("ENCODING"), name)),
+                            value)
+                    : portable((String) type, value);
+            state.put(((String) key).substring(1), List.of(type, described));
         }
         return state;
+    }
+
+    private static Object portable(String type, Object value) {
+        return switch (type) {
+            case "+zset" -> Answers.numericScores((List<?>) value);
+            case "+stream" -> Answers.portable(value);
+            default -> value;
+        };
     }
 
     private static Object value(Subject subject, byte[] key, String type) {

@@ -1,7 +1,5 @@
 package io.cairn.server.differential;
 
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
-
 import io.cairn.engine.rows.memory.MemoryRowStore;
 import io.cairn.wal.simulation.Seeded;
 import java.io.IOException;
@@ -64,7 +62,6 @@ final class DifferentialIT {
     }
 
     private void compare(long seed, List<CommandGenerator> generators) throws IOException {
-        assumeTrue(Peer.isInstalled(), "no redis-server on this machine");
         try (Peer peer = Peer.start();
                 Node node = node("primary", seed);
                 Node replica = node("replica", seed)) {

@@ -2,7 +2,6 @@ package io.cairn.server.differential;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.cairn.engine.rows.memory.MemoryRowStore;
 import io.cairn.wal.simulation.Seeded;
@@ -21,7 +20,6 @@ final class DumpIT {
 
     @Seeded(runs = 1, longRuns = 20)
     void restoresWhatTheOtherDumped(long seed) throws IOException {
-        assumeTrue(Peer.isInstalled(), "no redis-server on this machine");
         try (Peer peer = Peer.start();
                 Node node = new Node(new MemoryRowStore(), directory, System::currentTimeMillis, new Random(seed))) {
             Differential differential = new Differential(node, peer, seed);

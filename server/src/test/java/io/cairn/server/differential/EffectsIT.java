@@ -1,7 +1,6 @@
 package io.cairn.server.differential;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.cairn.engine.resp.RequestDecoder;
 import io.cairn.engine.rows.memory.MemoryRowStore;
@@ -15,18 +14,23 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 import java.util.Random;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
  * What is logged for a command is what a real server propagates for it: its append-only file holds the same commands as
  * its replication stream.
  *
- * <p>Four differences are meant. One is when a key that has expired is deleted: a real server does so whenever it meets
- * one, ours where a command is about to write it. So deletions of single keys are not compared here, but by the state that
- * follows. Another is a BITFIELD of which every integer overflows and none is written, though the value has grown: a
- * real server keeps that from its replicas. And it does so when a consumer reads again what is pending with it, though
- * that counts as a delivery, and makes the consumer if need be; and of how many entries a group has read (Redis 7.2
- * propagates that). The last is a search for places that stores them: ours logs what it has found.
+ * <p>These differences are intended:
+ *
+ * <ul>
+ *   <li>Redis deletes an expired key on any access, Cairn before a write. So deletions of single keys are not compared.
+ *   <li>Cairn logs changes that Redis keeps from its replicas: a BITFIELD that only grows the value, the redelivery of pending entries, and the
+ *       creation of a consumer.
+ *   <li>A geo search that stores its result is logged as that result.
+ *   <li>Cairn keeps the forms that Redis 7.0 can apply, as {@link #canonical} lists them.
+ * </ul>
  */
 final class EffectsIT {
     private static final int COMMANDS = 3000;
@@ -34,6 +38,9 @@ final class EffectsIT {
     private static final long FAR_MILLIS = 3_900_000_000_000L;
     /** Deliveries of streams are told with their time. */
     private static final long RUN_MILLIS = 3_600_000L;
+
+    private static final Pattern SET_WITH_TIME =
+            Pattern.compile("(?is)(set \"[^\"]*\" \"[^\"]*\").* \"pxat\" (\\S+).*");
 
     @TempDir
     Path directory;
@@ -49,7 +56,6 @@ final class EffectsIT {
     }
 
     private void compare(long seed, List<CommandGenerator> generators) throws IOException {
-        assumeTrue(Peer.isInstalled(), "no redis-server on this machine");
         Random random = new Random(seed);
         try (Peer peer = Peer.start("--appendonly", "yes", "--appendfsync", "always");
                 Node node = new Node(new MemoryRowStore(), directory, System::currentTimeMillis, random)) {
@@ -62,7 +68,6 @@ final class EffectsIT {
                 }
                 long ourStart = node.position();
                 long theirStart = peer.appended();
-                peer.call("SCAN", "0"); // makes it forget an overflow that SORT would take for one of its own
                 Object ours = node.call(args);
                 Object theirs = peer.call(args);
                 String what = "seed " + seed + ": " + Answers.text(args) + " -> " + ours + " / " + theirs;
@@ -70,12 +75,7 @@ final class EffectsIT {
                 if (isSearchForPlaces(args) || isHistory(args) || appended.isEmpty() && isRefusedBitfield(args, ours)) {
                     continue;
                 }
-                List<String> logged = lines(node.effects(ourStart));
-                if (name(args).equals("xreadgroup")) {
-                    withoutPosition(appended);
-                    withoutPosition(logged);
-                }
-                assertEquals(withoutRead(appended), withoutRead(logged), what);
+                assertEquals(appended, lines(node.effects(ourStart)), what);
             }
         }
     }
@@ -88,15 +88,13 @@ final class EffectsIT {
         return name(args).startsWith("geo") && !name(args).equals("geoadd");
     }
 
-    private static void withoutPosition(List<String> lines) {
-        lines.removeIf(line -> line.startsWith("xgroup \"SETID\""));
-    }
-
-    /** How many entries a group has read: Redis 7.0 counts wrongly behind entries that were deleted. */
-    private static List<String> withoutRead(List<String> lines) {
-        return lines.stream()
-                .map(line -> line.replaceFirst("\"ENTRIESREAD\" \"-?\\d+\"", "\"ENTRIESREAD\""))
-                .toList();
+    /** One spelling for effects that are equivalent. */
+    private static String canonical(String line) {
+        if (line.startsWith("hsetex ")) {
+            return line.replace("hsetex ", "hset ").replace(" \"KEEPTTL\" \"FIELDS\" \"1\"", "");
+        }
+        Matcher set = SET_WITH_TIME.matcher(line);
+        return set.matches() ? set.group(1) + " PXAT " + set.group(2) : line;
     }
 
     private static String name(byte[]... args) {
@@ -129,14 +127,18 @@ final class EffectsIT {
         for (byte[][] command : commands) {
             String name = new String(command[0], StandardCharsets.US_ASCII).toLowerCase(Locale.ROOT);
             boolean frame = List.of("select", "multi", "exec").contains(name);
-            if (frame || name.equals("del") && command.length == 2) {
+            boolean createsConsumer = command.length > 1 && name(command[1]).equals("createconsumer");
+            if (frame || createsConsumer || name.equals("del") && command.length == 2) {
                 continue;
             }
             StringBuilder line = new StringBuilder(name);
             for (byte[] arg : Arrays.copyOfRange(command, 1, command.length)) {
                 line.append(' ').append(isNear(arg) ? "soon" : Answers.text(arg));
             }
-            lines.add(line.toString());
+            lines.add(canonical(line.toString()));
+        }
+        if (lines.stream().anyMatch(line -> line.startsWith("xgroup \"SETID\""))) {
+            lines.replaceAll(line -> line.replaceFirst(" \"LASTID\" .*", "")); // SETID overrides it
         }
         return lines;
     }

@@ -1,7 +1,6 @@
 package io.cairn.server.differential;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.cairn.engine.keyspace.Announcement;
 import io.cairn.engine.keyspace.KeyEvent;
@@ -46,7 +45,6 @@ final class EventsIT {
     }
 
     private void compare(long seed, List<CommandGenerator> generators) throws IOException {
-        assumeTrue(Peer.isInstalled(), "no redis-server on this machine");
         Random random = new Random(seed);
         try (Peer peer = Peer.start();
                 RespClient listener = listener(peer);
@@ -73,7 +71,6 @@ final class EventsIT {
     /** Commands whose effect is random, on what leaves no choice; and events of everything that a key can come from. */
     @Test
     void tellsWhatARealServerTellsOfRandomRemovals() throws IOException {
-        assumeTrue(Peer.isInstalled(), "no redis-server on this machine");
         try (Peer peer = Peer.start();
                 RespClient listener = listener(peer);
                 Node node = new Node(new MemoryRowStore(), directory, System::currentTimeMillis, new Random(1))) {
@@ -117,7 +114,6 @@ final class EventsIT {
      */
     @Test
     void tellsAsARealServerThatKeysExpiredWhichAreWritten() throws IOException {
-        assumeTrue(Peer.isInstalled(), "no redis-server on this machine");
         try (Peer peer = Peer.start();
                 RespClient listener = listener(peer);
                 Node node = new Node(new MemoryRowStore(), directory, System::currentTimeMillis, new Random(1))) {
@@ -212,7 +208,7 @@ final class EventsIT {
     }
 
     private static RespClient listener(Peer peer) throws IOException {
-        peer.call("CONFIG", "SET", "notify-keyspace-events", "Eg$lshzxetmn");
+        peer.call("CONFIG", "SET", "notify-keyspace-events", "Eg$lshzxetmnoc");
         RespClient listener = new RespClient(peer.port());
         listener.call("PSUBSCRIBE", "__keyevent@*__:*");
         return listener;

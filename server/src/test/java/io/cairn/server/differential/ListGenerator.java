@@ -1,5 +1,6 @@
 package io.cairn.server.differential;
 
+import io.cairn.server.command.Numbers;
 import java.util.Random;
 
 /**
@@ -17,7 +18,7 @@ final class ListGenerator implements CommandGenerator {
             case 9 -> of(random, "llen").key().build();
             case 10, 11 -> of(random, "lindex").key().arg(Draw.index(random)).build();
             case 12, 13 ->
-                of(random, "lset").key().arg(Draw.index(random)).element().build();
+                of(random, "lset").key().arg(intIndex(random)).element().build();
             case 14, 15 ->
                 of(random, "lrange")
                         .key()
@@ -51,6 +52,13 @@ final class ListGenerator implements CommandGenerator {
 
     private static String side(Random random, String one, String other) {
         return Draw.oneIn(random, 20) ? "nowhere" : random.nextBoolean() ? one : other;
+    }
+
+    /** LSET of Redis 8.6 truncates an index to 32 bits, so that 4294967296 overwrites the first item of a small list. */
+    private static byte[] intIndex(Random random) {
+        byte[] index = Draw.index(random);
+        long value = Numbers.parseLongOr(index, 0);
+        return value == (int) value ? index : Draw.bytes(Integer.toString(Integer.MAX_VALUE));
     }
 
     private static byte[] count(Random random) {

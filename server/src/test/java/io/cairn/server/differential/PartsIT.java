@@ -2,7 +2,6 @@ package io.cairn.server.differential;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.cairn.engine.rows.RowStore;
 import io.cairn.engine.rows.disk.RocksRowStore;
@@ -32,7 +31,6 @@ final class PartsIT {
 
     @Seeded(runs = 1, longRuns = 20)
     void findsThePartThatARealServerFinds(long seed) throws IOException {
-        assumeTrue(Peer.isInstalled(), "no redis-server on this machine");
         Random random = new Random(seed);
         try (Peer peer = Peer.start();
                 Node node = node(random)) {
@@ -48,7 +46,6 @@ final class PartsIT {
     /** What is drawn is chance: each member once where different ones are asked for, as many as there, and all of them members. */
     @Seeded(runs = 1, longRuns = 20)
     void drawsAsManyDifferentMembersAsARealServer(long seed) throws IOException {
-        assumeTrue(Peer.isInstalled(), "no redis-server on this machine");
         Random random = new Random(seed);
         try (Peer peer = Peer.start();
                 Node node = node(random)) {

@@ -35,8 +35,13 @@ public final class Peer implements Subject {
         return Stream.of(System.getenv("PATH").split(":")).anyMatch(path -> Files.isExecutable(Path.of(path, PROGRAM)));
     }
 
-    /** Starts the installed one with these further options. */
+    /** Starts Redis 8.6, the reference for behaviour, with these further options. */
     public static Peer start(String... options) throws IOException {
+        return start(PeerServer.REDIS_8_6, options);
+    }
+
+    /** Starts the installed Redis 7.0, the oldest version that must interoperate through replication and files. */
+    public static Peer startInstalled(String... options) throws IOException {
         return start(PeerServer.INSTALLED, options);
     }
 

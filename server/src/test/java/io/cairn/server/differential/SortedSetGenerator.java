@@ -28,7 +28,8 @@ final class SortedSetGenerator implements CommandGenerator {
                 of(random, random.nextBoolean() ? "zrank" : "zrevrank")
                         .key()
                         .element()
-                        .whole(); // one more, WITHSCORE, is right since 7.2: a transaction is refused later than by 7.0
+                        .maybe(3, "withscore")
+                        .build();
             case 16, 17 -> range(random, of(random, "zrange").key(), true);
             case 18 -> range(random, of(random, "zrangestore").key().key(), false);
             case 19 -> byRank(random, of(random, "zrevrange").key());

@@ -1,6 +1,5 @@
 package io.cairn.server.differential;
 
-import java.util.Arrays;
 import java.util.Random;
 
 /**
@@ -200,8 +199,7 @@ final class StreamGenerator implements CommandGenerator {
     }
 
     private static byte[] history(Random random) {
-        byte[] id = Draw.oneIn(random, 2) ? Draw.bytes("0") : id(random);
-        return Arrays.equals(id, Draw.bytes("+")) ? Draw.bytes("0") : id; // + is an error before Redis 7.4
+        return Draw.oneIn(random, 2) ? Draw.bytes("0") : id(random);
     }
 
     private static byte[] position(Random random) {

@@ -1,13 +1,11 @@
 package io.cairn.server.differential;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.cairn.server.command.CommandException;
 import io.cairn.server.command.Glob;
 import io.cairn.server.command.LongDouble;
 import io.cairn.server.command.Reply;
-import io.cairn.snapshot.peer.PeerServer;
 import io.cairn.wal.simulation.Seeded;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -26,7 +24,6 @@ final class TextIT {
 
     @Seeded(runs = 1, longRuns = 20)
     void matchesPatternsAsARealServerDoes(long seed) throws IOException {
-        assumeTrue(Peer.isInstalled(), "no redis-server on this machine");
         Random random = new Random(seed);
         try (Peer peer = Peer.start()) {
             for (int i = 0; i < 4000; i++) {
@@ -53,7 +50,6 @@ final class TextIT {
 
     @Seeded(runs = 1, longRuns = 20)
     void sumsAsARealServerDoes(long seed) throws IOException {
-        assumeTrue(Peer.isInstalled(), "no redis-server on this machine");
         Random random = new Random(seed);
         try (Peer peer = Peer.start()) {
             for (int i = 0; i < 10_000; i++) {
@@ -69,7 +65,7 @@ final class TextIT {
     @Seeded(runs = 1, longRuns = 20)
     void printsDoublesAsARealServerDoes(long seed) throws IOException {
         Random random = new Random(seed);
-        try (Peer peer = Peer.start(PeerServer.REDIS_8_6)) {
+        try (Peer peer = Peer.start()) {
             for (int round = 0; round < 20; round++) {
                 double[] scores = DoubleStream.generate(() -> score(random))
                         .filter(score -> !Double.isNaN(score) && score != 0)

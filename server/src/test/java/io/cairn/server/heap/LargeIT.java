@@ -2,7 +2,6 @@ package io.cairn.server.heap;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.cairn.server.differential.Differential;
 import io.cairn.server.differential.Peer;
@@ -32,7 +31,6 @@ final class LargeIT {
 
     @Test
     void refusesStringsBeyondTheConfiguredLength() throws IOException {
-        assumeTrue(Peer.isInstalled(), "no redis-server on this machine");
         try (RunningServer server = RunningServer.start();
                 RespClient client = new RespClient(server.port());
                 Peer peer = Peer.start()) {

@@ -143,7 +143,7 @@ final class LargeMoveIT {
         FixedCluster cluster = new FixedCluster();
         try (RunningServer one = source(cluster);
                 RunningServer other = target();
-                Peer peer = Peer.start("--replicaof", "127.0.0.1 " + other.port());
+                Peer peer = Peer.startInstalled("--replicaof", "127.0.0.1 " + other.port());
                 RawClient wire = one.connect();
                 RawClient there = other.connect();
                 RawClient replica = new RawClient(peer.port())) {

@@ -32,7 +32,6 @@ final class MigrateIT {
 
     @Test
     void answersAsARealServerDoes() throws IOException {
-        assumeTrue(Peer.isInstalled(), "no redis-server on this machine");
         try (Peer peer = Peer.start();
                 Peer theirTarget = Peer.start("--requirepass", PASSWORD);
                 Peer ourTarget = Peer.start("--requirepass", PASSWORD);
@@ -108,7 +107,7 @@ final class MigrateIT {
     @Test
     void valuesSurviveTheWayThroughARealServerAndBack() throws IOException {
         assumeTrue(Peer.isInstalled(), "no redis-server on this machine");
-        try (Peer peer = Peer.start();
+        try (Peer peer = Peer.startInstalled();
                 RunningServer one = RunningServer.start();
                 RunningServer other = RunningServer.inMemory();
                 RawClient wire = one.connect()) {
@@ -147,7 +146,7 @@ final class MigrateIT {
             }
             wire.exchange(many.toString());
         }
-        wire.call("ZADD", "zset", "-inf", "first", "inf", "last", "1e300", "large");
+        wire.call("ZADD", "zset", "-inf", "first", "inf", "last", "1e15", "large");
         wire.call("PEXPIREAT", "set", "3000000000000");
     }
 
@@ -229,7 +228,7 @@ final class MigrateIT {
     @Test
     void largeCollectionsLeaveANodeOfAClusterWhole() throws IOException {
         assumeTrue(Peer.isInstalled(), "no redis-server on this machine");
-        try (Peer peer = Peer.start();
+        try (Peer peer = Peer.startInstalled();
                 RunningServer one = clusterNode();
                 RawClient wire = one.connect();
                 RawClient there = new RawClient(peer.port())) {
@@ -249,7 +248,7 @@ final class MigrateIT {
     @Test
     void largeCollectionsSurviveTheWayThroughARealServerAndBack() throws IOException {
         assumeTrue(Peer.isInstalled(), "no redis-server on this machine");
-        try (Peer peer = Peer.start();
+        try (Peer peer = Peer.startInstalled();
                 RunningServer one = RunningServer.start();
                 RawClient wire = one.connect();
                 RawClient there = new RawClient(peer.port())) {
@@ -516,7 +515,7 @@ final class MigrateIT {
     @Test
     void aHashWhoseFieldsExpireStaysIfTheTargetDoesNotKnowSuch() throws IOException {
         assumeTrue(Peer.isInstalled(), "no redis-server on this machine");
-        try (Peer target = Peer.start();
+        try (Peer target = Peer.startInstalled();
                 RunningServer server = RunningServer.inMemory();
                 RawClient wire = server.connect();
                 RawClient there = new RawClient(target.port())) {

@@ -36,7 +36,7 @@ final class AppendOnlyFilesIT {
 
     private void sameAsARealServer(long seed, String engine, String preamble) throws Exception {
         Path data = Files.createDirectory(directory.resolve(engine + seed));
-        try (Peer peer = Peer.start(
+        try (Peer peer = Peer.startInstalled(
                 "--appendonly",
                 "yes",
                 "--aof-timestamp-enabled",

@@ -37,7 +37,7 @@ final class ExportIT {
                 .start();
         assertTrue(export.waitFor(60, TimeUnit.SECONDS), "does not end");
         assertEquals(0, export.exitValue(), Files.readString(directory.resolve("output")));
-        try (Peer peer = Peer.start("--dir", directory.toString(), "--dbfilename", name);
+        try (Peer peer = Peer.startInstalled("--dir", directory.toString(), "--dbfilename", name);
                 RespClient client = new RespClient(peer.port())) {
             return List.of(client.call("DBSIZE"), client.call("FCALL", "f", "0"));
         }

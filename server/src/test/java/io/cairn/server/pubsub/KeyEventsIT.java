@@ -2,7 +2,6 @@ package io.cairn.server.pubsub;
 
 import static io.cairn.snapshot.peer.Await.awaitInfo;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.cairn.server.differential.Peer;
 import io.cairn.server.support.RawClient;
@@ -24,7 +23,6 @@ final class KeyEventsIT {
 
     @Test
     void lettersAreNormalisedAsInARealServer() throws Exception {
-        assumeTrue(Peer.isInstalled(), "no redis-server here");
         try (Peer peer = Peer.start();
                 RunningServer ours = RunningServer.inMemory();
                 RawClient mine = ours.connect();
@@ -43,7 +41,9 @@ final class KeyEventsIT {
                     "K$g",
                     "tEn",
                     "dK",
-                    "KK")) {
+                    "KK",
+                    "Eoc",
+                    "KAnocm")) {
                 String set = theirs.call("CONFIG", "SET", "notify-keyspace-events", letters);
                 assertEquals(set, mine.call("CONFIG", "SET", "notify-keyspace-events", letters), letters);
                 assertEquals(

@@ -79,7 +79,6 @@ final class PubsubIT {
 
     @Test
     void repliesAndMessagesAreThoseOfARealServer() throws Exception {
-        assumeTrue(Peer.isInstalled(), "no redis-server here");
         try (Peer peer = Peer.start();
                 RunningServer ours = RunningServer.start()) {
             assertSame(
@@ -157,8 +156,7 @@ final class PubsubIT {
     }
 
     @Test
-    void whoHearsItselfDoesSoBeforeTheReply() throws Exception {
-        assumeTrue(Peer.isInstalled(), "no redis-server here");
+    void ownMessagesFollowTheReply() throws Exception {
         try (Peer peer = Peer.start("--notify-keyspace-events", "KEA");
                 RunningServer ours = RunningServer.start("--notify-keyspace-events", "KEA")) {
             assertSame(
@@ -178,7 +176,6 @@ final class PubsubIT {
         }
     }
 
-    /** Redis 7.0 has them inside of EXEC's array, where no client can tell them from its elements; from 7.2 on, behind. */
     @Test
     void whoHearsItselfInATransactionDoesSoBehindItsReply() throws Exception {
         try (RunningServer server = RunningServer.start();
@@ -200,7 +197,7 @@ final class PubsubIT {
     }
 
     @Seeded(runs = 1)
-    void whoHearsItselfDoesSoBeforeTheReplyThoughTheDiskIsWaitedFor(long seed) throws Exception {
+    void ownMessagesFollowTheReplyThoughTheDiskIsWaitedFor(long seed) throws Exception {
         try (RunningServer server = RunningServer.inMemory("--notify-keyspace-events", "KEA");
                 RawClient wire = server.connect()) {
             server.reluctant(new Random(seed), 3);
@@ -213,18 +210,17 @@ final class PubsubIT {
             }
             wire.send(all.toString());
             int heard = 0;
-            for (int answered = 0; answered < requests; ) {
+            for (int answered = 0; heard < requests; ) {
                 String next = wire.reply();
                 if (next.equals("+OK\r\n")) {
                     answered++;
-                    assertTrue(heard >= answered, "heard " + heard + " answered " + answered);
                 } else {
                     assertTrue(next.startsWith(">3\r\n"), next);
                     assertTrue(next.endsWith(bulk("k" + heard)), next);
                     heard++;
+                    assertTrue(heard <= answered, "heard " + heard + " answered " + answered);
                 }
             }
-            assertEquals(requests, heard);
             assertFalse(wire.call("INFO", "stats").contains("commands_off_loop:0\r\n"), "nothing was restarted");
         }
     }
@@ -398,7 +394,7 @@ final class PubsubIT {
     void realReplicaAndRealPrimaryPassMessagesOn() throws Exception {
         assumeTrue(Peer.isInstalled(), "no redis-server here");
         try (RunningServer top = RunningServer.start();
-                Peer middle = Peer.start("--replicaof", "127.0.0.1", Integer.toString(top.port()));
+                Peer middle = Peer.startInstalled("--replicaof", "127.0.0.1", Integer.toString(top.port()));
                 RespClient asksMiddle = new RespClient(middle.port())) {
             awaitInfo(asksMiddle, "master_link_status:up");
             try (RunningServer bottom =

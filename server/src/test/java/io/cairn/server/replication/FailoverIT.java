@@ -71,7 +71,7 @@ class FailoverIT {
     void toARealRedis() throws Exception {
         assumeTrue(Peer.isInstalled(), "no redis-server here");
         try (RunningServer one = RunningServer.start();
-                Peer other = Peer.start()) {
+                Peer other = Peer.startInstalled()) {
             handOver(one.port(), other.port());
         }
     }
@@ -79,7 +79,7 @@ class FailoverIT {
     @Test
     void fromARealRedis() throws Exception {
         assumeTrue(Peer.isInstalled(), "no redis-server here");
-        try (Peer one = Peer.start();
+        try (Peer one = Peer.startInstalled();
                 RunningServer other = RunningServer.start()) {
             handOver(one.port(), other.port());
         }
@@ -184,7 +184,6 @@ class FailoverIT {
 
     @Test
     void refusesWhatRedisRefuses() throws Exception {
-        assumeTrue(Peer.isInstalled(), "no redis-server here");
         try (Peer redis = Peer.start();
                 RunningServer cairn = RunningServer.start();
                 RespClient theirs = new RespClient(redis.port());

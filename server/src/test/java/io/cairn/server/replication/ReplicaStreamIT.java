@@ -23,7 +23,7 @@ class ReplicaStreamIT {
 
     /** A primary with a command that nobody else knows: APPEND under another name, which it logs, too. */
     private static Peer strangePrimary() throws IOException {
-        return Peer.start("--rename-command", "APPEND", UNKNOWN[0]);
+        return Peer.startInstalled("--rename-command", "APPEND", UNKNOWN[0]);
     }
 
     private static RunningServer replicaOf(Peer primary) throws IOException {
@@ -66,7 +66,7 @@ class ReplicaStreamIT {
     @Test
     void whoReadsAStreamThatComesFromAnotherDatabaseIsServed() throws Exception {
         assumeTrue(Peer.isInstalled(), "no redis-server here");
-        try (Peer primary = Peer.start();
+        try (Peer primary = Peer.startInstalled();
                 RespClient writes = new RespClient(primary.port());
                 RunningServer server = replicaOf(primary);
                 RespClient client = new RespClient(server.port());
@@ -108,7 +108,7 @@ class ReplicaStreamIT {
     @Test
     void takesWhatConcernsNoDataAndValuesOfAnySize() throws Exception {
         assumeTrue(Peer.isInstalled(), "no redis-server here");
-        try (Peer primary = Peer.start();
+        try (Peer primary = Peer.startInstalled();
                 RespClient writes = new RespClient(primary.port());
                 RunningServer server = replicaOf(primary);
                 RespClient reads = new RespClient(server.port())) {
@@ -135,7 +135,7 @@ class ReplicaStreamIT {
     @Test
     void promotionInATransactionAppliesWhatIsLogged() throws Exception {
         assumeTrue(Peer.isInstalled(), "no redis-server here");
-        try (Peer primary = Peer.start();
+        try (Peer primary = Peer.startInstalled();
                 RespClient writes = new RespClient(primary.port());
                 RunningServer server = replicaOf(primary);
                 RespClient client = new RespClient(server.port())) {

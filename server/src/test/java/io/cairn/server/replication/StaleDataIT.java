@@ -2,7 +2,6 @@ package io.cairn.server.replication;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.cairn.server.differential.Peer;
 import io.cairn.server.support.RawClient;
@@ -15,7 +14,6 @@ class StaleDataIT {
     /** The role changes between MULTI and EXEC. */
     @Test
     void isNotServedToATransactionThatWasBegunBefore() throws IOException {
-        assumeTrue(Peer.isInstalled(), "no redis-server here");
         try (Peer peer = Peer.start();
                 RunningServer server = RunningServer.start()) {
             for (String[] command :

@@ -1,7 +1,6 @@
 package io.cairn.server.transactions;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.cairn.server.differential.Peer;
 import io.cairn.server.support.RawClient;
@@ -225,7 +224,6 @@ final class WatchIT {
 
     @Test
     void abortsForWhatARealServerCallsAModification() throws IOException {
-        assumeTrue(Peer.isInstalled(), "redis-server is not installed");
         try (Peer peer = Peer.start();
                 RunningServer onDisk = RunningServer.start();
                 RunningServer inMemory = RunningServer.inMemory()) {
@@ -247,7 +245,6 @@ final class WatchIT {
 
     @Test
     void abortsForNothingThatHadRunOut() throws Exception {
-        assumeTrue(Peer.isInstalled(), "redis-server is not installed");
         try (Peer peer = Peer.start();
                 RunningServer ours = RunningServer.inMemory()) {
             for (int i = 0; i < 5; i++) {

@@ -411,10 +411,10 @@ public final class ClusterCommands {
         }
         long port = Numbers.parseLongOr(call.arg(3), -1);
         if (!Numbers.isLong(call.arg(3))) {
-            throw new CommandException("ERR Invalid TCP base port specified: " + call.text(3));
+            throw new CommandException("ERR Invalid base port specified: " + call.text(3));
         }
         if (call.count() == 5 && !Numbers.isLong(call.arg(4))) {
-            throw new CommandException("ERR Invalid TCP bus port specified: " + call.text(4));
+            throw new CommandException("ERR Invalid bus port specified: " + call.text(4));
         }
         long busPort = call.count() == 5 ? call.integer(4) : port + 10_000;
         if (!isAddress(call.text(2)) || port <= 0 || port > PORT_MAX || busPort <= 0 || busPort > PORT_MAX) {

@@ -140,7 +140,7 @@ public final class SlotRouter {
 
     private @Nullable String refuses(Session session, CommandTable.Entry entry, Keys keys, BooleanSupplier writes) {
         Topology now = keys.topology;
-        if (keys.slot < 0) {
+        if (keys.slot < 0 || entry.command().name().equals("sunsubscribe")) { // allowed after the slot has moved
             return null;
         }
         boolean ofChannels = entry.is(Flag.PUBSUB);

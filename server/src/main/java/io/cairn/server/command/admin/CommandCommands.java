@@ -48,8 +48,8 @@ public final class CommandCommands {
                 .sub(sub("info", -2, this::info))
                 .sub(sub("docs", -2, this::docs))
                 .sub(sub("list", -2, this::list))
-                .sub(sub("getkeys", -4, call -> keys(call, false)))
-                .sub(sub("getkeysandflags", -4, call -> keys(call, true)))
+                .sub(sub("getkeys", -3, call -> keys(call, false)))
+                .sub(sub("getkeysandflags", -3, call -> keys(call, true)))
                 .sub(Help.of("command", "server", HELP).categories("connection"))
                 .build());
     }

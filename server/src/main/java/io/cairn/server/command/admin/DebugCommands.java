@@ -152,7 +152,7 @@ public final class DebugCommands {
             throw new CommandException("ERR no such key");
         }
         return Reply.simple("Value at:0x0 refcount:1 encoding:"
-                + MetaRow.encoding(row).objectEncoding()
+                + MetaRow.objectEncoding(row)
                 + " serializedlength:" + (row.length - MetaRow.payloadStart(row))
                 + " in_rows:" + (MetaRow.inRows(row) ? 1 : 0));
     }

@@ -46,7 +46,6 @@ import java.util.TreeMap;
 final class Dumps {
     private static final byte[] DEL = "DEL".getBytes(StandardCharsets.US_ASCII);
     private static final byte[] ABSTTL = "ABSTTL".getBytes(StandardCharsets.US_ASCII);
-    private static final int REDIS_8_VERSION = 12;
     private static final int NEWEST_VERSION = 13;
     private static final int VALKEY_VERSION = 80;
     private static final int FOOTER_BYTES = 10;
@@ -135,7 +134,8 @@ final class Dumps {
         Options options = Options.parse(call);
         CommandBatch batch = call.batch();
         byte[] key = call.arg(1);
-        boolean exists = batch.write(call.db(), key) != null;
+        byte[] before = batch.write(call.db(), key);
+        boolean exists = before != null;
         require(!exists || options.replace(), "BUSYKEY Target key name already exists.");
         long ttl = call.integer(2);
         if (ttl < 0 && call.caller() == null) {
@@ -143,7 +143,7 @@ final class Dumps {
         }
         require(ttl >= 0, "ERR Invalid TTL value, must be >= 0");
         byte[] payload = call.arg(3);
-        require(isSound(payload, call.caller() == null), "ERR DUMP payload version or checksum are wrong");
+        require(isSound(payload), "ERR DUMP payload version or checksum are wrong");
         byte[] row = value(batch, payload);
         long dueMillis = ttl == 0 ? MetaRow.NO_EXPIRY : options.absolute() ? ttl : ttl + batch.nowMillis();
         if (ttl != 0 && batch.expiresImmediately(dueMillis)) {
@@ -160,6 +160,7 @@ final class Dumps {
             new KeyAccessStats(batch).restored(call.db(), key, options.idleSeconds(), options.frequency());
         }
         call.notify(Event.GENERIC, "restore", key);
+        call.notifyOverwritten(call.db(), key, before, MetaRow.type(row));
         if (MetaRow.fieldsExpireAtMillis(row) != MetaRow.NO_EXPIRY) {
             propagateTimed(call, row, dueMillis);
         } else if (ttl != 0 && !options.absolute()) {
@@ -213,8 +214,8 @@ final class Dumps {
         return effect;
     }
 
-    /** Redis 8 takes a payload without a checksum, and sends its replicas what it took. */
-    private static boolean isSound(byte[] payload, boolean effect) {
+    /** A checksum of 0 means that the payload has none. */
+    private static boolean isSound(byte[] payload) {
         if (payload.length < FOOTER_BYTES + 1) {
             return false;
         }
@@ -222,9 +223,7 @@ final class Dumps {
         int version = footer.getShort(payload.length - FOOTER_BYTES) & 0xFFFF;
         long stated = footer.getLong(payload.length - CRC_BYTES);
         boolean known = version <= NEWEST_VERSION || version == VALKEY_VERSION;
-        boolean mayLackSum = effect || version >= REDIS_8_VERSION && version != VALKEY_VERSION;
-        return known
-                && (mayLackSum && stated == 0 || stated == Crc64.update(0, payload, 0, payload.length - CRC_BYTES));
+        return known && (stated == 0 || stated == Crc64.update(0, payload, 0, payload.length - CRC_BYTES));
     }
 
     /** The meta row of the value in a payload, built in the batch. */

@@ -106,7 +106,7 @@ final class Iteration {
             } else if (call.is(at, "type") && hasValue) {
                 type = call.text(at + 1).toLowerCase(Locale.ROOT);
             } else {
-                throw CommandException.syntax();
+                throw ElementScan.unknownOption(call, at);
             }
         }
         Glob glob = new Glob(pattern);

@@ -86,13 +86,17 @@ final class Names {
         if (Arrays.equals(from, to)) {
             return false;
         }
-        if (batch.write(call.db(), to) != null && !overExisting) {
+        byte[] before = batch.write(call.db(), to);
+        if (before != null && !overExisting) {
             return false;
         }
         batch.set(call.db(), from, null);
         replace(batch, call.db(), to, row);
         call.notify(Event.GENERIC, "rename_from", from);
         call.notify(Event.GENERIC, "rename_to", to);
+        if (row != null) {
+            call.notifyOverwritten(call.db(), to, before, MetaRow.type(row));
+        }
         call.changed();
         return true;
     }
@@ -114,18 +118,25 @@ final class Names {
         }
         CommandBatch batch = call.batch();
         byte[] row = batch.read(call.db(), call.arg(1));
-        if (row == null && !batch.isStreaming() || batch.write(toDb, call.arg(2)) != null && !replace) {
+        if (row == null && !batch.isStreaming()) {
+            return Reply.ZERO;
+        }
+        byte[] before = batch.write(toDb, call.arg(2));
+        if (before != null && !replace) {
             return Reply.ZERO;
         }
         replace(batch, toDb, call.arg(2), row == null ? null : Keys.copy(batch, row));
         call.notify(Event.GENERIC, "copy_to", toDb, call.arg(2));
+        if (row != null) {
+            call.notifyOverwritten(toDb, call.arg(2), before, MetaRow.type(row));
+        }
         call.changed();
         return Reply.ONE;
     }
 
     private static int targetOfCopy(Call call, int index) {
-        if (call.batch().hasSlots() && call.integer(index) != 0) {
-            throw new CommandException("ERR Copying to another database is not allowed in cluster mode");
+        if (call.batch().hasSlots() && database(call, index) != 0) {
+            throw new CommandException("ERR DB index is out of range"); // a cluster has only one
         }
         return database(call, index);
     }

@@ -1,11 +1,9 @@
 package io.cairn.server.command.keys;
 
-import io.cairn.engine.keyspace.Encoding;
 import io.cairn.engine.keyspace.KeyAccessStats;
 import io.cairn.engine.keyspace.MetaRow;
 import io.cairn.server.command.Call;
 import io.cairn.server.command.CommandException;
-import io.cairn.server.command.Numbers;
 import io.cairn.server.command.Reply;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -16,11 +14,6 @@ import org.jspecify.annotations.Nullable;
  * <p><i>Immutable.</i>
  */
 final class Objects {
-    /** What Redis answers for the small integers that it shares. */
-    private static final Reply SHARED = Reply.integer(Integer.MAX_VALUE);
-
-    private static final long SHARED_INTEGERS = 10_000;
-
     private static final List<String> HELP = List.of(
             "OBJECT <subcommand> [<arg> [value] [opt] ...]. Subcommands are:",
             "ENCODING <key>",
@@ -32,7 +25,7 @@ final class Objects {
             "REFCOUNT <key>",
             "    Return how often the value of <key> is referred to.",
             "HELP",
-            "    Prints this help.");
+            "    Print this help.");
 
     private Objects() {}
 
@@ -42,7 +35,7 @@ final class Objects {
 
     static Reply encoding(Call call) {
         byte[] row = row(call);
-        return row == null ? Reply.NULL : Reply.bulk(MetaRow.encoding(row).objectEncoding());
+        return row == null ? Reply.NULL : Reply.bulk(MetaRow.objectEncoding(row));
     }
 
     static Reply freq(Call call) {
@@ -81,15 +74,7 @@ final class Objects {
     }
 
     static Reply refcount(Call call) {
-        byte[] row = row(call);
-        if (row == null) {
-            return Reply.NULL;
-        }
-        if (MetaRow.encoding(row) != Encoding.INT) {
-            return Reply.ONE;
-        }
-        long value = Numbers.parseLong(MetaRow.payload(row));
-        return value >= 0 && value < SHARED_INTEGERS ? SHARED : Reply.ONE;
+        return row(call) == null ? Reply.NULL : Reply.ONE;
     }
 
     private static byte @Nullable [] row(Call call) {

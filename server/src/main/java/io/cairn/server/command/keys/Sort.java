@@ -4,6 +4,7 @@ import io.cairn.engine.entry.ValueType;
 import io.cairn.engine.keyspace.CommandBatch;
 import io.cairn.engine.keyspace.Event;
 import io.cairn.engine.keyspace.Gathered;
+import io.cairn.engine.keyspace.KeySlot;
 import io.cairn.engine.keyspace.MetaRow;
 import io.cairn.engine.types.ElementCursor;
 import io.cairn.engine.types.HashEdit;
@@ -109,21 +110,24 @@ final class Sort implements SortPattern.Values {
                 by = new SortPattern(call.arg(++at));
                 sorts &= by.varies();
                 if (by.varies()) {
-                    requireAllKeys("BY", mayStore);
+                    requireAccess("BY", by, mayStore);
                 }
             } else if (call.is(at, "get") && left >= 1) {
-                requireAllKeys("GET", mayStore);
-                gets.add(new SortPattern(call.arg(++at)));
+                SortPattern get = new SortPattern(call.arg(++at));
+                requireAccess("GET", get, mayStore);
+                gets.add(get);
             } else {
                 throw CommandException.syntax();
             }
         }
     }
 
-    /** What a pattern names may be on other nodes, or nothing that the client may read. */
-    private void requireAllKeys(String option, boolean mayStore) {
-        if (call.batch().hasSlots()) {
-            throw new CommandException("ERR " + option + " option of SORT denied in Cluster mode.");
+    /** Refuses a pattern whose keys may be in another slot, or may be keys that the client is not allowed to read. */
+    private void requireAccess(String option, SortPattern pattern, boolean mayStore) {
+        if (call.batch().hasSlots() && !pattern.staysIn(KeySlot.of(call.arg(1)))) {
+            throw new CommandException(
+                    "ERR " + option + " option of SORT denied in Cluster mode when keys formed by the"
+                            + " pattern may be in different slots.");
         }
         Caller caller = call.caller();
         if (caller != null && !caller.readsAllKeys(mayStore ? "sort" : "sort_ro", call.args())) {
@@ -313,6 +317,7 @@ final class Sort implements SortPattern.Values {
         List<byte[]> items = output.stream()
                 .map(value -> value == null ? new byte[0] : value)
                 .toList();
+        call.notifyOverwriting(key, ValueType.LIST);
         try (ValueBuilder list = new ValueBuilder(batch, 0)) {
             list.begin(ValueType.LIST, items.size());
             items.forEach(list::element);
@@ -320,7 +325,9 @@ final class Sort implements SortPattern.Values {
             batch.set(call.db(), key, list.row());
         }
         call.notify(Event.LIST, "sortstore", key);
-        if (sorts && alpha && by != null && type != ValueType.LIST) {
+        // Redis 7.0 refuses patterns in cluster mode, also from its primary.
+        boolean hasPatternInCluster = batch.hasSlots() && (by != null || !gets.isEmpty());
+        if (sorts && alpha && by != null && type != ValueType.LIST || hasPatternInCluster) {
             propagate(key, exists, items);
         }
         call.changed(items.size());

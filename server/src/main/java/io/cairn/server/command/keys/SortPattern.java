@@ -2,6 +2,7 @@ package io.cairn.server.command.keys;
 
 import io.cairn.engine.entry.ValueType;
 import io.cairn.engine.keyspace.CommandBatch;
+import io.cairn.engine.keyspace.KeySlot;
 import io.cairn.engine.keyspace.MetaRow;
 import io.cairn.engine.types.Strings;
 import java.util.Arrays;
@@ -55,6 +56,16 @@ final class SortPattern {
         return star >= 0;
     }
 
+    /** Whether every key that it can name is in that slot: the hash tag must be complete before the star. */
+    boolean staysIn(int slot) {
+        byte[] prefix = varies() ? Arrays.copyOf(pattern, star) : pattern;
+        return isElement() || (!varies() || KeySlot.isTagged(prefix)) && KeySlot.of(prefix) == slot;
+    }
+
+    private boolean isElement() {
+        return pattern.length == 1 && pattern[0] == '#';
+    }
+
     /** Gives values as the command is to see them. */
     interface Values {
         /** The row of a key, or null. */
@@ -66,7 +77,7 @@ final class SortPattern {
 
     /** The value for an element, or null if there is none. */
     byte @Nullable [] lookup(CommandBatch batch, Values values, byte[] element) {
-        if (pattern.length == 1 && pattern[0] == '#') {
+        if (isElement()) {
             return element;
         }
         if (star < 0) {

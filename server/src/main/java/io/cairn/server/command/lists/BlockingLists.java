@@ -13,6 +13,7 @@ import io.cairn.server.command.Command;
 import io.cairn.server.command.Flag;
 import io.cairn.server.command.KeySpec;
 import io.cairn.server.command.Reply;
+import io.cairn.server.command.Timeouts;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 
@@ -23,8 +24,6 @@ import java.util.List;
  */
 final class BlockingLists {
     private static final byte[] LMOVE = "LMOVE".getBytes(StandardCharsets.US_ASCII);
-    private static final byte[] LEFT = "left".getBytes(StandardCharsets.US_ASCII);
-    private static final byte[] RIGHT = "right".getBytes(StandardCharsets.US_ASCII);
     private static final byte[] RPOPLPUSH = "RPOPLPUSH".getBytes(StandardCharsets.US_ASCII);
 
     private BlockingLists() {}
@@ -34,33 +33,19 @@ final class BlockingLists {
         KeySpec source = KeySpec.one(1, RW, ACCESS, DELETE);
         KeySpec target = KeySpec.one(2, RW, INSERT);
         return List.of(
-                ListCalls.declare("blpop", -3, call -> pop(call, true), Flag.WRITE, Flag.NOSCRIPT, Flag.BLOCKING)
+                ListCalls.declare("blpop", -3, call -> pop(call, true), Flag.WRITE, Flag.BLOCKING)
                         .logs("LPOP key")
                         .keys(popped)
                         .build(),
-                ListCalls.declare("brpop", -3, call -> pop(call, false), Flag.WRITE, Flag.NOSCRIPT, Flag.BLOCKING)
+                ListCalls.declare("brpop", -3, call -> pop(call, false), Flag.WRITE, Flag.BLOCKING)
                         .logs("RPOP key")
                         .keys(popped)
                         .build(),
-                ListCalls.declare(
-                                "blmove",
-                                6,
-                                BlockingLists::blmove,
-                                Flag.WRITE,
-                                Flag.DENYOOM,
-                                Flag.NOSCRIPT,
-                                Flag.BLOCKING)
+                ListCalls.declare("blmove", 6, BlockingLists::blmove, Flag.WRITE, Flag.DENYOOM, Flag.BLOCKING)
                         .logs("LMOVE source destination from to")
                         .keys(source, target)
                         .build(),
-                ListCalls.declare(
-                                "brpoplpush",
-                                4,
-                                BlockingLists::brpoplpush,
-                                Flag.WRITE,
-                                Flag.DENYOOM,
-                                Flag.NOSCRIPT,
-                                Flag.BLOCKING)
+                ListCalls.declare("brpoplpush", 4, BlockingLists::brpoplpush, Flag.WRITE, Flag.DENYOOM, Flag.BLOCKING)
                         .logs("RPOPLPUSH source destination")
                         .keys(source, target)
                         .build(),
@@ -71,7 +56,8 @@ final class BlockingLists {
     }
 
     private static Reply pop(Call call, boolean atHead) {
-        return BlockRequest.takeFirst(call, ValueType.LIST, (taken, key, row) -> popOne(taken, key, row, atHead));
+        long millis = Timeouts.seconds(call, call.count() - 1);
+        return BlockRequest.popFirst(call, ValueType.LIST, millis, (key, row) -> popOne(call, key, row, atHead));
     }
 
     private static Reply popOne(Call call, byte[] key, byte[] row, boolean atHead) {
@@ -83,52 +69,31 @@ final class BlockingLists {
 
     private static Reply blmpop(Call call) {
         ListEnds.MultiPop pop = ListEnds.MultiPop.parse(call, 2);
-        long millis = BlockRequest.seconds(call.arg(1));
+        long millis = Timeouts.seconds(call, 1);
         Reply reply = pop.run(call);
         return reply != null
                 ? reply
-                : call.await(
-                        BlockRequest.on(
-                                ValueType.LIST,
-                                pop.keys(),
-                                millis,
-                                (served, key) -> pop.run(served, key, BlockRequest.ready(served, key, ValueType.LIST))),
-                        Reply.NULL_ARRAY);
+                : call.await(BlockRequest.of(call, ValueType.LIST, pop.keys(), millis), Reply.NULL_ARRAY);
     }
 
     private static Reply blmove(Call call) {
         boolean fromHead = ListCalls.isHead(call, 3);
         boolean toHead = ListCalls.isHead(call, 4);
-        long millis = BlockRequest.seconds(call.arg(5));
-        byte[][] atOnce = {LMOVE, call.arg(1), call.arg(2), call.arg(3), call.arg(4)};
-        byte[][] later = {LMOVE, call.arg(1), call.arg(2), end(fromHead), end(toHead)};
-        return move(call, fromHead, toHead, millis, atOnce, later);
-    }
-
-    private static byte[] end(boolean head) {
-        return head ? LEFT : RIGHT;
+        long millis = Timeouts.seconds(call, 5);
+        return move(call, fromHead, toHead, millis, LMOVE, call.arg(1), call.arg(2), call.arg(3), call.arg(4));
     }
 
     private static Reply brpoplpush(Call call) {
-        long millis = BlockRequest.seconds(call.arg(3));
-        byte[][] effect = {RPOPLPUSH, call.arg(1), call.arg(2)};
-        return move(call, false, true, millis, effect, effect);
+        long millis = Timeouts.seconds(call, 3);
+        return move(call, false, true, millis, RPOPLPUSH, call.arg(1), call.arg(2));
     }
 
-    private static Reply move(
-            Call call, boolean fromHead, boolean toHead, long millis, byte[][] atOnce, byte[][] later) {
-        if (call.write(1, ValueType.LIST) != null) {
-            Reply reply = ListEnds.move(call, fromHead, toHead);
-            call.propagate(atOnce);
-            return reply;
+    private static Reply move(Call call, boolean fromHead, boolean toHead, long millis, byte[]... effect) {
+        if (call.write(1, ValueType.LIST) == null) {
+            return call.await(BlockRequest.of(call, ValueType.LIST, List.of(call.arg(1)), millis), Reply.NULL);
         }
-        BlockRequest.Attempt attempt = (served, key) -> {
-            Reply reply = ListEnds.move(served, fromHead, toHead);
-            served.propagate(later);
-            return reply;
-        };
-        return call.await(
-                new BlockRequest(ValueType.LIST, List.of(call.arg(1)), millis, false, call.arg(2), attempt),
-                Reply.NULL);
+        Reply reply = ListEnds.move(call, fromHead, toHead);
+        call.propagate(effect);
+        return reply;
     }
 }

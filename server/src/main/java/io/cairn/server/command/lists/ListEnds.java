@@ -173,7 +173,7 @@ final class ListEnds {
             return null;
         }
 
-        Reply run(Call call, byte[] key, byte[] row) {
+        private Reply run(Call call, byte[] key, byte[] row) {
             List<byte[]> items = Lists.pop(call.batch(), call.db(), key, row, atHead, count);
             notifyPopped(call, atHead, key);
             call.propagate(atHead ? LPOP : RPOP, key, Numbers.bytes(items.size()));

@@ -127,7 +127,7 @@ final class ListItems {
     }
 
     private static Reply lrem(Call call) {
-        long count = call.integer(2);
+        long count = call.negatable(2);
         byte[] row = call.write(1, ValueType.LIST);
         if (row == null) {
             return Reply.ZERO;
@@ -179,16 +179,13 @@ final class ListItems {
         if (row == null) {
             return count < 0 ? Reply.NULL : Reply.EMPTY_ARRAY;
         }
-        // The lowest rank has no positive twin: in Redis it overflows, every match is past it and none is the last
-        // wanted.
-        boolean overflows = rank == Long.MIN_VALUE;
-        long limit = count < 0 ? 1 : count == 0 || overflows ? Long.MAX_VALUE : count;
+        long limit = count < 0 ? 1 : count == 0 ? Long.MAX_VALUE : count;
         long[] found = Lists.positions(
                 call.batch(),
                 row,
                 call.arg(2),
                 rank < 0,
-                overflows ? 0 : Math.abs(rank) - 1,
+                Math.abs(rank) - 1,
                 limit,
                 compareMax == 0 ? Long.MAX_VALUE : compareMax);
         if (count < 0) {
@@ -202,7 +199,7 @@ final class ListItems {
     }
 
     private static long rank(Call call, int index) {
-        long rank = call.integer(index);
+        long rank = call.negatable(index);
         if (rank == 0) {
             throw new CommandException("ERR RANK can't be zero: use 1 to start from the first match, 2 from the second "
                     + "... or use negative to start from the end of the list");

@@ -1,6 +1,7 @@
 package io.cairn.server.command.pubsub;
 
 import static io.cairn.server.command.Flag.ADMIN;
+import static io.cairn.server.command.Flag.DENYOOM;
 import static io.cairn.server.command.Flag.LOADING;
 import static io.cairn.server.command.Flag.NOSCRIPT;
 import static io.cairn.server.command.Flag.PUBSUB;
@@ -86,7 +87,7 @@ public final class SubscriptionCommands {
     private Command.Builder on(String name, int arity, Topic.Kind kind) {
         return Command.of(name, arity, call -> subscribe(call, kind, name))
                 .channels(kind == Topic.Kind.PATTERN ? Channels.PATTERNS : Channels.ALL)
-                .flags(PUBSUB, NOSCRIPT, LOADING, STALE, WHOLE_KEYSPACE)
+                .flags(DENYOOM, PUBSUB, NOSCRIPT, LOADING, STALE, WHOLE_KEYSPACE)
                 .group("pubsub");
     }
 

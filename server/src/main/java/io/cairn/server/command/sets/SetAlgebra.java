@@ -96,6 +96,9 @@ final class SetAlgebra {
     private static Reply store(Call call, String command, MemberSet members) {
         boolean existed = call.batch().write(call.db(), call.arg(1)) != null;
         if (existed || members.size() > 0) {
+            if (members.size() > 0) {
+                call.notifyOverwriting(call.arg(1), ValueType.SET);
+            }
             Sets.store(call.batch(), call.db(), call.arg(1), members);
             if (members.size() > 0) {
                 call.notify(Event.SET, command, call.arg(1));

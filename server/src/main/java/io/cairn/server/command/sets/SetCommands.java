@@ -82,9 +82,9 @@ public final class SetCommands {
                         .build(),
                 algebra("sunion", SetAlgebra::sunion).build(),
                 algebra("sdiff", SetAlgebra::sdiff).build(),
-                store("sinterstore", SetAlgebra::sinterstore, RW).build(),
-                store("sunionstore", SetAlgebra::sunionstore, OW).build(),
-                store("sdiffstore", SetAlgebra::sdiffstore, OW).build());
+                store("sinterstore", SetAlgebra::sinterstore).build(),
+                store("sunionstore", SetAlgebra::sunionstore).build(),
+                store("sdiffstore", SetAlgebra::sdiffstore).build());
     }
 
     private static Command.Builder set(String name, int arity, Handler handler) {
@@ -95,9 +95,9 @@ public final class SetCommands {
         return set(name, -2, handler).flags(READONLY).keys(KeySpec.range(1, -1, 1, RO, ACCESS));
     }
 
-    private static Command.Builder store(String name, Handler handler, KeySpec.Access destination) {
+    private static Command.Builder store(String name, Handler handler) {
         return set(name, -3, handler)
                 .flags(WRITE, DENYOOM)
-                .keys(KeySpec.one(1, destination, UPDATE), KeySpec.range(2, -1, 1, RO, ACCESS));
+                .keys(KeySpec.one(1, OW, UPDATE), KeySpec.range(2, -1, 1, RO, ACCESS));
     }
 }

@@ -12,6 +12,7 @@ import io.cairn.server.command.Command;
 import io.cairn.server.command.Flag;
 import io.cairn.server.command.KeySpec;
 import io.cairn.server.command.Reply;
+import io.cairn.server.command.Timeouts;
 import java.util.List;
 
 /**
@@ -26,25 +27,11 @@ final class BlockingPops {
     static List<Command> commands() {
         KeySpec popped = KeySpec.range(1, -2, 1, RW, ACCESS, DELETE);
         return List.of(
-                SortedSetCalls.declare(
-                                "bzpopmin",
-                                -3,
-                                call -> pop(call, false),
-                                Flag.WRITE,
-                                Flag.NOSCRIPT,
-                                Flag.FAST,
-                                Flag.BLOCKING)
+                SortedSetCalls.declare("bzpopmin", -3, call -> pop(call, false), Flag.WRITE, Flag.FAST, Flag.BLOCKING)
                         .logs("ZPOPMIN key")
                         .keys(popped)
                         .build(),
-                SortedSetCalls.declare(
-                                "bzpopmax",
-                                -3,
-                                call -> pop(call, true),
-                                Flag.WRITE,
-                                Flag.NOSCRIPT,
-                                Flag.FAST,
-                                Flag.BLOCKING)
+                SortedSetCalls.declare("bzpopmax", -3, call -> pop(call, true), Flag.WRITE, Flag.FAST, Flag.BLOCKING)
                         .logs("ZPOPMAX key")
                         .keys(popped)
                         .build(),
@@ -55,7 +42,8 @@ final class BlockingPops {
     }
 
     private static Reply pop(Call call, boolean highest) {
-        return BlockRequest.takeFirst(call, ValueType.ZSET, (taken, key, row) -> popOne(taken, key, row, highest));
+        long millis = Timeouts.seconds(call, call.count() - 1);
+        return BlockRequest.popFirst(call, ValueType.ZSET, millis, (key, row) -> popOne(call, key, row, highest));
     }
 
     private static Reply popOne(Call call, byte[] key, byte[] row, boolean highest) {
@@ -66,16 +54,10 @@ final class BlockingPops {
 
     private static Reply bzmpop(Call call) {
         Pops.MultiPop pop = Pops.MultiPop.parse(call, 2);
-        long millis = BlockRequest.seconds(call.arg(1));
+        long millis = Timeouts.seconds(call, 1);
         Reply reply = pop.run(call);
         return reply != null
                 ? reply
-                : call.await(
-                        BlockRequest.on(
-                                ValueType.ZSET,
-                                pop.keys(),
-                                millis,
-                                (served, key) -> pop.run(served, key, BlockRequest.ready(served, key, ValueType.ZSET))),
-                        Reply.NULL_ARRAY);
+                : call.await(BlockRequest.of(call, ValueType.ZSET, pop.keys(), millis), Reply.NULL_ARRAY);
     }
 }

@@ -106,7 +106,7 @@ final class Pops {
             return null;
         }
 
-        Reply run(Call call, byte[] key, byte[] row) {
+        private Reply run(Call call, byte[] key, byte[] row) {
             List<Scored> popped = remove(call, key, row, highest, count);
             call.propagate(highest ? ZPOPMAX : ZPOPMIN, key, Numbers.bytes(popped.size()));
             call.changed(popped.size());

@@ -54,12 +54,19 @@ interface Range {
         byte[] max = call.arg(maxIndex);
         boolean minExclusive = isExclusive(min);
         boolean maxExclusive = isExclusive(max);
-        double low = Doubles.parseBound(min, minExclusive ? 1 : 0);
-        double high = Doubles.parseBound(max, maxExclusive ? 1 : 0);
+        double low = bound(call, min, minExclusive ? 1 : 0);
+        double high = bound(call, max, maxExclusive ? 1 : 0);
         if (Double.isNaN(low) || Double.isNaN(high)) {
             throw new CommandException("ERR min or max is not a float");
         }
         return new ScoreRange(low, minExclusive, high, maxExclusive);
+    }
+
+    /** Redis 7.0 and earlier versions of Cairn accepted and logged more forms of a bound. */
+    private static double bound(Call call, byte[] text, int from) {
+        return call.batch().isStreaming() || Doubles.isDecimal(text, from)
+                ? Doubles.parseBound(text, from)
+                : Double.NaN;
     }
 
     private static boolean isExclusive(byte[] bound) {

@@ -189,6 +189,7 @@ final class RangeCommands {
             }
             return Reply.ZERO;
         }
+        call.notifyOverwriting(key, ValueType.ZSET);
         if (knownCount > EDITED_MAX) {
             members.sort(Scored::compare);
             SortedSets.store(call.batch(), call.db(), key, members);

@@ -107,6 +107,7 @@ final class ScoreChanges {
             return options.incr ? Reply.NULL : Reply.ZERO;
         }
         SortedSetEdit edit = new SortedSetEdit(call.batch(), call.db(), call.arg(1), row);
+        edit.expect(scores.length, 0);
         Reply reply = options.incr ? increment(call, edit, options, scores[0]) : add(call, edit, options, scores);
         edit.finish();
         if (call.hasChanged()) {

@@ -104,11 +104,13 @@ final class ScoreLookups {
         return row == null ? Reply.ZERO : Reply.integer(SortedSets.count(call.batch(), row, range));
     }
 
-    /** Whatever stands in place of WITHSCORE, which Redis has since 7.2, is refused as by those before. */
     private static Reply rank(Call call, boolean reverse) {
-        boolean withScore = call.count() == 4 && call.is(3, "withscore");
-        if (call.count() > 3 && !withScore) {
+        if (call.count() > 4) {
             throw CommandException.arity(reverse ? "zrevrank" : "zrank");
+        }
+        boolean withScore = call.count() == 4;
+        if (withScore && !call.is(3, "withscore")) {
+            throw CommandException.syntax();
         }
         byte[] row = call.read(1, ValueType.ZSET);
         long rank = row == null ? -1 : SortedSets.rank(call.batch(), row, call.arg(2));

@@ -1,7 +1,6 @@
 package io.cairn.server.command.streams;
 
 import io.cairn.engine.entry.StreamId;
-import io.cairn.engine.keyspace.Event;
 import io.cairn.engine.types.Packed;
 import io.cairn.engine.types.PendingEntry;
 import io.cairn.engine.types.StoredStream;
@@ -18,8 +17,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * XCLAIM and XAUTOCLAIM: makes entries pending with a consumer.
  *
- * <p>An entry that is not there any more cannot be claimed; that it was pending is forgotten. The consumer is made when
- * it gets its first entry.
+ * <p>An entry that is not there any more cannot be claimed; that it was pending is forgotten. The consumer is created even
+ * if it gets no entry.
  *
  * <p><i>Confined to the batch's thread.</i>
  */
@@ -36,6 +35,7 @@ final class Claims {
     private final List<Reply> claimed = new ArrayList<>();
     private boolean justId;
     private boolean logged;
+    private boolean isNewConsumer;
 
     /** Looks for the group, then for the time: XCLAIM tells of them in this order. */
     private Claims(Call call, LongSupplier minIdleMillis) {
@@ -109,17 +109,18 @@ final class Claims {
         }
         Options options = Options.parse(call, at, claims.nowMillis);
         claims.justId = options.justId;
+        StreamConsumer consumer = claims.consumer();
         boolean moved = options.lastId.isAfter(claims.group.lastId());
         if (moved) {
             claims.group.lastId(options.lastId, claims.group.entriesRead());
         }
         for (int i = 0; i < ids.size(); i++) {
-            claims.claim(ids.get(i), call.arg(5 + i), options);
+            claims.claim(consumer, ids.get(i), call.arg(5 + i), options);
         }
         if (moved && !claims.logged) {
             claims.effects.lastId();
         }
-        claims.finish(moved);
+        claims.finish(consumer);
         return Reply.array(claims.claimed);
     }
 
@@ -127,7 +128,7 @@ final class Claims {
         return index < call.count() ? Ids.strictOrNull(call.arg(index)) : null;
     }
 
-    private void claim(StreamId id, byte[] argument, Options options) {
+    private void claim(StreamConsumer consumer, StreamId id, byte[] argument, Options options) {
         PendingEntry before = group.pending(id);
         Packed words = stream.words(id);
         if (words == null) {
@@ -149,7 +150,7 @@ final class Claims {
         } else if (!justId) {
             deliveries++;
         }
-        take(before, id, words, argument, options.deliveredMillis, deliveries);
+        take(consumer, before, id, words, argument, options.deliveredMillis, deliveries);
     }
 
     private boolean isTooYoung(PendingEntry entry) {
@@ -164,14 +165,13 @@ final class Claims {
     }
 
     private void take(
-            @Nullable PendingEntry before, StreamId id, Packed words, byte[] argument, long millis, long deliveries) {
-        StreamConsumer consumer = group.consumer(call.arg(3));
-        if (consumer == null) {
-            consumer = group.createConsumer(call.arg(3), nowMillis);
-            call.notify(Event.STREAM, "xgroup-createconsumer", call.arg(1));
-            call.changed(1);
-        }
-        consumer.seen(nowMillis);
+            StreamConsumer consumer,
+            @Nullable PendingEntry before,
+            StreamId id,
+            Packed words,
+            byte[] argument,
+            long millis,
+            long deliveries) {
         consumer.active(nowMillis);
         group.claim(before, id, consumer, millis, deliveries);
         claimed.add(justId ? StreamCalls.id(id) : StreamCalls.entry(id, words));
@@ -180,10 +180,19 @@ final class Claims {
         logged = true;
     }
 
-    private void finish(boolean moved) {
-        if (logged || moved) {
-            group.store();
+    private StreamConsumer consumer() {
+        isNewConsumer = group.consumer(call.arg(3)) == null;
+        if (isNewConsumer) {
+            call.changed(1);
         }
+        return StreamCalls.seenConsumer(call, call.arg(1), group, call.arg(3));
+    }
+
+    private void finish(StreamConsumer consumer) {
+        if (isNewConsumer && claimed.isEmpty()) {
+            effects.consumer(consumer); // otherwise a logged claim creates it
+        }
+        group.store();
     }
 
     // ---- XAUTOCLAIM
@@ -204,9 +213,10 @@ final class Claims {
         }
         Claims claims = new Claims(call, () -> minIdle);
         claims.justId = justId;
-        Scan scan = claims.new Scan(count);
+        StreamConsumer consumer = claims.consumer();
+        Scan scan = claims.new Scan(consumer, count);
         claims.group.visitPending(start, StreamId.LAST, scan::visit);
-        claims.finish(false);
+        claims.finish(consumer);
         List<Reply> deleted = new ArrayList<>();
         scan.deleted.forEach(id -> deleted.add(StreamCalls.id(id)));
         return Reply.array(List.of(StreamCalls.id(scan.cursor), Reply.array(claims.claimed), Reply.array(deleted)));
@@ -223,11 +233,13 @@ final class Claims {
     /** One pass over pending entries, which ends where the next one begins. */
     private final class Scan {
         private final List<StreamId> deleted = new ArrayList<>();
+        private final StreamConsumer consumer;
         private long left;
         private long looks;
         private StreamId cursor = StreamId.ZERO;
 
-        Scan(long count) {
+        Scan(StreamConsumer consumer, long count) {
+            this.consumer = consumer;
             left = count;
             looks = count > Long.MAX_VALUE / LOOKS_AN_ENTRY ? Long.MAX_VALUE : count * LOOKS_AN_ENTRY;
         }
@@ -244,7 +256,14 @@ final class Claims {
                 deleted.add(entry.id());
                 left--;
             } else if (!isTooYoung(entry)) {
-                take(entry, entry.id(), words, entry.id().text(), nowMillis, entry.deliveries() + (justId ? 0 : 1));
+                take(
+                        consumer,
+                        entry,
+                        entry.id(),
+                        words,
+                        entry.id().text(),
+                        nowMillis,
+                        entry.deliveries() + (justId ? 0 : 1));
                 left--;
             }
             return true;

@@ -138,16 +138,9 @@ final class EntryWrites {
         return StreamCalls.id(id);
     }
 
-    /** The next id of a millisecond. */
+    /** The next ID of a millisecond. An exhausted sequence wraps to 0, which the caller refuses as too small. */
     private static StreamId within(long millis, StreamId last) {
-        if (last.millis() != millis) {
-            return new StreamId(millis, 0);
-        }
-        if (last.sequence() == -1) {
-            throw new CommandException(
-                    "ERR Elements are too large to be stored"); // what Redis says when there is no more
-        }
-        return last.next();
+        return new StreamId(millis, last.millis() == millis ? last.sequence() + 1 : 0);
     }
 
     private static StreamId atOnce(Call call, StreamId last) {
@@ -220,6 +213,10 @@ final class EntryWrites {
             throw new CommandException("ERR no such key");
         }
         StreamPart.State state = stream.state();
+        // Redis 7.0 and earlier versions of Cairn accepted and logged such an ID.
+        if (id.isBefore(state.maxDeletedId()) && !call.batch().isStreaming()) {
+            throw new CommandException("ERR The ID specified in XSETID is smaller than current max_deleted_entry_id");
+        }
         if (stream.length() > 0) {
             if (id.isBefore(stream.lastEntryId())) {
                 throw new CommandException("ERR The ID specified in XSETID is smaller than the target stream top item");

@@ -111,7 +111,8 @@ final class GroupCommands {
         } else if (stream.group(call.arg(3)) != null) {
             throw new CommandException("BUSYGROUP Consumer Group name already exists");
         }
-        stream.createGroup(call.arg(3), last, entriesRead);
+        stream.createGroup(
+                call.arg(3), last, Math.min(entriesRead, stream.state().entriesAdded()));
         stream.amend(call.db(), call.arg(2));
         call.notify(Event.STREAM, "xgroup-create", call.arg(2));
         call.changed();

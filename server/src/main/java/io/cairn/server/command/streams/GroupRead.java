@@ -2,7 +2,6 @@ package io.cairn.server.command.streams;
 
 import io.cairn.engine.entry.StreamId;
 import io.cairn.engine.entry.StreamPart;
-import io.cairn.engine.keyspace.Event;
 import io.cairn.engine.types.EntryCursor;
 import io.cairn.engine.types.Packed;
 import io.cairn.engine.types.PendingEntry;
@@ -24,8 +23,8 @@ import org.jspecify.annotations.Nullable;
  * One stream of an XREADGROUP: delivers new entries, and what has been pending for long with others, or what is pending with the
  * consumer once more.
  *
- * <p>Logged is what Redis propagates, and what it does not though it changes data: that a consumer came for what is
- * pending with it and got nothing, and that what was pending was delivered again.
+ * <p>The creation of a consumer and the redelivery of pending entries are always logged, even where Redis does not propagate
+ * them. The time when a consumer was last seen is stored but not logged, so polling does not grow the WAL.
  *
  * <p><i>Confined to the batch's thread.</i>
  */
@@ -64,20 +63,15 @@ final class GroupRead {
         StreamId after = wanted.after();
         boolean news = after == null && hasNews(stream, group);
         List<PendingEntry> idle = after == null ? idle(call, request, stream, group) : List.of();
-        if (after == null && !news && idle.isEmpty()) {
-            return Optional.empty();
-        }
         Effects effects = new Effects(call, wanted.key(), group);
-        long now = call.batch().nowMillis();
-        StreamConsumer consumer = group.consumer(request.consumer());
-        boolean created = consumer == null;
-        if (consumer == null) {
-            consumer = group.createConsumer(request.consumer(), now);
-            call.notify(Event.STREAM, "xgroup-createconsumer", wanted.key());
-        }
-        consumer.seen(now);
-        if (created && request.noAck()) {
+        boolean created = group.consumer(request.consumer()) == null;
+        StreamConsumer consumer = StreamCalls.seenConsumer(call, wanted.key(), group, request.consumer());
+        if (created) {
             effects.consumer(consumer);
+        }
+        if (after == null && !news && idle.isEmpty()) {
+            group.store();
+            return Optional.empty();
         }
         GroupRead read = new GroupRead(call, request, stream, group, consumer, effects);
         if (after != null) {
@@ -89,9 +83,6 @@ final class GroupRead {
             }
         }
         group.store();
-        if (created && !request.noAck() && after != null) {
-            effects.consumer(consumer);
-        }
         if (call.hasChanged()) {
             call.changed(created ? 2 : 1);
         }

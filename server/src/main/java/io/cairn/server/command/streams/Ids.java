@@ -3,7 +3,6 @@ package io.cairn.server.command.streams;
 import io.cairn.engine.entry.StreamId;
 import io.cairn.server.command.CommandException;
 import io.cairn.server.command.Numbers;
-import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
@@ -42,7 +41,7 @@ final class Ids {
         if (arg.length > LENGTH_MAX || dash < 0 || text.length != dash + 2 || text[dash + 1] != '*') {
             return null;
         }
-        return number(Arrays.copyOf(text, dash));
+        return Numbers.parseUnsignedOrNull(Arrays.copyOf(text, dash));
     }
 
     /** The start of an interval; {@code (} in front excludes it. */
@@ -89,9 +88,10 @@ final class Ids {
             return strict ? null : text[0] == '-' ? StreamId.ZERO : StreamId.LAST;
         }
         int dash = indexOf(text, '-');
-        Long millis = number(dash < 0 ? text : Arrays.copyOf(text, dash));
-        Long sequence =
-                dash < 0 ? Long.valueOf(missingSequence) : number(Arrays.copyOfRange(text, dash + 1, text.length));
+        Long millis = Numbers.parseUnsignedOrNull(dash < 0 ? text : Arrays.copyOf(text, dash));
+        Long sequence = dash < 0
+                ? Long.valueOf(missingSequence)
+                : Numbers.parseUnsignedOrNull(Arrays.copyOfRange(text, dash + 1, text.length));
         return millis == null || sequence == null ? null : new StreamId(millis, sequence);
     }
 
@@ -107,31 +107,5 @@ final class Ids {
             }
         }
         return -1;
-    }
-
-    /** An unsigned 64-bit number, or null. */
-    private static @Nullable Long number(byte[] text) {
-        if (Numbers.isLong(text)) {
-            long value = Numbers.parseLong(text);
-            return value < 0 ? null : Long.valueOf(value);
-        }
-        int at = 0;
-        while (at < text.length && (text[at] == ' ' || text[at] >= '\t' && text[at] <= '\r')) {
-            at++;
-        }
-        boolean negative = at < text.length && text[at] == '-';
-        if (negative || at < text.length && text[at] == '+') {
-            at++;
-        }
-        String digits = new String(text, at, text.length - at, StandardCharsets.ISO_8859_1);
-        if (digits.isEmpty() || !digits.chars().allMatch(c -> c >= '0' && c <= '9')) {
-            return null;
-        }
-        try {
-            long value = Long.parseUnsignedLong(digits);
-            return negative ? -value : value;
-        } catch (NumberFormatException e) {
-            return null; // more than 64 bits
-        }
     }
 }

@@ -2,7 +2,6 @@ package io.cairn.server.command.streams;
 
 import io.cairn.engine.entry.StreamId;
 import java.util.List;
-import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -32,16 +31,4 @@ record ReadRequest(
      * @param after null for those that the group has delivered to nobody
      */
     record Wanted(byte[] key, @Nullable StreamId after) {}
-
-    /** The same of some streams. */
-    ReadRequest only(Predicate<Wanted> some) {
-        return new ReadRequest(
-                group,
-                consumer,
-                count,
-                blockMillis,
-                claimMillis,
-                noAck,
-                wanted.stream().filter(some).toList());
-    }
 }

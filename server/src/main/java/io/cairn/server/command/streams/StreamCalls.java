@@ -2,9 +2,12 @@ package io.cairn.server.command.streams;
 
 import io.cairn.engine.entry.StreamId;
 import io.cairn.engine.entry.ValueType;
+import io.cairn.engine.keyspace.Event;
 import io.cairn.engine.types.EntryCursor;
 import io.cairn.engine.types.Packed;
 import io.cairn.engine.types.StoredStream;
+import io.cairn.engine.types.StreamConsumer;
+import io.cairn.engine.types.StreamGroup;
 import io.cairn.server.command.Call;
 import io.cairn.server.command.Command;
 import io.cairn.server.command.CommandException;
@@ -56,6 +59,18 @@ final class StreamCalls {
     private static @Nullable StoredStream stream(Call call, byte @Nullable [] row) {
         Call.require(row, ValueType.STREAM);
         return row == null ? null : StoredStream.of(call.batch(), row);
+    }
+
+    /** The consumer of that name, created if necessary, and marked as seen now. The caller stores the group. */
+    static StreamConsumer seenConsumer(Call call, byte[] key, StreamGroup group, byte[] name) {
+        long now = call.batch().nowMillis();
+        StreamConsumer consumer = group.consumer(name);
+        if (consumer == null) {
+            consumer = group.createConsumer(name, now);
+            call.notify(Event.STREAM, "xgroup-createconsumer", key);
+        }
+        consumer.seen(now);
+        return consumer;
     }
 
     /** An integer argument, or an error with this text. */

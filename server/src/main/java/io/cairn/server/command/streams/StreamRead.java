@@ -2,21 +2,17 @@ package io.cairn.server.command.streams;
 
 import io.cairn.engine.entry.StreamId;
 import io.cairn.engine.entry.ValueType;
-import io.cairn.engine.keyspace.MetaRow;
 import io.cairn.engine.types.StoredStream;
 import io.cairn.server.command.BlockRequest;
 import io.cairn.server.command.Call;
-import io.cairn.server.command.CommandException;
 import io.cairn.server.command.Reply;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Answers XREAD and XREADGROUP as far as they can be answered. A call that waits is served again, with the same request, when a
- * key has changed.
+ * Runs XREAD and XREADGROUP, and blocks the client if there are no entries for it.
  *
  * <p><i>Immutable.</i>
  */
@@ -72,31 +68,21 @@ final class StreamRead {
         lookAgain(call);
         return call.await(
                 new BlockRequest(
-                        ValueType.STREAM, keys, request.blockMillis(), request.group() != null, null, this::serveLater),
+                        ValueType.STREAM, keys, request.blockMillis(), request.group() != null, resolved(call)),
                 Reply.NULL_ARRAY);
     }
 
-    /** Of several streams only those are served that have changed together: another batch may have the others. */
-    private @Nullable Reply serveLater(Call call, byte[] key) {
-        byte[] of = request.group();
-        if (of != null) {
-            requireStill(call, key, of);
+    /** The arguments with each {@code $} replaced by the ID that it means now, or the command would never find an entry. */
+    private byte[][] resolved(Call call) {
+        byte[][] args = call.args().clone();
+        int index = args.length - request.wanted().size();
+        for (ReadRequest.Wanted one : request.wanted()) {
+            if (one.after() != null && call.is(index, "$")) {
+                args[index] = one.after().text();
+            }
+            index++;
         }
-        StreamRead changed =
-                new StreamRead(request.only(one -> Arrays.equals(one.key(), key) || hasChangedToo(call, one.key())));
-        Reply served = changed.serve(call);
-        if (served == null) {
-            changed.lookAgain(call);
-        }
-        return served;
-    }
-
-    private boolean hasChangedToo(Call call, byte[] key) {
-        byte[] row = call.batch().isTouched(call.db(), key) ? call.batch().peek(call.db(), key) : null;
-        byte[] group = request.group();
-        return row != null
-                && MetaRow.type(row) == ValueType.STREAM
-                && (group == null || StoredStream.of(call.batch(), row).group(group) != null);
+        return args;
     }
 
     /** No key changes when an entry has been pending for long enough: the one that is first, or one that is delivered from now on. */
@@ -107,16 +93,6 @@ final class StreamRead {
                 millis = Math.min(millis, GroupRead.millisToIdle(call, request, one.key()));
             }
             call.again(millis);
-        }
-    }
-
-    private static void requireStill(Call call, byte[] key, byte[] group) {
-        byte[] row = call.batch().write(call.db(), key);
-        if (row == null || MetaRow.type(row) != ValueType.STREAM) {
-            throw new CommandException("UNBLOCKED the stream key no longer exists");
-        }
-        if (StoredStream.of(call.batch(), row).group(group) == null) {
-            throw new CommandException("NOGROUP the consumer group this client was blocked on no longer exists");
         }
     }
 

@@ -3,8 +3,8 @@ package io.cairn.server.command.streams;
 import io.cairn.engine.entry.StreamId;
 import io.cairn.engine.types.StoredStream;
 import io.cairn.server.command.Call;
-import io.cairn.server.command.Caller;
 import io.cairn.server.command.CommandException;
+import io.cairn.server.command.Timeouts;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -49,18 +49,14 @@ final class StreamReadParser {
         for (int i = 1; i < call.count(); i++) {
             int more = call.count() - i - 1;
             if (call.is(i, "block") && more > 0) {
-                Caller caller = call.caller();
-                if (caller != null && caller.isScript()) {
-                    throw new CommandException(
-                            "ERR " + call.text(0) + " command is not allowed with BLOCK option from scripts");
-                }
-                blockMillis = timeout(++i);
+                blockMillis = Timeouts.millis(call, ++i);
             } else if (call.is(i, "count") && more > 0) {
                 count = Math.max(0, call.integer(++i));
             } else if (call.is(i, "streams") && more > 0) {
                 if (more % 2 != 0) {
-                    throw new CommandException(
-                            "ERR Unbalanced XREAD list of streams: for each stream key an ID or '$' must be specified.");
+                    throw new CommandException("ERR Unbalanced '" + (grouped ? "xreadgroup" : "xread")
+                            + "' list of streams: for each stream key an ID" + (grouped ? " or '>'" : ", '+', or '$'")
+                            + " must be specified.");
                 }
                 return i + 1;
             } else if (call.is(i, "group") && more >= 2) {
@@ -97,14 +93,6 @@ final class StreamReadParser {
                     + "read the history of this consumer by specifying a proper ID, or use the > ID to get new messages. "
                     + "The " + id + " ID would just return an empty result set.");
         }
-    }
-
-    private long timeout(int index) {
-        long millis = StreamCalls.integer(call, index, "timeout is not an integer or out of range");
-        if (millis < 0) {
-            throw new CommandException("ERR timeout is negative");
-        }
-        return millis;
     }
 
     /**

@@ -113,6 +113,7 @@ enum BitOperation {
         }
         byte[] destination = call.arg(2);
         if (length > 0) {
+            call.notifyOverwriting(destination, ValueType.STRING);
             Strings.compose(
                     call.batch(),
                     call.db(),

@@ -21,22 +21,17 @@ record BitSearch(long first, long last) {
     private static final Reply NOT_FOUND = Reply.integer(-1);
 
     static Reply bitcount(Call call) {
-        byte[] row = call.read(1, ValueType.STRING);
-        if (row == null) {
-            return Reply.ZERO;
-        }
-        long length = Strings.length(row);
-        BitSearch range = new BitSearch(0, length * 8 - 1);
-        if (call.count() >= 3 && call.count() <= 5) {
-            long start = call.integer(2);
-            long end = call.count() == 3 ? -1 : call.integer(3); // Valkey: to the end
-            if (start < 0 && end < 0 && start > end) {
-                return Reply.ZERO;
-            }
-            range = of(length, start, end, call.count() == 5 && isInBits(call, 4));
-        } else if (call.count() != 2) {
+        if (call.count() > 5) {
             throw CommandException.syntax();
         }
+        long start = call.count() > 2 ? call.integer(2) : 0;
+        long end = call.count() > 3 ? call.integer(3) : -1; // Valkey allows a start without an end
+        boolean inBits = call.count() == 5 && isInBits(call, 4);
+        byte[] row = call.read(1, ValueType.STRING);
+        if (row == null || start < 0 && end < 0 && start > end) {
+            return Reply.ZERO;
+        }
+        BitSearch range = of(Strings.length(row), start, end, inBits);
         return range.isEmpty() ? Reply.ZERO : Reply.integer(range.count(call.batch(), row));
     }
 
@@ -45,20 +40,18 @@ record BitSearch(long first, long last) {
         if (bit != 0 && bit != 1) {
             throw new CommandException("ERR The bit argument must be 1 or 0.");
         }
+        if (call.count() > 6) {
+            throw CommandException.syntax();
+        }
+        long start = call.count() > 3 ? call.integer(3) : 0;
+        boolean inBits = call.count() == 6 && isInBits(call, 5);
+        boolean endGiven = call.count() > 4;
+        long end = endGiven ? call.integer(4) : -1;
         byte[] row = call.read(1, ValueType.STRING);
         if (row == null) {
             return bit == 1 ? NOT_FOUND : Reply.ZERO;
         }
-        long length = Strings.length(row);
-        BitSearch range = new BitSearch(0, length * 8 - 1);
-        boolean endGiven = call.count() > 4;
-        if (call.count() >= 4 && call.count() <= 6) {
-            long start = call.integer(3);
-            boolean inBits = call.count() == 6 && isInBits(call, 5);
-            range = of(length, start, endGiven ? call.integer(4) : length - 1, inBits);
-        } else if (call.count() != 3) {
-            throw CommandException.syntax();
-        }
+        BitSearch range = of(Strings.length(row), start, end, inBits);
         if (range.isEmpty()) {
             return NOT_FOUND;
         }

@@ -37,7 +37,7 @@ final class Values {
 
     static Reply set(Call call) {
         if (call.count() == 3) {
-            Strings.set(call.batch(), call.db(), call.arg(1), call.arg(2), MetaRow.NO_EXPIRY);
+            store(call, call.arg(1), call.arg(2), MetaRow.NO_EXPIRY);
             call.notify(Event.STRING, "set", call.arg(1));
             call.changed();
             return Reply.OK;
@@ -59,7 +59,7 @@ final class Values {
         if (options.keepTtl() && before != null) {
             dueMillis = MetaRow.expireAtMillis(before);
         }
-        Strings.set(call.batch(), call.db(), key, call.arg(2), dueMillis);
+        store(call, key, call.arg(2), dueMillis);
         call.notify(Event.STRING, "set", key);
         if (options.unit() != Expiry.Unit.NONE) {
             call.notify(Event.GENERIC, "expire", key);
@@ -77,6 +77,11 @@ final class Values {
         return reply;
     }
 
+    private static void store(Call call, byte[] key, byte[] value, long dueMillis) {
+        call.notifyOverwriting(key, ValueType.STRING);
+        Strings.set(call.batch(), call.db(), key, value, dueMillis);
+    }
+
     /** A SET is logged without GET: a replica has nobody to tell. */
     private static byte[][] withoutGet(Call call) {
         List<byte[]> args = new ArrayList<>(List.of(call.args()).subList(0, 3));
@@ -92,7 +97,7 @@ final class Values {
         if (call.batch().write(call.db(), call.arg(1)) != null) {
             return Reply.ZERO;
         }
-        Strings.set(call.batch(), call.db(), call.arg(1), call.arg(2), MetaRow.NO_EXPIRY);
+        store(call, call.arg(1), call.arg(2), MetaRow.NO_EXPIRY);
         call.notify(Event.STRING, "set", call.arg(1));
         call.changed();
         return Reply.ONE;
@@ -108,7 +113,7 @@ final class Values {
 
     private static Reply setExpiring(Call call, Expiry.Unit unit, String command) {
         long dueMillis = unit.dueMillis(call, 2, command);
-        Strings.set(call.batch(), call.db(), call.arg(1), call.arg(3), dueMillis);
+        store(call, call.arg(1), call.arg(3), dueMillis);
         call.notify(Event.STRING, "set", call.arg(1));
         call.notify(Event.GENERIC, "expire", call.arg(1));
         call.propagate(SET, call.arg(1), call.arg(3), PXAT, Numbers.bytes(dueMillis));
@@ -121,7 +126,7 @@ final class Values {
 
     static Reply getset(Call call) {
         Reply before = StringCalls.reply(call, call.source(1, ValueType.STRING));
-        Strings.set(call.batch(), call.db(), call.arg(1), call.arg(2), MetaRow.NO_EXPIRY);
+        store(call, call.arg(1), call.arg(2), MetaRow.NO_EXPIRY);
         call.notify(Event.STRING, "set", call.arg(1));
         call.propagate(SET, call.arg(1), call.arg(2));
         return before;
@@ -219,7 +224,7 @@ final class Values {
             byte[] key = call.arg(at);
             byte[] row = before.get(at / 2 - 1);
             long due = options.keepTtl() && row != null ? MetaRow.expireAtMillis(row) : dueMillis;
-            Strings.set(call.batch(), call.db(), key, call.arg(at + 1), due);
+            store(call, key, call.arg(at + 1), due);
             if (options.unit() != Expiry.Unit.NONE) {
                 call.notify(Event.GENERIC, "expire", key);
             }
@@ -283,7 +288,7 @@ final class Values {
 
     private static void setAll(Call call) {
         for (int at = 1; at < call.count(); at += 2) {
-            Strings.set(call.batch(), call.db(), call.arg(at), call.arg(at + 1), MetaRow.NO_EXPIRY);
+            store(call, call.arg(at), call.arg(at + 1), MetaRow.NO_EXPIRY);
             call.notify(Event.STRING, "set", call.arg(at));
         }
         call.changed(call.count() / 2);

@@ -594,7 +594,7 @@ final class BackupIT {
     @Test
     void aRestoreSaysWhatItLeavesOut() throws Exception {
         assumeTrue(Peer.isInstalled(), "no redis-server here");
-        try (Peer peer = Peer.start();
+        try (Peer peer = Peer.startInstalled();
                 RespClient writes = new RespClient(peer.port())) {
             writes.succeed("SET", "text", "1");
             try (RunningServer server =

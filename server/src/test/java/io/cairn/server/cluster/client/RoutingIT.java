@@ -4,7 +4,6 @@ import static io.cairn.snapshot.peer.Await.awaitText;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.cairn.engine.keyspace.BatchNeeds;
 import io.cairn.engine.keyspace.KeySlot;
@@ -37,7 +36,6 @@ final class RoutingIT {
 
     @BeforeAll
     static void start() throws IOException {
-        assumeTrue(Peer.isInstalled(), "no redis-server on this machine");
         peer = node();
         other = node();
         cluster = new FixedCluster();
@@ -141,6 +139,13 @@ final class RoutingIT {
                 sort b by x*
                 sort b by nosort get x
                 sort_ro b by {b}x* get #
+                rpush {b}list 1 2
+                mset {b}w1 9 {b}w2 8
+                sort {b}list by {b}w* get # get {b}w* store {b}sorted
+                lrange {b}sorted 0 -1
+                sort {b}list by {a}w*
+                sort {b}list get *{b}
+                del {b}list {b}w1 {b}w2 {b}sorted
                 rename b a
                 rename b f
                 object encoding a

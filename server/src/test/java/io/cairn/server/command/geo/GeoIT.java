@@ -1,7 +1,6 @@
 package io.cairn.server.command.geo;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.cairn.server.differential.Differential;
 import io.cairn.server.differential.Peer;
@@ -96,7 +95,6 @@ final class GeoIT {
     @ParameterizedTest
     @ValueSource(ints = {2, 3})
     void answersByteForByteAsARealServerDoes(int protocol) throws IOException {
-        assumeTrue(Peer.isInstalled(), "no redis-server on this machine");
         List<String> mine = new ArrayList<>();
         List<String> theirs = new ArrayList<>();
         try (Peer peer = Peer.start();
@@ -117,7 +115,6 @@ final class GeoIT {
 
     @Seeded(runs = 1, longRuns = 10)
     void searchesLargeSetsAsARealServerDoes(long seed) throws IOException {
-        assumeTrue(Peer.isInstalled(), "no redis-server on this machine");
         Random random = new Random(seed);
         try (Peer peer = Peer.start();
                 RunningServer ours = RunningServer.start();

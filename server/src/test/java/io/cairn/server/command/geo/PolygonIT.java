@@ -14,6 +14,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -76,12 +77,19 @@ final class PolygonIT {
     @TempDir
     Path directory;
 
+    /** Valkey prints coordinates with 17 decimal places, Redis 8.6 in the shortest form. */
+    private static String shortened(String reply) {
+        return Pattern.compile("\\$\\d+\r\n(-?\\d+\\.\\d{5,})\r\n")
+                .matcher(reply)
+                .replaceAll(match -> Double.parseDouble(match.group(1)) + "\r\n");
+    }
+
     private static void assertAlike(List<String> lines, RawClient mine, RawClient theirs) throws IOException {
         List<String> expected = new ArrayList<>();
         List<String> found = new ArrayList<>();
         for (String line : lines) {
-            expected.add(line + " -> " + theirs.call(line.split(" ")));
-            found.add(line + " -> " + mine.call(line.split(" ")));
+            expected.add(line + " -> " + shortened(theirs.call(line.split(" "))));
+            found.add(line + " -> " + shortened(mine.call(line.split(" "))));
         }
         assertEquals(String.join("\n", expected), String.join("\n", found));
     }

@@ -96,7 +96,7 @@ final class FieldExpiryIT {
     @Test
     void aRealServerGetsPlainHashesAndTheDeletions() throws Exception {
         assumeTrue(Peer.isInstalled(), "no redis-server on this machine");
-        try (Peer peer = Peer.start();
+        try (Peer peer = Peer.startInstalled();
                 RunningServer server = RunningServer.start();
                 RespClient primary = new RespClient(server.port())) {
             fill(primary);
@@ -122,7 +122,7 @@ final class FieldExpiryIT {
         assumeTrue(Peer.isInstalled(), "no redis-server on this machine");
         int many = 9000;
         int more = 50;
-        try (Peer peer = Peer.start();
+        try (Peer peer = Peer.startInstalled();
                 RunningServer server = RunningServer.start();
                 RespClient primary = new RespClient(server.port())) {
             follow(peer, server.port());

@@ -69,11 +69,15 @@ class SetCommandsTest extends CommandScript {
         call("SADD t 1 2");
         assertEquals("$intset", call("OBJECT ENCODING t"));
         call("SADD t word");
-        assertEquals("$hashtable", call("OBJECT ENCODING t"));
+        assertEquals("$listpack", call("OBJECT ENCODING t"));
         call("SREM t word");
-        assertEquals("$hashtable", call("OBJECT ENCODING t"));
+        assertEquals("$listpack", call("OBJECT ENCODING t"));
         call("SUNIONSTORE u t");
         assertEquals("$intset", call("OBJECT ENCODING u"));
+        fill("words", "w", 0, 128);
+        assertEquals("$listpack", call("OBJECT ENCODING words"));
+        call("SADD words more");
+        assertEquals("$hashtable", call("OBJECT ENCODING words"));
     }
 
     @Test
@@ -165,7 +169,7 @@ class SetCommandsTest extends CommandScript {
         assertEquals(1001L, call("SUNIONSTORE d b c a"));
     }
 
-    /** Encodings as a real server 7.0 leaves them, right and left of the point where the other way becomes cheaper. */
+    /** Encodings as Redis leaves them, right and left of the point where the other way becomes cheaper. */
     @Test
     void storesADifferenceInTheEncodingThatItWasComputedIn() {
         call("SADD first 1 2 3 w");
@@ -176,7 +180,7 @@ class SetCommandsTest extends CommandScript {
         assertEquals(3L, call("SDIFFSTORE d first w y"));
         assertEquals("$intset", call("OBJECT ENCODING d"));
         assertEquals(3L, call("SDIFFSTORE d first w y z"));
-        assertEquals("$hashtable", call("OBJECT ENCODING d"));
+        assertEquals("$listpack", call("OBJECT ENCODING d"));
         assertEquals(3L, call("SDIFFSTORE d first w nope nope"));
         assertEquals("$intset", call("OBJECT ENCODING d"));
         assertEquals(0L, call("SDIFFSTORE d first x y z first"));

@@ -78,7 +78,7 @@ class SortedSetCommandsTest extends CommandScript {
         assertEquals(List.of(0L, "$3"), call("ZREVRANK z d withscore"));
         assertEquals("nil", call("ZRANK z nobody WITHSCORE"));
         assertEquals("nil", call("ZRANK nothing c WITHSCORE"));
-        assertEquals("-ERR wrong number of arguments for 'zrank' command", call("ZRANK z c WITHSCORES"));
+        assertEquals("-ERR syntax error", call("ZRANK z c WITHSCORES"));
         assertEquals("-ERR wrong number of arguments for 'zrevrank' command", call("ZREVRANK z c WITHSCORE x"));
         assertEquals(2L, call("ZCOUNT z 2 (3"));
         assertEquals(4L, call("ZCOUNT z -inf +inf"));

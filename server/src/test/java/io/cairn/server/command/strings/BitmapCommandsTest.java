@@ -179,12 +179,12 @@ class BitmapCommandsTest extends CommandScript {
                 "SETBIT set 0 1", "GETBIT set 0", "BITCOUNT set", "BITPOS set 1", "BITOP OR d set", "BITFIELD set")) {
             assertEquals(WRONG_TYPE, call(line), line);
         }
-        // What is looked at first: the key, unless it is absent; then the numbers, then the unit.
-        assertEquals(0L, call("BITCOUNT absent x y z"));
+        // What is looked at first: the numbers, then the unit, then the key.
+        assertEquals(NOT_INTEGER, call("BITCOUNT absent x y z"));
         call("SET v abc");
         assertEquals(7L, call("BITCOUNT v 1")); // to the end, as in Valkey
         assertEquals(SYNTAX, call("BITCOUNT v 1 2 bits x"));
-        assertEquals(0L, call("BITCOUNT v -1 -2 bits"));
+        assertEquals(SYNTAX, call("BITCOUNT v -1 -2 bits"));
         assertEquals(SYNTAX, call("BITPOS v 1 2 x bits"));
         assertEquals(NOT_INTEGER, call("BITPOS v 1 x 2 bits"));
     }
