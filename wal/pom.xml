@@ -24,11 +24,6 @@
       <artifactId>logback-classic</artifactId>
       <scope>test</scope>
     </dependency>
-    <dependency>
-      <groupId>org.jetbrains.lincheck</groupId>
-      <artifactId>lincheck</artifactId>
-      <scope>test</scope>
-    </dependency>
   </dependencies>
 
   <build>
