@@ -1,12 +1,12 @@
 package io.cairn.server.cluster;
 
 /**
- * A connection on the bus, as CLUSTER LINKS shows it.
+ * A cluster bus connection, as listed by CLUSTER LINKS.
  *
  * <p><i>Immutable.</i>
  *
- * @param outgoing whether this node made it
- * @param createdMillis in Unix time
+ * @param outgoing whether this node opened the connection
+ * @param createdMillis the creation time, in Unix time
  */
 public record BusLink(
         boolean outgoing,

@@ -6,135 +6,149 @@ import java.util.Map;
 import java.util.function.Consumer;
 
 /**
- * What commands ask of the side that speaks to the other nodes.
+ * The operations that commands can request from the local cluster node.
  *
- * <p>A method that changes something returns when the new topology is published and saved as the rules ask for, so it may
- * wait for the disk: not to be called on an event loop. What cannot be done is refused with a {@link
- * io.cairn.server.command.CommandException} that has Redis's text, and then nothing has changed. Arguments are valid in themselves:
- * slots in range, none named twice.
+ * <p>A method that changes state returns once the new topology is published and, where required, persisted. It may
+ * therefore block on disk I/O and must not be called on an event loop. An invalid request changes nothing and throws a
+ * {@link io.cairn.server.command.CommandException} with Redis's error text. Callers validate the arguments: slots are
+ * in range and not repeated.
  *
- * <p>Callers are within a batch, so an implementation must hold none of its own locks while it has the engine change role or
- * keyspace, which waits for all batches. Only {@link #replicate}, {@link #detach} and {@link #reset} may do so on the calling thread: they are called
- * while no other batch is under way.
+ * <p>Callers run inside a batch. A change of the engine's role or keyspace waits for all batches, so an implementation
+ * must not hold its own locks during one. Only {@link #replicate}, {@link #detach} and {@link #reset} may make such a
+ * change on the calling thread, because they are called while no other batch is in progress.
  *
  * <p><i>Thread-safe.</i>
  */
 public interface ClusterControl {
-    /** The cluster as it is known now: one volatile read. */
+    /** Returns the current topology, at the cost of one volatile read. */
     Topology topology();
 
-    /** Calls {@code listener} with each new topology, in their order, once it is the one that {@link #topology} returns. */
+    /** Calls {@code listener} with each new topology, in order, after {@link #topology} has started to return it. */
     void follow(Consumer<Topology> listener);
 
-    /** By node id; what changes with every message. */
+    /** Returns the heartbeat state of each node, by node ID. */
     Map<String, Liveness> liveness();
 
-    /** The connections on the bus. */
+    /** Returns the open cluster bus connections. */
     List<BusLink> links();
 
-    /** Messages since the start by their name in CLUSTER INFO ({@code ping}, {@code auth-req}); only those that were sent. */
+    /**
+     * Returns the number of messages sent since startup, by type as named in CLUSTER INFO ({@code ping},
+     * {@code auth-req}). Types that were never sent are omitted.
+     */
     Map<String, Long> messagesSent();
 
-    /** As {@link #messagesSent}, of what was received. */
+    /** Like {@link #messagesSent}, for received messages. */
     Map<String, Long> messagesReceived();
 
-    /** Links that were closed because their buffer grew over {@code cluster-link-sendbuf-limit}. */
+    /** Returns the number of links closed for exceeding {@code cluster-link-sendbuf-limit}. */
     long linksOverLimit();
 
-    /** Begins a handshake; {@code ip} is a literal. */
+    /** Starts a handshake with a node; {@code ip} must be an IP literal. */
     void meet(String ip, int port, int busPort);
 
-    /** Removes a node, and keeps it from coming back for a minute. */
+    /** Removes a node and bans it for one minute. */
     void forget(String nodeId);
 
-    /** Makes this node a replica of that one. */
+    /** Makes this node a replica of the given node. */
     void replicate(String nodeId);
 
-    /** Makes this replica a primary without slots and keys; of a primary nothing changes. */
+    /** Turns this replica into a primary without slots or keys. Does nothing on a primary. */
     void detach();
 
-    /** How a replica takes over. */
+    /** The modes of a manual failover. */
     enum Failover {
-        /** Together with its primary, without loss. */
+        /** Coordinated with the primary, so that no write is lost. */
         COORDINATED,
-        /** By vote, without asking its primary. */
+        /** By election, without involving the primary. */
         FORCE,
-        /** Without asking anybody. */
+        /** Without an election. */
         TAKEOVER
     }
 
-    /** Has this replica take over from its primary; returns when that has begun. */
+    /** Starts a manual failover on this replica and returns without waiting for it to complete. */
     void failover(Failover way);
 
-    /** The primary of this replica ends, and names its successor: if that is this node, it takes over. Returns at once. */
+    /**
+     * Handles a primary that is shutting down and has named its successor: if that is this node, starts a forced
+     * failover. Does not block.
+     */
     void succeed(String nodeId);
 
-    /** Forgets all nodes and slots; {@code hard}: its own id and the epochs too. */
+    /** Forgets all nodes and slots. A {@code hard} reset also replaces the node ID and resets the epochs. */
     void reset(boolean hard);
 
-    /** Takes slots that have no owner. */
+    /** Assigns unassigned slots to this node. */
     void addSlots(BitSet slots);
 
-    /** Leaves slots without an owner. */
+    /** Marks the slots as unassigned. */
     void deleteSlots(BitSet slots);
 
-    /** Leaves all slots of this node without an owner. */
+    /** Marks all slots of this node as unassigned. */
     void flushSlots();
 
-    /** SETSLOT MIGRATING: the slot is on its way to that node. */
+    /** SETSLOT MIGRATING: marks the slot as migrating to the given node. */
     void migrate(int slot, String toNodeId);
 
-    /** Whether this node would know after a crash which slots are on their way from it: one volatile read. */
+    /** Returns whether the migrating state of all slots is durable, at the cost of one volatile read. */
     boolean remembersMoves();
 
-    /** Returns once {@link #remembersMoves} holds for all that have been asked for, so it may wait for the disk. */
+    /** Blocks until the migrating state of all slots marked so far is durable. */
     void rememberMoves();
 
-    /** SETSLOT IMPORTING: the slot is on its way from that node. */
+    /** SETSLOT IMPORTING: marks the slot as being imported from the given node. */
     void importFrom(int slot, String nodeId);
 
-    /** SETSLOT STABLE: the slot is on its way no more. */
+    /** SETSLOT STABLE: clears the migrating or importing state of the slot. */
     void stabilize(int slot);
 
-    /** SETSLOT NODE: the slot is that node's. */
+    /** SETSLOT NODE: assigns the slot to the given node. */
     void assign(int slot, String nodeId);
 
     /**
-     * Lets that node take these slots of this one, whatever its epoch. From now on the two may not agree for a moment, so writes to these slots wait
-     * until it has them, or {@link #keepSlots} is called. Batches that began before may still write. Refused with TRYAGAIN for up to a second after this
-     * node's epoch has changed.
+     * Starts the handover of slots: allows the target node to claim them, whatever its epoch. The two nodes may briefly
+     * disagree about the owner, so writes to these slots block until the target owns them or {@link #cancelHandover} is
+     * called. Batches that started earlier may still write. Fails with TRYAGAIN for up to a second after this node's
+     * epoch has changed.
      */
-    void giveAway(BitSet slots, String toNodeId);
+    void beginHandover(BitSet slots, String toNodeId);
 
-    /** Returns once a start would know what was given away. Before that the other node must not hear of it. */
-    void rememberGiven();
-
-    /** What was given away, also before a start, and may have another owner or not: slots by the id of the node that may take them. */
-    Map<String, BitSet> given();
-
-    /** After {@link #giveAway}, once it is known that the other node will not take the slots: they stay, under an epoch above any that it may have taken. */
-    void keepSlots(BitSet slots);
+    /** Blocks until all pending handovers are durable. The target node must not be notified before that. */
+    void persistHandovers();
 
     /**
-     * Takes slots that their owner has given to this node: under an epoch greater than all others, without a vote. Writes to them wait until that is on
-     * disk and the other nodes are being told.
+     * Returns the slots whose handover has an unknown outcome, including those from before a restart, by target node
+     * ID.
+     */
+    Map<String, BitSet> given();
+
+    /**
+     * Cancels a handover ({@link #beginHandover}) once the target is known not to take the slots. This node keeps them,
+     * under an epoch higher than any that the target may have taken.
+     */
+    void cancelHandover(BitSet slots);
+
+    /**
+     * Claims slots that their owner has handed over to this node, under a new highest epoch and without an election.
+     * Writes to them block until the claim is durable and is being broadcast.
      *
-     * @param askedMillis when this node asked for them, in Unix time: if that is long ago the owner may have kept them, and this is refused
+     * @param askedMillis when this node requested the slots, in Unix time; an old request is rejected, because the
+     *     owner may have canceled the handover
      */
     void takeOver(BitSet slots, String fromNodeId, long askedMillis);
 
-    /** Gives this node an epoch greater than all others, without a vote; whether it had to change. */
+    /** Gives this node the highest config epoch, without an election. Returns whether the epoch changed. */
     boolean bumpEpoch();
 
-    /** Sets the epoch of a node that is alone and has none. */
+    /** Sets the config epoch of a node that knows no other node and whose epoch is still 0. */
     void setConfigEpoch(long epoch);
 
     /** Writes nodes.conf. */
     void saveConfig();
 
-    /** How many nodes say at the moment that this one has failed. */
+    /** Returns the number of unexpired failure reports for the given node. */
     int failureReports(String nodeId);
 
-    /** Sends a message to all nodes, or to those of this shard. */
+    /** Broadcasts a pub/sub message to all nodes, or to the nodes of this shard. */
     void publish(boolean shard, byte[] channel, byte[] message);
 }

@@ -4,18 +4,18 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A node as this one knows it, without what changes with every message ({@link Liveness}).
+ * The local view of a cluster node, without its frequently changing heartbeat state ({@link Liveness}).
  *
  * <p><i>Immutable.</i>
  *
- * @param id 40 characters
- * @param ip empty while it is not known
- * @param port for clients that connect as the nodes do: with TLS if the cluster speaks it, else without; 0 if there is none
- * @param secondPort for the others; 0 if there is none
+ * @param id the node ID, 40 characters
+ * @param ip empty while unknown
+ * @param port the TLS client port if the cluster bus uses TLS, otherwise the plaintext client port; 0 if there is none
+ * @param secondPort the other client port; 0 if there is none
  * @param hostname empty if none is announced
- * @param primaryId of a replica
- * @param configEpoch a replica has its primary's
- * @param shardId the same for a primary and its replicas, 40 characters
+ * @param primaryId the ID of a replica's primary
+ * @param configEpoch the config epoch; a replica reports its primary's
+ * @param shardId shared by a primary and its replicas, 40 characters
  */
 public record ClusterNode(
         String id,
@@ -32,7 +32,7 @@ public record ClusterNode(
         flags = Set.copyOf(flags);
     }
 
-    /** Whether it has the flag. */
+    /** Returns whether the node has the flag. */
     public boolean is(NodeFlag flag) {
         return flags.contains(flag);
     }

@@ -3,16 +3,16 @@ package io.cairn.server.cluster;
 import java.io.IOException;
 
 /**
- * Makes the side of a node that speaks to the other nodes.
+ * A factory for the local cluster node.
  *
  * <p><i>Thread-safe.</i>
  */
 @FunctionalInterface
 public interface ClusterStart {
     /**
-     * Reads what the node knows of its cluster. The keyspace is still being loaded.
+     * Loads the node's cluster configuration. The keyspace is still loading at this point.
      *
-     * @throws IOException if that cannot be read: the server does not start
+     * @throws IOException if the configuration cannot be read, which aborts startup
      */
     ClusterControl start(SlotData slots) throws IOException;
 }

@@ -1,13 +1,13 @@
 package io.cairn.server.cluster;
 
 /**
- * What changes with every message of a node.
+ * The heartbeat state of a node, which changes with every message.
  *
  * <p><i>Immutable.</i>
  *
- * @param pingSentMillis when the ping was sent that is not answered yet, in Unix time; 0 if there is none
- * @param pongReceivedMillis when it answered last, in Unix time; 0 if never
- * @param connected whether this node's link to it is up
- * @param replicationOffset as it says itself
+ * @param pingSentMillis when the pending ping was sent, in Unix time; 0 if none is pending
+ * @param pongReceivedMillis when the last pong was received, in Unix time; 0 if never
+ * @param connected whether the outgoing link to the node is up
+ * @param replicationOffset the offset that the node last reported
  */
 public record Liveness(long pingSentMillis, long pongReceivedMillis, boolean connected, long replicationOffset) {}

@@ -1,7 +1,7 @@
 package io.cairn.server.cluster;
 
 /**
- * What a node is, in the words and the order of CLUSTER NODES.
+ * The flags of a node, in the order of CLUSTER NODES.
  *
  * <p><i>Immutable.</i>
  */
@@ -9,13 +9,13 @@ public enum NodeFlag {
     MYSELF("myself"),
     PRIMARY("master"),
     REPLICA("slave"),
-    /** This node does not reach it. */
+    /** PFAIL: unreachable from this node. */
     SUSPECTED("fail?"),
-    /** The majority does not reach it. */
+    /** FAIL: unreachable from the majority of primaries. */
     FAILED("fail"),
     HANDSHAKE("handshake"),
     NO_ADDRESS("noaddr"),
-    /** A replica that does not stand for election. */
+    /** A replica that never starts an automatic failover. */
     NO_FAILOVER("nofailover");
 
     private final String word;
@@ -24,7 +24,7 @@ public enum NodeFlag {
         this.word = word;
     }
 
-    /** As CLUSTER NODES and nodes.conf have it. */
+    /** Returns the flag's name in CLUSTER NODES and nodes.conf. */
     public String word() {
         return word;
     }

@@ -3,28 +3,31 @@ package io.cairn.server.cluster;
 import java.util.BitSet;
 
 /**
- * What the node's side asks of this node's keyspace.
+ * The cluster node's access to the local keyspace.
  *
  * <p><i>Thread-safe.</i>
  */
 public interface SlotData {
-    /** How many keys the slot holds; exact. */
+    /** Returns the exact number of keys in the slot. */
     long keysIn(int slot);
 
-    /** Whether what the slot holds comes from another node, in one piece: it is not this node's yet. */
+    /** Returns whether an atomic slot migration is importing the slot, so that its keys are not served here yet. */
     boolean isArriving(int slot);
 
-    /** Slots that another node has taken, and whose keys are being deleted, by this node or its former primary. */
+    /**
+     * Returns the slots that another node has taken over and whose keys are being deleted. The deletion may have been
+     * started by this node or by its former primary.
+     */
     BitSet lost();
 
-    /** Whether no slot holds a key. */
+    /** Returns whether all slots are empty. */
     boolean isEmpty();
 
     /**
-     * Hides the keys of these slots, and deletes as many as a moment allows. Call it after the topology was published that gives the slots away, and again
-     * until none is left.
+     * Hides the keys of these slots and deletes some of them, within a short time budget. Call it after publishing the
+     * topology in which the slots have another owner, and repeat until no keys remain.
      *
-     * @return whether some are left
+     * @return whether keys remain
      */
     boolean drop(BitSet slots);
 }

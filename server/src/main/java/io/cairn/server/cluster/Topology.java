@@ -10,23 +10,23 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The cluster as this node knows it at one moment. Each change makes another; readers take the reference once and see
- * slots, nodes and state that belong together.
+ * A snapshot of this node's view of the cluster. Every change creates a new instance, so a reader that takes the
+ * reference once sees consistent slots, nodes and state.
  *
  * <p><i>Immutable.</i>
  */
 public final class Topology {
-    /** How many slots there are. */
+    /** The number of hash slots. */
     public static final int SLOTS = 16384;
 
     /** Whether this node serves clients, and if not, why. */
     public enum State {
         OK,
-        /** A slot has no owner, or its owner has failed. */
+        /** A slot is unassigned, or its owner has failed. */
         NOT_COVERED,
-        /** This node does not reach the majority of the primaries. */
+        /** This node cannot reach the majority of primaries. */
         MINORITY,
-        /** This node has started or come back too recently to know the owners of slots. */
+        /** This node started or rejoined too recently to trust its slot assignments. */
         JOINING
     }
 
@@ -42,11 +42,11 @@ public final class Topology {
     private final BitSet plain = new BitSet(SLOTS);
 
     /**
-     * @param nodes all that are known, this one too
-     * @param slots by node id, each slot of one node at most; they are copied
-     * @param migrating slots that leave this node, each with the id of the node that gets it
-     * @param importing slots that come to this node, each with the id of the node that has it
-     * @param held slots that change their owner at this moment, see {@link #isHeld}; nobody changes them any more
+     * @param nodes all known nodes, including this one
+     * @param slots disjoint slot sets by node ID; they are copied
+     * @param migrating the migrating slots, each with the ID of its target node
+     * @param importing the importing slots, each with the ID of its source node
+     * @param held the slots that are being handed over (see {@link #isHeld}); must not be modified afterwards
      */
     public Topology(
             String myId,
@@ -89,17 +89,17 @@ public final class Topology {
         return node;
     }
 
-    /** This node. */
+    /** Returns this node. */
     public ClusterNode myself() {
         return myself;
     }
 
-    /** Whether that is this node. */
+    /** Returns whether the given node is this node. */
     public boolean isMyself(@Nullable ClusterNode node) {
         return node != null && node.id().equals(myself.id());
     }
 
-    /** All nodes that are known, this one first. */
+    /** Returns all known nodes, this one first. */
     public List<ClusterNode> nodes() {
         List<ClusterNode> all = new ArrayList<>(nodes.size());
         all.add(myself);
@@ -107,52 +107,58 @@ public final class Topology {
         return all;
     }
 
-    /** The node of that id, if it is known. */
+    /** Returns the node with the given ID, or null if it is unknown. */
     public @Nullable ClusterNode node(String id) {
         return nodes.get(id);
     }
 
-    /** The primary that has the slot. */
+    /** Returns the primary that owns the slot, or null if it is unassigned. */
     public @Nullable ClusterNode owner(int slot) {
         return owners[slot];
     }
 
-    /** Whether this node has a vote in elections: it has slots. */
+    /** Returns whether this node votes in elections, which it does if it owns slots. */
     public boolean votes() {
         return votes;
     }
 
-    /** Whether commands on the slot simply run here: it is this node's, whole, and the cluster is well. */
+    /**
+     * Returns whether commands on the slot need no routing checks: this node owns the slot, the slot is neither
+     * migrating nor being handed over, and the cluster is up.
+     */
     public boolean isPlain(int slot) {
         return plain.get(slot);
     }
 
-    /** Of slots that leave this node, the id of the one that gets it. */
+    /** Returns the target node ID of each migrating slot. */
     public Map<Integer, String> migrating() {
         return migrating;
     }
 
-    /** Of slots that come to this node, the id of the one that has it. */
+    /** Returns the source node ID of each importing slot. */
     public Map<Integer, String> importing() {
         return importing;
     }
 
-    /** Whether writes to the slot wait: it has been given to another node, or came from one, and not both know it yet. */
+    /**
+     * Returns whether writes to the slot block, because its handover to or from another node is not yet known to both
+     * nodes.
+     */
     public boolean isHeld(int slot) {
         return held.get(slot);
     }
 
-    /** Whether that holds for any slot. */
+    /** Returns whether {@link #isHeld} is true for any slot. */
     public boolean holdsAny() {
         return !held.isEmpty();
     }
 
-    /** Whether the cluster serves clients, as this node sees it. */
+    /** Returns the cluster state as this node sees it. */
     public State state() {
         return state;
     }
 
-    /** The greatest epoch that this node has heard of. */
+    /** Returns the highest epoch that this node has seen. */
     public long currentEpoch() {
         return currentEpoch;
     }

@@ -1,9 +1,9 @@
 /**
- * What stands between clients and the nodes of a Redis Cluster: {@link io.cairn.server.cluster.Topology} is the cluster as this
- * node sees it, {@link io.cairn.server.cluster.ClusterControl} is what commands ask of the node's side, and {@link
- * io.cairn.server.cluster.SlotData} what that side asks of the keyspace.
+ * The interfaces between command execution and Redis Cluster. {@link io.cairn.server.cluster.Topology} is this node's
+ * view of the cluster, {@link io.cairn.server.cluster.ClusterControl} lets commands change it, and
+ * {@link io.cairn.server.cluster.SlotData} gives the cluster node access to the keyspace.
  *
- * <p>The packages inside speak to the other nodes; nothing here knows how.
+ * <p>The subpackages implement the cluster protocol; this package does not depend on them.
  */
 @NullMarked
 package io.cairn.server.cluster;

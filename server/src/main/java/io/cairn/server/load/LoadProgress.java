@@ -7,7 +7,7 @@ import java.util.Locale;
 import java.util.concurrent.TimeUnit;
 
 /**
- * How far a load is, since it began or went on.
+ * Formats the progress of a load since it started or resumed.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -25,7 +25,7 @@ final class LoadProgress {
         this.startedKeys = load.keys();
     }
 
-    /** One line; empty while nothing is read yet. */
+    /** Returns the progress line, or an empty string if nothing has been read yet. */
     String text() {
         long total = loading.totalBytes();
         if (total == 0) {
@@ -35,8 +35,7 @@ final class LoadProgress {
         long keys = load.keys();
         double seconds = (System.nanoTime() - startedNanos) / (double) TimeUnit.SECONDS.toNanos(1);
         long read = Math.max(1, bytes - startedBytes);
-        String left =
-                bytes >= total ? "merging files" : ProgressLine.duration(seconds * (total - bytes) / read) + " left";
+        String left = bytes >= total ? "compacting" : ProgressLine.duration(seconds * (total - bytes) / read) + " left";
         return String.format(
                 Locale.ROOT,
                 "%s  %s  %s of %s  %,d keys  %,.0f/s",

@@ -42,9 +42,9 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /**
- * {@code bin/cairn-load}: fills a data directory from files, before a server is started with it.
+ * {@code bin/cairn-load}: bulk-loads files into a data directory before a server is started on it.
  *
- * <p>Exit status: 0 all is loaded, 1 it could not be, 2 called wrongly.
+ * <p>The exit status is 0 on success, 1 on failure and 2 for a usage error.
  *
  * <p><i>Confined to the main thread.</i>
  */
@@ -53,49 +53,51 @@ import picocli.CommandLine.Parameters;
         mixinStandardHelpOptions = true,
         versionProvider = LoadTool.Version.class,
         sortOptions = false,
-        description = "Fills a data directory from files, much faster than over a connection. No server may run on it.",
+        description = "Bulk-loads files into a data directory, much faster than over a connection. The server must"
+                + " not be running.",
         footer = {
             "",
-            "FILE is a dump file (RDB), an append-only file, a folder of append-only files or its manifest, or a file of"
-                    + " commands: as for redis-cli --pipe, or as they are typed into redis-cli, one a line. What it is"
-                    + " is told by how it begins. Several are loaded in their order; only the first may be a dump file.",
+            "FILE is a dump file (RDB), an append-only file, a directory of append-only files or its manifest, or a"
+                    + " command file: RESP as for redis-cli --pipe, or one inline command per line. The format is"
+                    + " detected automatically. Files are loaded in order; only the first may be a dump file.",
             "",
-            "After an interruption the same command goes on. Until all is loaded no server starts with the folder.",
+            "Run the same command again to resume after an interruption. A server does not start on the directory"
+                    + " until the load is complete.",
             "",
-            "Exit status: 0 all is loaded, 1 it could not be, 2 called wrongly."
+            "Exit status: 0 success, 1 failure, 2 usage error."
         })
 public final class LoadTool implements Callable<Integer> {
-    @Option(names = "--dir", paramLabel = "FOLDER", description = "The data directory. Default: as for cairn-server")
+    @Option(
+            names = "--dir",
+            paramLabel = "DIR",
+            description = "The data directory. Default: the same as for cairn-server")
     private @Nullable Path directory;
 
     @Option(
             names = "--config",
             paramLabel = "FILE",
-            description =
-                    "The configuration with which the server will start: dir, databases, cluster-enabled count here")
+            description = "The server's configuration file, for dir, databases and cluster-enabled")
     private @Nullable Path config;
 
-    @Option(names = "--replace", description = "Throw away the data that the folder holds, once the new data is whole")
+    @Option(names = "--replace", description = "Replace the existing data once the load is complete")
     private boolean replaces;
 
     @Option(
             names = "--truncated",
-            description = "Load a last file that ends within a command or a transaction, up to there")
+            description = "Accept a last file that ends inside a command or transaction, and load it up to there")
     private boolean takesTorn;
 
-    @Option(
-            names = "--skip-errors",
-            description = "Leave out commands that fail, and count them, as redis-cli --pipe does")
+    @Option(names = "--skip-errors", description = "Skip and count commands that fail, as redis-cli --pipe does")
     private boolean skipsErrors;
 
     @Option(
             names = "--keep-millis",
             hidden = true,
             defaultValue = "30000",
-            description = "How much work an interruption may cost")
+            description = "The maximum amount of work lost by an interruption")
     private long keepMillis;
 
-    @Parameters(paramLabel = "FILE", arity = "1..*", description = "What to load")
+    @Parameters(paramLabel = "FILE", arity = "1..*", description = "The files to load")
     private List<Path> files = List.of();
 
     private final PrintStream out;
@@ -113,14 +115,14 @@ public final class LoadTool implements Callable<Integer> {
         System.exit(command.run(args));
     }
 
-    /** Runs the tool, with its messages to a stream; returns its exit status. */
+    /** Runs the tool with its messages sent to a stream, and returns the exit status. */
     static int run(PrintStream out, String... args) {
         return new LoadTool(out).run(args);
     }
 
     private void interrupted() {
         if (progress != null) {
-            say("interrupted; the same command goes on from here");
+            say("interrupted; run the same command to resume");
         }
     }
 
@@ -128,16 +130,16 @@ public final class LoadTool implements Callable<Integer> {
         return new CommandLine(this).setUsageHelpAutoWidth(true).execute(args);
     }
 
-    /** Loads; says what is wrong in one line. */
+    /** Runs the load and reports any error in one line. */
     @Override
     public Integer call() {
         try {
             load(configuration());
             return 0;
         } catch (DirectoryInUseException e) {
-            say(e.getMessage() + "; choose another --dir, or --replace to have what is there thrown away");
+            say(e.getMessage() + "; choose another --dir, or use --replace to discard the existing data");
         } catch (StorageException e) {
-            say(e.getMessage() + "; then the same command goes on where it was");
+            say(e.getMessage() + "; then run the same command to resume");
         } catch (IOException | ConfigException | InvalidPathException e) {
             say(Main.reason(e));
         }
@@ -165,10 +167,10 @@ public final class LoadTool implements Callable<Integer> {
         Configuration configuration = new Configuration();
         ConfigFile.load(configuration, args.toArray(String[]::new));
         if (!configuration.isYes(Directives.WAL)) {
-            throw new IOException("with wal no a server keeps nothing but " + configuration.text(Directives.DBFILENAME)
+            throw new IOException("with wal no, a server persists only " + configuration.text(Directives.DBFILENAME)
                     + ": put a dump file there, and it is loaded at each start");
         }
-        // A server with rows in memory takes them from there when it starts.
+        // A server with the memory engine reads these RocksDB files at startup.
         ConfigFile.load(configuration, "--engine", "rocksdb");
         return configuration;
     }
@@ -188,14 +190,14 @@ public final class LoadTool implements Callable<Integer> {
                             skipsErrors,
                             "leave it out",
                             "--truncated loads what precedes",
-                            "mend the file, or have --skip-errors leave out what fails"),
+                            "fix the file, or use --skip-errors to skip failing commands"),
                     loading,
                     into);
             LoadProgress far = new LoadProgress(into, loading);
             try (ProgressLine line = new ProgressLine(out, far::text)) {
                 progress = line;
                 if (into.goesOn()) {
-                    say(String.format(Locale.ROOT, "goes on with %,d keys that are there already", into.keys()));
+                    say(String.format(Locale.ROOT, "resuming with %,d keys already loaded", into.keys()));
                 }
                 withStackForScripts(() -> into.load(load));
             } finally {
@@ -204,10 +206,10 @@ public final class LoadTool implements Callable<Integer> {
             double seconds = (System.nanoTime() - started) / (double) TimeUnit.SECONDS.toNanos(1);
             DataFiles.loaded(options.directory(), files);
             if (load.expired() > 0) {
-                say(String.format(Locale.ROOT, "%,d keys had expired and were left out", load.expired()));
+                say(String.format(Locale.ROOT, "%,d expired keys were skipped", load.expired()));
             }
             if (load.errors() > 0) {
-                say(String.format(Locale.ROOT, "%,d commands failed and were left out", load.errors()));
+                say(String.format(Locale.ROOT, "%,d commands failed and were skipped", load.errors()));
             }
             say(String.format(Locale.ROOT, "%,d keys in %s, after %.1f s", into.keys(), options.directory(), seconds));
         }
@@ -241,7 +243,7 @@ public final class LoadTool implements Callable<Integer> {
         }
     }
 
-    /** Warnings are for the caller; what a server logs of its life is not. */
+    /** Replaces the server's log output, so that only warnings and errors are shown to the user. */
     private void logHere() {
         if (!(LoggerFactory.getILoggerFactory() instanceof LoggerContext context)) {
             return;
@@ -261,7 +263,7 @@ public final class LoadTool implements Callable<Integer> {
         root.addAppender(here);
     }
 
-    /** The server's version. */
+    /** Supplies the version for {@code --version}. */
     static final class Version implements CommandLine.IVersionProvider {
         @Override
         public String[] getVersion() {

@@ -1,7 +1,7 @@
 /**
- * {@code bin/cairn-load}: fills a data directory from files while no server runs. Begin at {@link io.cairn.server.load.LoadTool}. Reading
- * is done by {@code server.persistence}, as at the first start of a server; writing, and going on after an interruption, by {@link
- * io.cairn.engine.DirectoryLoad}.
+ * {@code bin/cairn-load}: bulk-loads files into a data directory while no server is running. The entry point is
+ * {@link io.cairn.server.load.LoadTool}. {@code server.persistence} reads the files, as at a server's first start;
+ * {@link io.cairn.engine.DirectoryLoad} writes the data and resumes after an interruption.
  */
 @NullMarked
 package io.cairn.server.load;

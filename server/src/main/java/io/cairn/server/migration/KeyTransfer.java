@@ -13,7 +13,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keys on their way over a connection, one behind the other; their replies are read when all are sent.
+ * Sends a pipeline of keys over one connection. The replies are read after all keys have been sent.
  *
  * <p><i>Confined to the thread that has taken the connection.</i>
  */
@@ -27,22 +27,23 @@ final class KeyTransfer {
     private static final byte[] DEL = ascii("DEL");
     private static final byte[] LINE_END = ascii("\r\n");
 
-    private final Target target;
+    private final MigrateTarget target;
     private final PeerConnection connection;
     private final int db;
     private final boolean logsIn;
     private final boolean selects;
     private final boolean asks;
-    private final Queue<Integer> repliesToKeys = new ArrayDeque<>(); // the last one counts
+    // The number of replies per key; the last of them is the result.
+    private final Queue<Integer> repliesToKeys = new ArrayDeque<>();
     private boolean isBegun;
-    private @Nullable String refusal; // of the login or the selection, which makes all that follow void
+    private @Nullable String refusal; // An AUTH or SELECT error, which invalidates all later replies.
 
     /**
-     * Begins: logs in, and selects the database if need be.
+     * Starts a transfer, sending AUTH and SELECT if needed.
      *
-     * @param asks whether the keys' slot may be on its way to the target
+     * @param asks whether to send ASKING, because the target may be importing the keys' slot
      */
-    KeyTransfer(Target target, MigrateRequest request, boolean asks) throws IOException {
+    KeyTransfer(MigrateTarget target, MigrateRequest request, boolean asks) throws IOException {
         this.asks = asks;
         this.target = target;
         this.connection = target.connection();
@@ -62,18 +63,22 @@ final class KeyTransfer {
         }
     }
 
-    /** Whether a large value may arrive in pieces: they need a node of a cluster, and one that knows {@link Arrival}. All replies must have been read. */
-    boolean takesPieces() throws IOException {
-        if (asks && target.takesPieces() == Target.Answer.UNKNOWN) {
-            connection.send(Arrival.NAME);
+    /**
+     * Returns whether a large value can be sent in chunks, which requires a cluster node that supports
+     * {@link RenameAsking}. No replies may be pending.
+     */
+    boolean acceptsChunks() throws IOException {
+        if (asks && target.acceptsChunks() == MigrateTarget.Answer.UNKNOWN) {
+            connection.send(RenameAsking.NAME);
             connection.flush();
-            String line = connection.line(); // a target that knows the command misses its arguments
-            target.takesPieces(line.contains("wrong number of arguments") ? Target.Answer.YES : Target.Answer.NO);
+            String line = connection.line(); // A target that knows the command reports the missing arguments.
+            target.acceptsChunks(
+                    line.contains("wrong number of arguments") ? MigrateTarget.Answer.YES : MigrateTarget.Answer.NO);
         }
-        return asks && target.takesPieces() == Target.Answer.YES;
+        return asks && target.acceptsChunks() == MigrateTarget.Answer.YES;
     }
 
-    /** Whether hashes of which fields expire go in the form of Valkey. */
+    /** Returns whether hashes with expiring fields are serialized in Valkey's format. */
     boolean isForValkey() {
         return target.isValkey();
     }
@@ -81,23 +86,23 @@ final class KeyTransfer {
     /** Sends a key. */
     void restore(byte[] key, long ttlMillis, Payload payload, boolean replace) throws IOException {
         beginRestore(key, ttlMillis, payload.bytes(), replace);
-        for (ByteBuffer piece : payload.pieces()) {
-            connection.send(piece);
+        for (ByteBuffer chunk : payload.pieces()) {
+            connection.send(chunk);
         }
         endRestore(replace);
     }
 
-    /** Sends a key with a value of any size, of which little is held at a time. Nobody may write to it meanwhile. */
+    /** Streams a value of any size with bounded memory. The value must not be modified meanwhile. */
     void restore(byte[] key, long ttlMillis, CommandBatch batch, byte[] row, boolean replace) throws IOException {
-        long bytes = Payload.stream(batch, row, target.isValkey(), piece -> {});
+        long bytes = Payload.stream(batch, row, target.isValkey(), chunk -> {});
         beginRestore(key, ttlMillis, bytes, replace);
         AtomicLong left = new AtomicLong(bytes);
-        Payload.stream(batch, row, target.isValkey(), piece -> {
-            if (left.addAndGet(-piece.remaining()) < 0) {
-                // What is beyond its length would be taken for commands.
+        Payload.stream(batch, row, target.isValkey(), chunk -> {
+            if (left.addAndGet(-chunk.remaining()) < 0) {
+                // Bytes beyond the declared length would be parsed as commands.
                 throw new IOException("a value grew while it was sent");
             }
-            connection.send(piece);
+            connection.send(chunk);
         });
         if (left.get() != 0) {
             throw new IOException("a value shrank while it was sent");
@@ -121,12 +126,12 @@ final class KeyTransfer {
         repliesToKeys.add(1);
     }
 
-    /** Takes back a key that was sent before and is gone by now. */
+    /** Deletes on the target a key that was sent earlier and no longer exists here. */
     void delete(byte[] key) throws IOException {
         send(DEL, key);
     }
 
-    /** Sends another command on one key. */
+    /** Sends any other single-key command. */
     void send(byte[]... command) throws IOException {
         if (asks) {
             connection.send(ASKING);
@@ -135,7 +140,7 @@ final class KeyTransfer {
         repliesToKeys.add(asks ? 2 : 1);
     }
 
-    /** Reads what comes before the replies to keys, if that has not been done. */
+    /** Reads the replies to AUTH and SELECT, unless that has been done. */
     void begun() throws IOException {
         for (int lines = isBegun ? 0 : (logsIn ? 1 : 0) + (selects ? 1 : 0); lines > 0; lines--) {
             String line = connection.line();
@@ -146,14 +151,14 @@ final class KeyTransfer {
         isBegun = true;
     }
 
-    /** Reads the reply to the next key: null if the target has taken it, else its error. */
+    /** Reads the reply for the next key. Returns the error, or null on success. */
     @Nullable
     String reply() throws IOException {
         String line = line();
         return line.startsWith("-") ? line.substring(1) : null;
     }
 
-    /** Reads the first line of the reply to the next key, or what made it void. */
+    /** Reads the reply for the next key and returns its first line, or the earlier AUTH or SELECT error. */
     String line() throws IOException {
         String line = skip();
         for (int more = repliesToKeys.remove() - 1; more > 0; more--) {
@@ -162,7 +167,7 @@ final class KeyTransfer {
         return refusal != null ? refusal : line;
     }
 
-    /** Reads a reply of numbers, names or ids; its first line. */
+    /** Consumes a reply that contains only numbers, names or IDs, and returns its first line. */
     private String skip() throws IOException {
         String line = connection.line();
         if (line.startsWith("$") && !line.startsWith("$-")) {
@@ -175,7 +180,7 @@ final class KeyTransfer {
         return line;
     }
 
-    /** All keys were taken: the database is selected. */
+    /** Records after a successful transfer that the database is selected. */
     void done() {
         target.db(db);
     }

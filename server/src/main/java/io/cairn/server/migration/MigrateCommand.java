@@ -15,9 +15,9 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * MIGRATE.
+ * The MIGRATE command.
  *
- * <p>Life cycle: as long as the server's, which closes it.
+ * <p>It lives as long as the server, which closes it.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -26,15 +26,15 @@ public final class MigrateCommand implements AutoCloseable {
     private static final KeySpec.Options OPTIONS = new KeySpec.Options(6, Map.of("auth", 1, "auth2", 2));
 
     private final EngineContext handle;
-    private final Targets targets;
+    private final MigrateTargets targets;
 
-    /** Moves keys of this keyspace, by connections that leave from {@code source} and speak TLS where nodes do. */
+    /** Creates the command. Its connections originate from {@code source} and use TLS if the cluster bus does. */
     public MigrateCommand(EngineContext handle, SourceAddress source, Tls tls) {
         this.handle = handle;
-        this.targets = new Targets(source, tls);
+        this.targets = new MigrateTargets(source, tls);
     }
 
-    /** The declaration. */
+    /** Returns the command declarations. */
     public List<Command> commands() {
         return List.of(
                 Command.of("migrate", -6, this::migrate)
@@ -53,10 +53,10 @@ public final class MigrateCommand implements AutoCloseable {
                         .secrets(Secrets.behind("auth", 1).and(Secrets.behind("auth2", 2)))
                         .categories("dangerous")
                         .build(),
-                Arrival.command());
+                RenameAsking.command());
     }
 
-    /** Connections to other nodes that are kept for the next keys. */
+    /** Returns the number of cached connections to targets. */
     public int idleConnections() {
         return targets.count();
     }
@@ -64,8 +64,8 @@ public final class MigrateCommand implements AutoCloseable {
     private Reply migrate(Call call) {
         MigrateRequest request = MigrateRequest.parse(call);
         Session session = Session.of(call);
-        Reply reply = new Migration(handle, targets, call, request, !session.mayWait()).run();
-        session.wire().after(Targets.KEPT_MILLIS + GRACE_MILLIS, targets::expire);
+        Reply reply = new KeyMigration(handle, targets, call, request, !session.mayWait()).run();
+        session.wire().after(MigrateTargets.KEPT_MILLIS + GRACE_MILLIS, targets::expire);
         return reply;
     }
 

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p><i>Immutable.</i>
  *
- * @param password null if the target asks for none; {@code user} likewise
+ * @param password null if none was given, like {@code user}
  */
 record MigrateRequest(
         String host,
@@ -70,7 +70,7 @@ record MigrateRequest(
                 keys);
     }
 
-    /** As C's atoi reads it. */
+    /** Parses a port as leniently as C's atoi. */
     private static int port(String text) {
         int end = 0;
         while (end < text.length() && end < 9 && Character.digit(text.charAt(end), 10) >= 0) {
@@ -79,7 +79,7 @@ record MigrateRequest(
         return end == 0 ? 0 : Integer.parseInt(text.substring(0, end)) & 0xFFFF;
     }
 
-    /** Under which its connections are kept: nobody goes on with what another one's login has opened. */
+    /** Returns the connection cache key. It includes the credentials, so that no client reuses another's login. */
     String address() {
         return host + ":" + port + " " + text(user) + " " + text(password);
     }

@@ -1,9 +1,9 @@
 /**
- * MIGRATE: keys that move to another node. {@link io.cairn.server.migration.MigrateCommand} is the command, {@code Target}
- * a connection to where they go. Large values go in {@code Pieces}, with the rows that are written meanwhile; one class for each kind of value says
- * which commands make the copy.
+ * MIGRATE, which moves keys to another server. {@link io.cairn.server.migration.MigrateCommand} is the command, and
+ * {@code MigrateTarget} is a connection to the other server. Large values are sent in chunks by {@code ValueChunks},
+ * which has one subclass per kind of value and also resends the rows modified during the transfer.
  *
- * <p>Runs on threads of its own, because it waits for the other node.
+ * <p>The command runs off the event loop, because it waits for the other server.
  */
 @NullMarked
 package io.cairn.server.migration;

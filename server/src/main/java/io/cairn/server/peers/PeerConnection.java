@@ -17,26 +17,27 @@ import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A connection to another server, on which its thread waits. To connect must not take longer than the time given. To break off later may leave
- * something half done on both sides, so each further step has {@value #STEP_LEAST_MILLIS} ms at least, which a server that has just started may need.
+ * A blocking connection to another server. Connecting must complete within the given timeout. Aborting later could
+ * leave an operation half done on both sides, so each later step gets at least {@value #MIN_STEP_MILLIS} ms, which a
+ * newly started server may need.
  *
- * <p>{@link #giveUp} may be called by any thread.
+ * <p>{@link #abort} may be called from any thread.
  *
  * <p><i>Confined to the thread that has taken it.</i>
  */
 public final class PeerConnection implements AutoCloseable {
-    private static final int LINE_MAX = 1024; // as long as Redis repeats an error
+    private static final int LINE_MAX = 1024; // The length to which Redis truncates a relayed error.
     private static final int IN_BYTES = 4 << 10;
-    private static final long STEP_LEAST_MILLIS = 5000;
+    private static final long MIN_STEP_MILLIS = 5000;
     private static final int OUT_BYTES = 64 << 10;
 
     private final SocketChannel channel;
-    private @Nullable SecureSocket secure; // around the channel
+    private @Nullable SecureSocket secure; // Wraps the channel.
     private final Selector selector;
     private final SelectionKey key;
     private final ByteBuffer out = ByteBuffer.allocate(OUT_BYTES);
     private final ByteBuffer in = ByteBuffer.allocate(IN_BYTES).limit(0);
-    private volatile boolean givenUp;
+    private volatile boolean aborted;
     private long timeoutMillis;
 
     private PeerConnection(SocketChannel channel, Selector selector, SelectionKey key) {
@@ -45,7 +46,7 @@ public final class PeerConnection implements AutoCloseable {
         this.key = key;
     }
 
-    /** Connects from the configured address, with TLS if nodes speak it; no answer in time is an error. */
+    /** Connects from the configured source address, with TLS if the cluster bus uses it. Fails on timeout. */
     public static PeerConnection connect(String host, int port, SourceAddress source, Tls tls, long timeoutMillis)
             throws IOException {
         InetSocketAddress address = new InetSocketAddress(InetAddress.getByName(host), port);
@@ -87,12 +88,12 @@ public final class PeerConnection implements AutoCloseable {
         }
     }
 
-    /** How long to wait from now on. */
+    /** Sets the timeout of later operations. */
     public void timeout(long millis) {
         timeoutMillis = millis;
     }
 
-    /** Sends bytes, those that are few together with what comes next. */
+    /** Sends bytes. Small writes are buffered. */
     public void send(ByteBuffer bytes) throws IOException {
         if (bytes.remaining() > out.remaining()) {
             flush();
@@ -104,18 +105,18 @@ public final class PeerConnection implements AutoCloseable {
         }
     }
 
-    /** Sends a command as an array of its words. */
+    /** Sends a command as a RESP array. */
     public void send(byte[]... command) throws IOException {
         header('*', command.length);
         for (byte[] word : command) {
             header('$', word.length);
             send(ByteBuffer.wrap(word));
-            room(2).put((byte) '\r').put((byte) '\n');
+            reserve(2).put((byte) '\r').put((byte) '\n');
         }
     }
 
     private void header(char kind, int number) throws IOException {
-        ByteBuffer header = room(13).put((byte) kind);
+        ByteBuffer header = reserve(13).put((byte) kind);
         int unit = 1;
         while (number / unit >= 10) {
             unit *= 10;
@@ -126,14 +127,14 @@ public final class PeerConnection implements AutoCloseable {
         header.put((byte) '\r').put((byte) '\n');
     }
 
-    private ByteBuffer room(int bytes) throws IOException {
+    private ByteBuffer reserve(int bytes) throws IOException {
         if (out.remaining() < bytes) {
             flush();
         }
         return out;
     }
 
-    /** Sends what waits for more. */
+    /** Sends the buffered bytes. */
     public void flush() throws IOException {
         write(out.flip());
         out.clear();
@@ -142,7 +143,7 @@ public final class PeerConnection implements AutoCloseable {
     private void write(ByteBuffer bytes) throws IOException {
         int end = bytes.limit();
         while (bytes.position() < end) {
-            // A channel copies all that it is given to memory outside of the heap.
+            // Limits the write, because a channel copies its whole argument to native memory.
             bytes.limit(Math.min(end, bytes.position() + OUT_BYTES));
             if ((secure == null ? channel : secure).write(bytes) == 0) {
                 await(SelectionKey.OP_WRITE);
@@ -153,7 +154,7 @@ public final class PeerConnection implements AutoCloseable {
         }
     }
 
-    /** What was sent must be flushed before. The next line, without its end; what is beyond some length is left out. */
+    /** Reads the next line, without its terminator and truncated if it is very long. The caller must flush first. */
     public String line() throws IOException {
         ByteArrayOutputStream line = new ByteArrayOutputStream();
         for (byte next = next(); next != '\n'; next = next()) {
@@ -164,7 +165,7 @@ public final class PeerConnection implements AutoCloseable {
         return line.toString(StandardCharsets.UTF_8);
     }
 
-    /** The next bytes, which must come. */
+    /** Reads exactly {@code count} bytes. */
     public byte[] bytes(int count) throws IOException {
         byte[] bytes = new byte[count];
         for (int i = 0; i < count; i++) {
@@ -182,46 +183,46 @@ public final class PeerConnection implements AutoCloseable {
         return in.get();
     }
 
-    /** What has come and was not taken yet, to be read from the array of the buffer; waits for a moment at most if that is nothing. */
-    public ByteBuffer received(long atMostMillis) throws IOException {
-        if (!read() && !in.hasRemaining() && atMostMillis > 0) {
-            select(SelectionKey.OP_READ, atMostMillis);
+    /** Returns the array-backed buffer of unconsumed input, waiting up to the given time if it is empty. */
+    public ByteBuffer received(long maxMillis) throws IOException {
+        if (!read() && !in.hasRemaining() && maxMillis > 0) {
+            select(SelectionKey.OP_READ, maxMillis);
             read();
         }
         return in;
     }
 
-    /** Takes in what is there behind what was not taken; whether that is anything. */
+    /** Appends the available input to the buffer. Returns whether anything was read. */
     private boolean read() throws IOException {
         in.compact();
         int read = (secure == null ? channel : secure).read(in);
         in.flip();
         if (read < 0) {
-            throw new EOFException("the other side has closed the connection");
+            throw new EOFException("connection closed by peer");
         }
         return read > 0;
     }
 
-    /** Makes the thread that waits here give up; from any thread. */
-    public void giveUp() {
-        givenUp = true;
+    /** Aborts any blocked operation. Callable from any thread. */
+    public void abort() {
+        aborted = true;
         selector.wakeup();
     }
 
     private void await(int operation) throws IOException {
-        long most = Math.max(timeoutMillis, operation == SelectionKey.OP_CONNECT ? 1 : STEP_LEAST_MILLIS);
-        if (!select(operation, most)) {
-            throw new SocketTimeoutException("the other side did not answer in " + most + " ms");
+        long max = Math.max(timeoutMillis, operation == SelectionKey.OP_CONNECT ? 1 : MIN_STEP_MILLIS);
+        if (!select(operation, max)) {
+            throw new SocketTimeoutException("no response from peer within " + max + " ms");
         }
     }
 
-    /** Whether it was worth it to wait. */
-    private boolean select(int operation, long atMostMillis) throws IOException {
+    /** Waits until the channel is ready. Returns false on timeout. */
+    private boolean select(int operation, long maxMillis) throws IOException {
         key.interestOps(operation);
-        if (givenUp) {
-            throw new IOException("this node ends");
+        if (aborted) {
+            throw new IOException("connection aborted");
         }
-        boolean isReady = selector.select(atMostMillis) > 0 || givenUp;
+        boolean isReady = selector.select(maxMillis) > 0 || aborted;
         selector.selectedKeys().clear();
         return isReady;
     }

@@ -10,7 +10,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The address that connections to other servers leave from ({@code bind-source-addr}).
+ * The source address of connections to other servers ({@code bind-source-addr}).
  *
  * <p><i>Thread-safe.</i>
  */
@@ -19,12 +19,15 @@ public final class SourceAddress {
 
     private final Supplier<String> configured;
 
-    /** What is configured when a connection is made; an empty text leaves the choice to the system. */
+    /** Creates an instance that reads the setting for each connection. If it is empty, the OS chooses the address. */
     public SourceAddress(Supplier<String> configured) {
         this.configured = configured;
     }
 
-    /** What to bind a socket to that is to be connected to a target; null to have the system choose, also where the address cannot be used. */
+    /**
+     * Returns the local address to bind for a connection to the target. Returns null to let the OS choose, which
+     * includes the case that the configured address is unusable.
+     */
     public @Nullable InetSocketAddress towards(InetSocketAddress target) {
         String name = configured.get();
         if (name.isEmpty()) {
@@ -33,12 +36,15 @@ public final class SourceAddress {
         try (Socket trial = new Socket()) {
             InetAddress address = InetAddress.getByName(name);
             if (target.getAddress() != null && target.getAddress().getClass() != address.getClass()) {
-                return null; // IPv4 here and IPv6 there, or the other way round
+                return null; // The address families differ.
             }
             trial.bind(new InetSocketAddress(address, 0));
             return new InetSocketAddress(address, 0);
         } catch (IOException e) {
-            LOG.warn("bind-source-addr cannot be used, the system chooses address={} reason={}", name, e.getMessage());
+            LOG.warn(
+                    "cannot use bind-source-addr, falling back to the default address={} reason={}",
+                    name,
+                    e.getMessage());
             return null;
         }
     }

@@ -1,6 +1,4 @@
-/**
- * Connections that this server makes to others, for threads that wait on them: {@link io.cairn.server.peers.PeerConnection}.
- */
+/** Blocking outgoing connections to other servers: see {@link io.cairn.server.peers.PeerConnection}. */
 @NullMarked
 package io.cairn.server.peers;
 

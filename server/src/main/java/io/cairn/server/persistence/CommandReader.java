@@ -10,32 +10,32 @@ import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the commands of a file one after another.
+ * Reads the commands of a file sequentially.
  *
  * <p><i>Confined to the loading thread.</i>
  */
 interface CommandReader extends Closeable {
-    /** More behind the last command is no editor's doing. */
+    /** The most trailing whitespace that is tolerated as left by an editor. */
     int BLANK_BYTES_MAX = 1024;
 
     /**
-     * The next command, or null at the end of the file.
+     * Returns the next command, or null at the end of the file.
      *
-     * @throws ProtocolException if what is there is no command
+     * @throws ProtocolException if the input is not a valid command
      */
     byte @Nullable [][] next() throws IOException;
 
-    /** Position behind the last command. */
+    /** Returns the position after the last command read. */
     long position();
 
-    /** What to call a position where a command begins, or the last command: people count lines. */
+    /** Describes the position of the current command for an error message; text formats use line numbers. */
     default String place(long position) throws IOException {
         return "position " + position;
     }
 
     /**
-     * Commands of the protocol, and lines between them that begin with {@code #}: the time when what follows was written. Editors leave
-     * empty lines at the end.
+     * Opens a file of RESP commands. Skips timestamp annotations, which start with {@code #}, and trailing empty lines
+     * left by an editor.
      */
     static CommandReader ofProtocol(Path file, long from) throws IOException {
         LogCommands commands = new LogCommands(new FileInput(file, from));
@@ -43,7 +43,7 @@ interface CommandReader extends Closeable {
             @Override
             public byte @Nullable [][] next() throws IOException {
                 while (commands.skipAnnotation()) {
-                    // and another
+                    // Skips consecutive annotations.
                 }
                 long position = commands.position();
                 try {

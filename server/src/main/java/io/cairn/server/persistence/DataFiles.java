@@ -11,35 +11,37 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Files that make up the data of a Redis server, in their order: a dump file, or append-only files.
+ * The ordered files that hold a Redis server's data: a dump file, or append-only files.
  *
- * <p>Before 7.0 there is one append-only file in the data directory. Since then they have a directory of their own, with a
+ * <p>Before Redis 7.0 there is one append-only file in the data directory. Later versions use a subdirectory with a
  * manifest:
  *
  * <pre>
  *   manifest := line*
- *   line     := ( '#' any* | 'file' name 'seq' number 'type' ( 'b' | 'i' | 'h' ) ( word word )* ) LF     words as in {@link Words}
+ *   line     := ( '#' any* | 'file' name 'seq' number 'type' ( 'b' | 'i' | 'h' ) ( word word )* ) LF
+ *   words are quoted as in {@link Words}
  * </pre>
  *
- * One base file at most (b), increments by rising number (i); files of the history (h) are waiting to be deleted.
+ * It lists at most one base file (b), incremental files in ascending order (i), and history files
+ * awaiting deletion (h).
  *
  * <p><i>Immutable.</i>
  *
- * @param named what names them: the manifest, or the file itself
- * @param files what to load, one after another
+ * @param named the manifest, or the file itself if there is only one
+ * @param files the files, in load order
  */
 public record DataFiles(Path named, List<Path> files) {
     private static final String MANIFEST = ".manifest";
     private static final String BYTE_ORDER_MARK = "\uFEFF";
 
     /**
-     * The append-only files in a data directory, as {@link #at} takes them, or null if there are none.
+     * Returns the path of the append-only files in a data directory, for {@link #at}, or null if there are none.
      *
-     * @param folder name of the directory that Redis 7 keeps them in
-     * @param name what their names begin with
+     * @param subdirectory the name of the directory in which Redis 7 keeps them
+     * @param name the prefix of their file names
      */
-    static @Nullable Path appendOnly(Path directory, String folder, String name) throws IOException {
-        Path inside = directory.resolve(folder);
+    static @Nullable Path appendOnly(Path directory, String subdirectory, String name) throws IOException {
+        Path inside = directory.resolve(subdirectory);
         Path manifest = inside.resolve(name + MANIFEST);
         Path single = directory.resolve(name);
         if (Files.exists(manifest)) {
@@ -52,9 +54,9 @@ public record DataFiles(Path named, List<Path> files) {
     }
 
     /**
-     * A dump file, an append-only file, those that a manifest lists, or those of the only manifest in a directory.
+     * Resolves a dump file, an append-only file, a manifest, or a directory with exactly one manifest.
      *
-     * @throws IOException if they are not there as a whole
+     * @throws IOException if any file is missing
      */
     public static DataFiles at(Path path) throws IOException {
         if (!Files.exists(path)) {
@@ -74,9 +76,9 @@ public record DataFiles(Path named, List<Path> files) {
     }
 
     /**
-     * All files that paths stand for, in their order.
+     * Resolves several paths to their files, in order.
      *
-     * @throws IOException if one is not there as a whole, or empty
+     * @throws IOException if a file is missing or a path has no data
      */
     public static DataFiles all(List<Path> paths) throws IOException {
         List<Path> all = new ArrayList<>();
@@ -94,7 +96,10 @@ public record DataFiles(Path named, List<Path> files) {
         return new DataFiles(all.get(0), List.copyOf(all));
     }
 
-    /** Notes that a data directory has what these paths stand for, so that a server does not warn of files in it that it does not load. */
+    /**
+     * Records that these paths have been loaded into a data directory, so that the server does not warn about ignoring
+     * them.
+     */
     public static void loaded(Path directory, List<Path> paths) throws IOException {
         for (Path path : paths) {
             Path named = at(path.toAbsolutePath().normalize()).named;
@@ -104,7 +109,7 @@ public record DataFiles(Path named, List<Path> files) {
         }
     }
 
-    /** Text that is the same as long as the files are: a line each, with length, time of the last change, and name. */
+    /** Returns a fingerprint of the files: one line each, with size, modification time and name. */
     public String identity() throws IOException {
         StringBuilder text = new StringBuilder();
         for (Path file : files) {
@@ -132,7 +137,7 @@ public record DataFiles(Path named, List<Path> files) {
         return listing.files();
     }
 
-    /** A manifest being read. */
+    /** A manifest parser. */
     private static final class Listing {
         private final Path manifest;
         private final List<String> lines = new ArrayList<>();
@@ -157,10 +162,11 @@ public record DataFiles(Path named, List<Path> files) {
                 all.add(0, base);
             }
             if (all.isEmpty()) {
-                throw new IOException("manifest " + manifest + " names no file: put a good one in its place"
-                        + ", or move its directory away to start without its data");
+                throw new IOException(
+                        "manifest " + manifest
+                                + " lists no files: replace it with a valid one, or move its directory away to start without its data");
             }
-            // Redis 7 names the file of an older version here before it moves it here.
+            // When it upgrades an older file, Redis 7 lists it in the manifest before moving it into the directory.
             Path single = manifest.resolveSibling("..")
                     .resolve(all.get(0).getFileName())
                     .normalize();
@@ -170,7 +176,7 @@ public record DataFiles(Path named, List<Path> files) {
             for (Path file : all) {
                 if (!Files.exists(file)) {
                     throw new IOException("file " + file + " is missing, which manifest " + manifest
-                            + " names: put it back, or move its directory away to start without its data");
+                            + " lists: restore it, or move its directory away to start without its data");
                 }
             }
             return new DataFiles(manifest, List.copyOf(all));
@@ -179,7 +185,7 @@ public record DataFiles(Path named, List<Path> files) {
         private void take(byte[] line) throws IOException {
             List<byte[]> words = Words.split(line, 0, line.length);
             if (words == null || words.isEmpty() || words.size() % 2 != 0) {
-                throw bad("it is not made of names and values");
+                throw bad("expected pairs of names and values");
             }
             String file = "";
             String type = "";
@@ -190,41 +196,41 @@ public record DataFiles(Path named, List<Path> files) {
                     case "file" -> file = value;
                     case "seq" -> sequence = value;
                     case "type" -> type = value;
-                    default -> {} // of a later version, which means it to be passed over
+                    default -> {} // Fields from later versions are meant to be ignored.
                 }
             }
             if (file.isEmpty() || file.indexOf('/') >= 0) {
-                throw bad("it names no file of this directory");
+                throw bad("expected the name of a file in this directory");
             }
             add(manifest.resolveSibling(file), sequence, type);
         }
 
         private void add(Path file, String sequence, String type) throws IOException {
             if (!sequence.matches("[0-9]{1,18}")) {
-                throw bad("seq is no number");
+                throw bad("seq is not a number");
             }
             switch (type) {
                 case "b" -> {
                     if (base != null) {
-                        throw bad("it names a second base file");
+                        throw bad("more than one base file");
                     }
                     base = file;
                 }
                 case "i" -> {
                     if (Long.parseLong(sequence) <= lastIncrement) {
-                        throw bad("seq does not follow " + lastIncrement);
+                        throw bad("seq must be greater than " + lastIncrement);
                     }
                     lastIncrement = Long.parseLong(sequence);
                     increments.add(file);
                 }
                 case "h" -> {}
-                default -> throw bad("type is none of b, i, h");
+                default -> throw bad("type must be b, i or h");
             }
         }
 
         private IOException bad(String reason) {
             return new IOException("manifest " + manifest + ", line " + number + " \"" + lines.get(number - 1) + "\": "
-                    + reason + "; mend it, or move its directory away to start without its data");
+                    + reason + "; fix it, or move its directory away to start without its data");
         }
     }
 }

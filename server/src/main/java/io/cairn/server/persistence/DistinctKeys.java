@@ -4,7 +4,7 @@ import com.dynatrace.hash4j.hashing.Hasher64;
 import com.dynatrace.hash4j.hashing.Hashing;
 
 /**
- * Tells whether a key has come before, by a hash of 64 bits: it may take a new key for a known one, never a known one for new.
+ * Detects repeated keys by a 64-bit hash. It may mistake a new key for a repeated one, but never the reverse.
  *
  * <p><i>Confined to the loading thread.</i>
  */
@@ -14,15 +14,17 @@ final class DistinctKeys {
 
     private final Hasher64 hasher = Hashing.xxh3_64();
     private final long bytesMax;
-    private long[] slots = new long[FIRST_SLOTS]; // 0 is free
+    private long[] slots = new long[FIRST_SLOTS]; // 0 marks a free slot.
     private int used;
 
-    /** @param bytesMax what it may take; then it knows no more new keys */
+    /**
+     * @param bytesMax the memory limit, beyond which no key is reported as new
+     */
     DistinctKeys(long bytesMax) {
         this.bytesMax = bytesMax;
     }
 
-    /** Adds a key; false if it may have come before, or there is no room for another. */
+    /** Adds a key. Returns false if it may have been added before, or if the table is full. */
     boolean add(int db, byte[] key) {
         long hash = hasher.hashBytesToLong(key) ^ db * FACTOR;
         if (hash == 0 || used >= slots.length / 4 * 3 && !grow()) {

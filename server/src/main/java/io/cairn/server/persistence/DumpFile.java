@@ -26,9 +26,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The dump file of the server ({@code dir}/{@code dbfilename}): written from a checkpoint, imported at a first start.
+ * The server's dump file ({@code dir}/{@code dbfilename}), which is written from a checkpoint and imported at the first
+ * start.
  *
- * <p>The caller serialises saves.
+ * <p>The caller serializes saves.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -40,7 +41,7 @@ public final class DumpFile implements SnapshotSource {
     private final Configuration configuration;
     private volatile @Nullable Checkpoint saved;
 
-    /** The file that the configuration names, at each use. */
+    /** Creates an instance that reads the file name from the configuration at each use. */
     public DumpFile(Configuration configuration) {
         this.configuration = configuration;
     }
@@ -54,16 +55,16 @@ public final class DumpFile implements SnapshotSource {
     }
 
     /**
-     * Writes the whole keyspace; returns the number of keys. A failure leaves the old file as it was.
+     * Writes the whole keyspace and returns the number of keys. A failure leaves the old file unchanged.
      *
-     * @param isWanted whether it still is; asked behind a {@link #giveUp} that may have come too early
+     * @param isWanted checked once the save can be aborted, to catch a {@link #abort} that came before that
      */
     long save(Engine engine, BooleanSupplier isWanted) throws IOException {
         requireNoOther(path());
         try (Checkpoint checkpoint = engine.checkpoint()) {
             saved = checkpoint;
             if (!isWanted.getAsBoolean()) {
-                giveUp();
+                abort();
             }
             write(checkpoint, path());
             new KnownFiles(directory()).add(path());
@@ -73,7 +74,7 @@ public final class DumpFile implements SnapshotSource {
         }
     }
 
-    /** Writes all keys of a checkpoint to a file, in place of an older one. */
+    /** Writes all keys of a checkpoint to a file, replacing any existing one. */
     public void write(Checkpoint checkpoint, Path file) throws IOException {
         AppliedState state = checkpoint.state();
         RdbHeader header = new RdbHeader(
@@ -95,13 +96,13 @@ public final class DumpFile implements SnapshotSource {
             }
             if (writer.forgetfulStreams() > 0) {
                 LOG.warn(
-                        "the dump file lacks what producers have sent, since dump-format is valkey streams={}",
+                        "the dump file omits idempotent producer state, because dump-format is valkey streams={}",
                         writer.forgetfulStreams());
             }
         });
     }
 
-    /** In the same folder stand the server's own files, and perhaps those of others. */
+    /** Refuses to overwrite anything but a dump file, because the directory also holds other files. */
     private static void requireNoOther(Path file) throws IOException {
         if (!Files.exists(file)) {
             return;
@@ -114,24 +115,25 @@ public final class DumpFile implements SnapshotSource {
         }
         String magic = new String(begin, StandardCharsets.ISO_8859_1);
         if (!magic.equals("REDIS") && !magic.equals("VALKE") && !(magic.isEmpty() && Files.isRegularFile(file))) {
-            throw new IOException("dbfilename names " + file + ", which is no dump file and is not overwritten");
+            throw new IOException(
+                    "dbfilename names " + file + ", which is not a dump file and will not be overwritten");
         }
     }
 
-    /** What reads snapshots that are kept as files. */
+    /** Returns the configured RDB dialect for snapshots that are stored as files. */
     public static RdbDialect dialect(Configuration configuration) {
         return configuration.text(Directives.DUMP_FORMAT).equals("valkey") ? RdbDialect.VALKEY_9 : RdbDialect.NEWEST;
     }
 
-    /** Makes a save that is under way fail. */
-    void giveUp() {
-        Checkpoint underWay = saved;
-        if (underWay != null) {
-            underWay.abandon();
+    /** Aborts the save in progress, if any. */
+    void abort() {
+        Checkpoint inProgress = saved;
+        if (inProgress != null) {
+            inProgress.abandon();
         }
     }
 
-    /** Deletes what processes that ended in the middle of a save have left. */
+    /** Deletes the temporary files left by interrupted saves. */
     public void deleteUnfinished() throws IOException {
         RdbFile.deleteUnfinished(directory());
     }
@@ -156,7 +158,7 @@ public final class DumpFile implements SnapshotSource {
         return !configuration.text(Directives.REPLICAOF).isEmpty();
     }
 
-    /** How snapshots of others are read too. */
+    /** Returns the RDB read options, which also apply to snapshots from other servers. */
     public RdbReadOptions readOptions() {
         return RdbReadOptions.DEFAULT
                 .withDatabases((int) configuration.number(Directives.DATABASES))

@@ -8,7 +8,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 
 /**
- * A file that holds commands from some position on.
+ * Reads the commands of a file as a byte stream, from a given position.
  *
  * <p><i>Confined to the loading thread.</i>
  */
@@ -23,7 +23,7 @@ final class FileInput implements StreamInput {
         position = from;
     }
 
-    /** Length of the file. */
+    /** Returns the file size. */
     long bytes() {
         return bytes;
     }

@@ -10,24 +10,24 @@ import java.util.Map;
 import java.util.regex.Pattern;
 
 /**
- * What a file holds, told by how it begins.
+ * The format of a data file, detected from its first bytes.
  *
  * <p><i>Immutable.</i>
  *
- * @param form what stands in it
- * @param start position of the first byte behind a byte order mark
- * @param charset of lines
+ * @param form the kind of content
+ * @param start the position of the first byte after any byte order mark
+ * @param charset the encoding of text lines
  */
 record FileKind(Form form, int start, Charset charset) {
-    /** The kinds of files that data comes in. */
+    /** The supported file formats. */
     enum Form {
-        /** An RDB, which commands may follow. */
+        /** An RDB snapshot, optionally followed by commands. */
         SNAPSHOT,
-        /** Commands of the protocol: an append-only file, or what is meant for {@code redis-cli --pipe}. */
+        /** RESP commands: an append-only file, or input for {@code redis-cli --pipe}. */
         PROTOCOL,
-        /** Commands as they are typed, one a line. */
+        /** Inline commands, one per line. */
         LINES,
-        /** The list of several append-only files. */
+        /** The manifest of a multi-part AOF. */
         MANIFEST
     }
 
@@ -42,7 +42,9 @@ record FileKind(Form form, int start, Charset charset) {
     private static final Map<String, String> PACKED = Map.of(
             "\u001f\u008b", "gzip", "(\u00b5/\u00fd", "zstd", "PK\3\4", "zip", "\u00fd7zXZ", "xz", "BZh", "bzip2");
 
-    /** @throws IOException if it is no such file: with how it begins */
+    /**
+     * @throws IOException if the format is not supported; the message shows how the file begins
+     */
     static FileKind of(Path file) throws IOException {
         byte[] head;
         try (InputStream bytes = Files.newInputStream(file)) {
@@ -55,20 +57,19 @@ record FileKind(Form form, int start, Charset charset) {
         FileKind kind = marked(raw);
         String text = new String(head, kind.start, head.length - kind.start, kind.charset);
         if (text.indexOf('\n') < 0 && text.strip().indexOf('\r') > 0) {
-            throw new IOException("file " + file
-                    + " has CR alone at the ends of lines: change them to LF, for instance with mac2unix");
+            throw new IOException(
+                    "file " + file + " has CR line endings: convert them to LF, for example with mac2unix");
         }
         int from = firstLine(text);
         String line = text.substring(from).split("\n", 2)[0];
         if (REQUEST.matcher(line).matches()) {
             if (!kind.charset.equals(StandardCharsets.ISO_8859_1)) {
-                throw new IOException("file " + file + " has commands of the protocol in " + kind.charset
-                        + ", so the lengths in it are wrong: make it again, in UTF-8");
+                throw new IOException("file " + file + " has RESP commands in " + kind.charset
+                        + ", so its lengths are wrong: recreate it in UTF-8");
             }
             if (from + line.length() < text.length() && !line.endsWith("\r")) {
-                throw new IOException(
-                        "file " + file + " has commands of the protocol with LF at the ends of lines, where CR LF"
-                                + " belongs: something has changed them, so make it again, or try unix2dos");
+                throw new IOException("file " + file
+                        + " has RESP commands with LF line endings instead of CR LF: recreate it, or try unix2dos");
             }
             return new FileKind(Form.PROTOCOL, kind.start + from, kind.charset);
         }
@@ -81,7 +82,7 @@ record FileKind(Form form, int start, Charset charset) {
         throw unknown(file, raw);
     }
 
-    /** Where the first line begins that says something, neither empty nor a comment; or the end. */
+    /** Returns the start of the first line that is neither empty nor a comment, or the end of the text. */
     private static int firstLine(String text) {
         int at = 0;
         while (at < text.length()) {
@@ -112,20 +113,21 @@ record FileKind(Form form, int start, Charset charset) {
     private static IOException unknown(Path file, String raw) {
         for (Map.Entry<String, String> packed : PACKED.entrySet()) {
             if (raw.startsWith(packed.getKey())) {
-                return new IOException("file " + file + " is packed with " + packed.getValue() + ": unpack it first");
+                return new IOException(
+                        "file " + file + " is compressed with " + packed.getValue() + ": decompress it first");
             }
         }
         String shown =
                 raw.substring(0, Math.min(SHOWN_CHARACTERS, raw.length())).replaceAll("[^ -~]", "?");
         return new IOException("file " + file
-                + " is no dump file, no append-only file and holds no commands: it begins with \"" + shown + "\"");
+                + " is not a dump file, an append-only file or a command file: it begins with \"" + shown + "\"");
     }
 
-    /** The commands in a file of this kind, from a position on that is behind a command. */
+    /** Opens a reader for a file of this format, at a position that must be a command boundary. */
     CommandReader open(Path file, long position) throws IOException {
         long from = Math.max(start, position);
         return form == Form.LINES
-                ? new TypedCommands(file, start, from, charset)
+                ? new InlineCommands(file, start, from, charset)
                 : CommandReader.ofProtocol(file, from);
     }
 }

@@ -26,12 +26,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Loads files one after another: the snapshot that the first may begin with, then the commands of all.
+ * Loads a sequence of files: the snapshot at the start of the first, if any, and then the commands of all.
  *
- * <p>What is there is loaded whole or refused, with file and place. Only the last file may end within a command or a
- * transaction, which is left out then, as Redis does. The files stay as they are.
+ * <p>The data is either loaded completely or rejected with the file and position of the error. Only the last file may
+ * end inside a command or transaction, which is then skipped, as in Redis. The files are not modified.
  *
- * <p>A position is one in all files, as if they were one.
+ * <p>Positions refer to the concatenation of all files.
  *
  * <p><i>Confined to the loading thread.</i>
  */
@@ -41,7 +41,7 @@ public final class FileLoad implements Engine.Load {
     private static final int PROGRESS_EACH = 1024;
     private static final int COLLECTED_EACH = 1 << 16;
 
-    /** Fields by which a snapshot says that commands follow it, since 7.0 and before. */
+    /** The RDB aux fields that announce commands after the snapshot, in Redis 7.0 and in earlier versions. */
     private static final Set<String> FOLLOWED = Set.of("aof-base", "aof-preamble");
 
     private static final int ERRORS_TOLD = 10;
@@ -49,24 +49,24 @@ public final class FileLoad implements Engine.Load {
     private static final byte[] SCRIPT = "SCRIPT".getBytes(StandardCharsets.US_ASCII);
     private static final byte[] LOAD = "LOAD".getBytes(StandardCharsets.US_ASCII);
 
-    /** The part of the heap that the names of new strings may take. */
+    /** The divisor of the heap size that limits the memory for detecting repeated keys. */
     private static final int KNOWN_SHARE = 6;
 
     private static final Pattern DATABASE = Pattern.compile("[0-9]{1,4}");
 
     /**
-     * What is done about files that are not as they should be.
+     * How to handle faulty files.
      *
      * <p><i>Immutable.</i>
      *
-     * @param takesTorn whether the last file may end within a command
-     * @param passesOverErrors whether commands that fail are told of and left out
-     * @param toGoWithout what the operator can do about a file that cannot be loaded; ends a message, as the others do
-     * @param toTakeTorn the same, about one that ends within a command
-     * @param toMendErrors the same, about a command that fails
+     * @param takesTorn whether the last file may end inside a command
+     * @param skipsErrors whether failing commands are reported and skipped
+     * @param toGoWithout the advice that ends the error message for a file that cannot be loaded
+     * @param toTakeTorn the advice for a truncated file
+     * @param toFixErrors the advice for a failing command
      */
     public record Rules(
-            boolean takesTorn, boolean passesOverErrors, String toGoWithout, String toTakeTorn, String toMendErrors) {}
+            boolean takesTorn, boolean skipsErrors, String toGoWithout, String toTakeTorn, String toFixErrors) {}
 
     private final List<Path> files;
     private final List<FileKind> kinds = new ArrayList<>();
@@ -76,8 +76,8 @@ public final class FileLoad implements Engine.Load {
     private final Loading loading;
     private final LoadSteps course;
     private final long totalBytes;
-    private long bytesBefore; // in files that are done
-    private final long firstCommandsFrom; // -1 unless an earlier try has come to commands
+    private long bytesBefore; // The total size of the completed files.
+    private final long firstCommandsFrom; // -1 unless an earlier attempt reached the commands.
     private long commandsFrom;
     private int commandsDb;
     private long commands;
@@ -87,8 +87,8 @@ public final class FileLoad implements Engine.Load {
     private long reportedNanos = System.nanoTime();
 
     /**
-     * @param course where to begin
-     * @throws IOException if they are of no known kind, or not in an order that can be loaded
+     * @param course tracks progress and supplies the position at which to resume
+     * @throws IOException if a file has an unknown format, or the files cannot be loaded in this order
      */
     public FileLoad(
             DataFiles data,
@@ -112,25 +112,24 @@ public final class FileLoad implements Engine.Load {
             bytes += Files.size(file);
             FileKind kind = FileKind.of(file);
             if (kind.form() == FileKind.Form.SNAPSHOT && !kinds.isEmpty()) {
-                throw new IOException(
-                        "file " + file + " begins with a snapshot, and others go before it: only the first may");
+                throw new IOException("file " + file + " begins with a snapshot, which only the first file may");
             }
             kinds.add(kind);
         }
         this.totalBytes = bytes;
     }
 
-    /** Commands that were run. */
+    /** Returns the number of commands executed. */
     public long commands() {
         return commands;
     }
 
-    /** Keys of the snapshot that had expired, and were left out. */
+    /** Returns the number of snapshot keys that were skipped because they had expired. */
     public long expired() {
         return expired;
     }
 
-    /** Commands that failed and were left out. */
+    /** Returns the number of commands that failed and were skipped. */
     public long errors() {
         return errors;
     }
@@ -150,11 +149,11 @@ public final class FileLoad implements Engine.Load {
     }
 
     /**
-     * Commands that only set strings that are not there yet are whole keys, too, and these are loaded much faster: so all are up to the first
-     * that is anything else.
+     * Bulk-loads the leading commands that only SET new keys, which is much faster than executing them. Stops at the
+     * first other command.
      */
     private void newStrings(EntrySink sink) throws IOException {
-        long done = commandsFrom; // by an earlier try; these are read for their names
+        long done = commandsFrom; // Loaded by an earlier attempt; those commands are read only for their key names.
         DistinctKeys known = new DistinctKeys(Runtime.getRuntime().maxMemory() / KNOWN_SHARE);
         for (int i = 0; i < files.size(); i++) {
             long bytes = Files.size(files.get(i));
@@ -183,7 +182,7 @@ public final class FileLoad implements Engine.Load {
                     }
                 }
             } catch (ProtocolException e) {
-                return; // running the commands meets it again, and knows what to say
+                return; // Executing the commands hits the same error and reports it.
             }
             bytesBefore += bytes;
         }
@@ -199,7 +198,7 @@ public final class FileLoad implements Engine.Load {
         return new String(word, StandardCharsets.ISO_8859_1);
     }
 
-    /** Returns the position from which commands follow. */
+    /** Loads the snapshot and returns the position at which commands start. */
     private long snapshot(Path file, EntrySink sink) throws IOException {
         UnexpiredKeys keys = new UnexpiredKeys(sink, course.begunMillis());
         boolean[] isFollowed = {files.size() > 1};
@@ -230,9 +229,9 @@ public final class FileLoad implements Engine.Load {
             if (isFollowed[0]) {
                 return end;
             }
-            if (bytes > end) { // as Redis does, a dump file is read to the end that it states
+            if (bytes > end) { // As in Redis, a dump file is read only up to its EOF marker.
                 LOG.warn(
-                        "bytes behind the end of the dump file are not looked at file={} position={} bytes={}",
+                        "ignoring bytes after the end of the dump file file={} position={} bytes={}",
                         file,
                         end,
                         bytes - end);
@@ -240,7 +239,7 @@ public final class FileLoad implements Engine.Load {
             return bytes;
         } catch (IOException e) {
             throw new IOException(
-                    "file " + file + " cannot be loaded: " + e.getMessage() + "; put a good one in its place, or "
+                    "file " + file + " cannot be loaded: " + e.getMessage() + "; replace it with a valid file, or "
                             + rules.toGoWithout(),
                     e);
         }
@@ -256,7 +255,7 @@ public final class FileLoad implements Engine.Load {
         try {
             batch.exclusively(
                     System.currentTimeMillis(),
-                    () -> { // nobody else is there, and scripts may ask for it
+                    () -> { // No other batch is running, and scripts may require exclusive access.
                         try {
                             runAll(batch, collect);
                         } catch (IOException e) {
@@ -269,7 +268,7 @@ public final class FileLoad implements Engine.Load {
     }
 
     private void runAll(CommandBatch batch, Runnable collect) throws IOException {
-        batch.commit(); // what applies a stream begins the batch itself
+        batch.commit(); // The stream applier begins its own batch.
         rememberScripts(batch);
         for (int i = 0; i < files.size(); i++) {
             long bytes = Files.size(files.get(i));
@@ -283,7 +282,9 @@ public final class FileLoad implements Engine.Load {
         }
     }
 
-    /** Loads the scripts again that stand in commands that an earlier try has run: later ones may call them by their sums. */
+    /**
+     * Reloads the scripts from commands that an earlier attempt executed, because later commands may call them by SHA1.
+     */
     private void rememberScripts(CommandBatch batch) throws IOException {
         long before = 0;
         for (int i = 0; firstCommandsFrom >= 0 && before < commandsFrom; i++) {
@@ -318,7 +319,7 @@ public final class FileLoad implements Engine.Load {
         boolean isLast = number == files.size() - 1;
         long bytes = Files.size(file);
         StreamApplier applier = applier(batch, reader, db);
-        long whole = reader.position(); // behind the last command or transaction that is whole
+        long whole = reader.position(); // The end of the last complete command or transaction.
         long begun = whole;
         try {
             for (byte[][] args = reader.next(); args != null; args = reader.next()) {
@@ -345,12 +346,12 @@ public final class FileLoad implements Engine.Load {
             applier.commit(System.currentTimeMillis());
         } catch (StreamCutException e) {
             if (TornEnd.isFollowed(file, begun)) {
-                throw damaged(file, reader.place(begun), "it goes on behind a command that is not whole", e);
+                throw corrupt(file, reader.place(begun), "an incomplete command is followed by other commands", e);
             }
             leaveOut(file, whole, bytes, isLast);
             applier.commit(System.currentTimeMillis());
         } catch (ProtocolException e) {
-            throw damaged(file, reader.place(begun), String.valueOf(e.getMessage()), e);
+            throw corrupt(file, reader.place(begun), String.valueOf(e.getMessage()), e);
         } finally {
             applier.abandon();
         }
@@ -360,11 +361,11 @@ public final class FileLoad implements Engine.Load {
         return new StreamApplier(batch, executor, (offset, isSynced) -> {}, bytesBefore + reader.position(), db);
     }
 
-    /** Notes a command that failed, or refuses the file. */
+    /** Counts a failed command, or rejects the file. */
     private void failed(Path file, String place, UnitFailedException e) throws IOException {
         String what = "file " + file + ", " + place + ": command " + e.command() + " cannot be run: " + e.getMessage();
-        if (!rules.passesOverErrors()) {
-            throw new IOException(what + "; " + rules.toMendErrors(), e);
+        if (!rules.skipsErrors()) {
+            throw new IOException(what + "; " + rules.toFixErrors(), e);
         }
         if (++errors <= ERRORS_TOLD) {
             LOG.warn(what);
@@ -375,22 +376,22 @@ public final class FileLoad implements Engine.Load {
         return isWord(args, 1, "multi");
     }
 
-    private static IOException damaged(Path file, String place, String reason, ProtocolException cause) {
+    private static IOException corrupt(Path file, String place, String reason, ProtocolException cause) {
         return new IOException(
-                "file " + file + " is damaged at " + place + ": " + reason
-                        + "; put a good one in its place, or cut it off there to load what precedes",
+                "file " + file + " is corrupt at " + place + ": " + reason
+                        + "; replace it with a valid file, or truncate it there to load what precedes",
                 cause);
     }
 
     private void leaveOut(Path file, long whole, long bytes, boolean isLast) throws IOException {
         String what = "file " + file + " ends within a command or a transaction that begins at position " + whole;
         if (!isLast) {
-            throw new IOException(what + ", and others follow it: put a good one in its place");
+            throw new IOException(what + ", and it is not the last file: replace it with a complete one");
         }
         if (!rules.takesTorn()) {
-            throw new IOException(what + ": " + rules.toTakeTorn() + ", or cut the file off there");
+            throw new IOException(what + ": " + rules.toTakeTorn() + ", or truncate the file there");
         }
-        LOG.warn("{}: it is loaded up to there, and stays as it is bytes_left_out={}", what, bytes - whole);
+        LOG.warn("{}: loading it up to there and leaving the file unchanged bytes_skipped={}", what, bytes - whole);
     }
 
     private void report(Path file, long position, long bytes) {

@@ -20,13 +20,14 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
 /**
- * Fills a keyspace that nothing was ever written to with the files of another server: those that {@code load-rdb} names, or
- * else what is in the data directory.
+ * Imports another server's files into a keyspace that has never been written to: the files that {@code load-rdb} names,
+ * or else those in the data directory.
  *
- * <p>Append-only files go before the dump file, since they have more; with {@code appendonly no} the dump file goes first.
- * Where the dump file is all that this node keeps ({@code wal no}), one that it has written itself goes before anything.
+ * <p>Append-only files take precedence over the dump file, because they are more complete, unless {@code appendonly no}
+ * is set. If the dump file is this node's only persistence ({@code wal no}), one that the node wrote itself takes
+ * precedence over everything.
  *
- * <p>A keyspace that holds data takes no files: those that were put beside it are told of, once.
+ * <p>Files are never loaded into a keyspace that has data; each ignored file is logged once.
  *
  * <p><i>Confined to the starting thread.</i>
  */
@@ -40,7 +41,9 @@ public final class FirstStart {
     private final Path directory;
     private final KnownFiles known;
 
-    /** @param executor runs the commands of append-only files */
+    /**
+     * @param executor executes the commands of append-only files
+     */
     public FirstStart(Configuration configuration, DumpFile dump, Loading loading, CommandExecutor executor) {
         this.configuration = configuration;
         this.dump = dump;
@@ -51,9 +54,9 @@ public final class FirstStart {
     }
 
     /**
-     * Loads what there is if the engine is new.
+     * Loads the available files if the engine is new.
      *
-     * @throws IOException if it cannot be loaded whole: the engine is new still
+     * @throws IOException if they cannot be loaded completely, in which case the engine remains new
      */
     public void load(Engine engine) throws IOException {
         String named = configuration.text(Directives.LOAD_RDB);
@@ -70,7 +73,7 @@ public final class FirstStart {
             return;
         }
         if (!named.isEmpty()) {
-            LOG.warn("load-rdb ignored, what the node has saved itself goes first file={}", named);
+            LOG.warn("load-rdb ignored, the node's own dump file takes precedence file={}", named);
         }
         List<Path> found = found(saved || !configuration.isYes(Directives.APPENDONLY));
         if (found.isEmpty()) {
@@ -79,14 +82,14 @@ public final class FirstStart {
         long keys = load(engine, DataFiles.at(found.get(0)), "move " + found.get(0) + " away");
         for (Path other : found.subList(1, found.size())) {
             LOG.atLevel(keys == 0 ? Level.WARN : Level.INFO)
-                    .log("not loaded, since {} with {} keys goes first file={}", found.get(0), keys, other);
+                    .log("not loaded, since {} with {} keys takes precedence file={}", found.get(0), keys, other);
         }
         for (Path each : found) {
             known.add(each);
         }
     }
 
-    /** What is in the data directory, first what is to be loaded. */
+    /** Returns the loadable files in the data directory, in order of precedence. */
     private List<Path> found(boolean dumpFirst) throws IOException {
         List<Path> found = new ArrayList<>();
         Path appendOnly = DataFiles.appendOnly(
@@ -113,7 +116,7 @@ public final class FirstStart {
         }
     }
 
-    /** Returns the number of keys that there are now. */
+    /** Loads the files and returns the resulting number of keys. */
     private long load(Engine engine, DataFiles files, String without) throws IOException {
         long started = System.nanoTime();
         FileLoad load = new FileLoad(
@@ -125,10 +128,10 @@ public final class FirstStart {
                         false,
                         without + " to start without its data",
                         "set aof-load-truncated yes to load what precedes",
-                        "if that cannot be mended, let a Redis server load the file and SAVE, and load its dump file"),
+                        "if that cannot be fixed, let a Redis server load the file and SAVE, and load its dump file"),
                 loading,
                 LoadSteps.NONE);
-        LOG.info("loading what another server has left from={}", files.named());
+        LOG.info("importing data files from={}", files.named());
         loadWithStackForScripts(engine, load);
         long keys = engine.keyspace().state().allKeys();
         LOG.info(

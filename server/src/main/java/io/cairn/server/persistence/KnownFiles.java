@@ -9,13 +9,14 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Which dump and append-only files beside its data a node knows, so that it can tell those that somebody puts there later.
+ * Records the dump and append-only files in the data directory that the node has seen, so that it can detect files
+ * added later.
  *
  * <pre>
  *   KNOWN-FILES := 'cairn 1' LF ( bytes ' ' modified ' ' name LF )*      modified in Unix milliseconds
  * </pre>
  *
- * A file that has changed since is not known any more. Without this file, or if it is of another format, none is.
+ * A file that has changed since it was recorded is unknown. If this list is missing or has another format, all are.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -30,12 +31,15 @@ final class KnownFiles {
         this.directory = directory;
     }
 
-    /** Whether the file as it is now is known: the node has written or loaded it, or its log has said that it was not loaded. */
+    /**
+     * Returns whether the file is known and unchanged: the node has written it, loaded it, or logged that it was
+     * ignored.
+     */
     synchronized boolean contains(Path file) throws IOException {
         return lines().contains(line(file));
     }
 
-    /** Notes a file as it is now. */
+    /** Records a file with its current size and modification time. */
     synchronized void add(Path file) throws IOException {
         List<String> lines = new ArrayList<>(lines());
         lines.removeIf(line ->

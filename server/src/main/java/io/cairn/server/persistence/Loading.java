@@ -4,7 +4,7 @@ import io.cairn.server.info.InfoSection;
 import java.util.Locale;
 
 /**
- * How far a start is that still has data to load. Clients that come meanwhile are answered, but for what needs data.
+ * The progress of loading data at startup. Meanwhile, clients are served except for commands that need the data.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -15,20 +15,20 @@ public final class Loading {
     private volatile long totalBytes;
     private volatile long expiredKeys;
 
-    /** A start that begins now. */
+    /** Creates the state of a load that starts now. */
     public Loading() {}
 
-    /** Whether it still lasts. */
+    /** Returns whether loading is in progress. */
     public boolean isUnderWay() {
         return underWay;
     }
 
-    /** Everything is there. */
+    /** Marks loading as complete. */
     public void end() {
         underWay = false;
     }
 
-    /** Says how much of what it reads now was read. */
+    /** Records the progress through the current input. */
     public void reached(long loaded, long total) {
         loadedBytes = loaded;
         totalBytes = total;
@@ -44,22 +44,22 @@ public final class Loading {
         return expiredKeys;
     }
 
-    /** Bytes that were read. */
+    /** Returns the number of bytes read. */
     public long loadedBytes() {
         return loadedBytes;
     }
 
-    /** Bytes that there are to read; 0 before any was. */
+    /** Returns the total number of bytes to read, or 0 before reading has started. */
     public long totalBytes() {
         return totalBytes;
     }
 
-    /** Adds Redis's fields: whether it loads. */
+    /** Adds Redis's INFO fields that show whether the server is loading. */
     public void state(InfoSection.Fields fields) {
         fields.add("loading", underWay ? 1 : 0).add("async_loading", 0);
     }
 
-    /** Adds Redis's fields about how far it is, while it loads. */
+    /** Adds Redis's INFO fields that show the progress, while loading. */
     public void progress(InfoSection.Fields fields) {
         if (!underWay) {
             return;

@@ -25,20 +25,21 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * SAVE, BGSAVE, LASTSAVE. A save reads a checkpoint on a thread of its own and holds nobody up.
+ * SAVE, BGSAVE, LASTSAVE and BGREWRITEAOF. A save reads a checkpoint on a separate thread and does not block other
+ * clients.
  *
  * <p><i>Thread-safe.</i>
  */
 public final class SaveCommands implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(SaveCommands.class);
-    private static final long GIVE_UP_MILLIS = 10;
-    private static final String NO_ROOM =
-            "the dump file is given up: the disk has no room for it beside min-free-disk-bytes";
+    private static final long ABORT_POLL_MILLIS = 10;
+    private static final String NO_SPACE =
+            "save aborted: the dump file would leave less free disk space than min-free-disk-bytes";
 
     private final Engine engine;
     private final DumpFile file;
     private final ThreadFactory threads;
-    private final Semaphore idle = new Semaphore(1); // its holder saves
+    private final Semaphore idle = new Semaphore(1); // Held for the duration of a save.
     private volatile long lastSaveSeconds = System.currentTimeMillis() / 1000;
     private volatile long startedMillis;
     private volatile long lastDurationSeconds = -1;
@@ -46,18 +47,21 @@ public final class SaveCommands implements AutoCloseable {
     private volatile long changesAtLastSave;
     private final AtomicLong consecutiveFailures = new AtomicLong();
     private volatile boolean inBackground;
-    private volatile boolean cancelled; // the save in the background
-    private volatile boolean isDue; // the save in the background, by a save point: nobody waits for it
-    private volatile boolean lacksRoom; // the disk, for the last save
-    private volatile boolean isSaved; // since the start
-    /** Of which the dump file was written, or with which the server began; weak, since it may have all rows in memory. */
+    private volatile boolean cancelled; // Whether the background save was canceled.
+    private volatile boolean isDue; // Whether a save point started the background save, so that no client waits for it.
+    private volatile boolean lacksSpace; // Whether the last save ran out of disk space.
+    private volatile boolean isSaved; // Whether a save has succeeded since startup.
+    /**
+     * The keyspace that was last saved or was present at startup. The reference is weak, because a keyspace may hold
+     * all its rows in memory.
+     */
     private volatile WeakReference<@Nullable Keyspace> known = new WeakReference<>(null);
 
-    private volatile boolean areRowsKept = true; // by the last attempt
+    private volatile boolean areRowsKept = true; // Whether the last attempt to persist the rows succeeded.
     private final LongAdder saves = new LongAdder();
     private final LongAdder rewrites = new LongAdder(); // BGREWRITEAOF
 
-    /** Commands that save an engine's keyspace to a file. */
+    /** Creates the commands that save an engine's keyspace to a file. */
     public SaveCommands(Engine engine, DumpFile file) {
         this(engine, file, work -> new Thread(work, "snapshot-save"));
     }
@@ -68,7 +72,7 @@ public final class SaveCommands implements AutoCloseable {
         this.threads = threads;
     }
 
-    /** The declarations. */
+    /** Returns the command declarations. */
     public List<Command> commands() {
         return List.of(
                 Command.of("save", 1, this::save)
@@ -91,7 +95,7 @@ public final class SaveCommands implements AutoCloseable {
     }
 
     private Reply save(Call call) {
-        call.batch().commit(); // the save is not to hold others up
+        call.batch().commit(); // The save must not block other batches.
         if (!idle.tryAcquire()) {
             throw alreadyInProgress();
         }
@@ -119,17 +123,17 @@ public final class SaveCommands implements AutoCloseable {
             throw new CommandException("ERR Background saving is currently not in progress or scheduled");
         }
         cancelled = true;
-        file.giveUp();
+        file.abort();
         return Reply.simple("Background saving cancelled");
     }
 
-    /** The log itself is cut by its retention. */
+    /** BGREWRITEAOF: persists the rows, which shortens WAL replay. The WAL itself is truncated only by retention. */
     private Reply shortenLog(Call call) {
-        Session.of(call).transaction().once(call.args(), () -> startIfIdle(this::keepRowsAlone, false) ? 1 : 0);
-        return Reply.simple("Background append only file rewriting started"); // a save under way does it, too
+        Session.of(call).transaction().once(call.args(), () -> startIfIdle(this::keepRowsOnly, false) ? 1 : 0);
+        return Reply.simple("Background append only file rewriting started"); // A save in progress has the same effect.
     }
 
-    private void keepRowsAlone() {
+    private void keepRowsOnly() {
         try {
             rewrites.increment();
             keepRows();
@@ -142,7 +146,7 @@ public final class SaveCommands implements AutoCloseable {
         return new CommandException("ERR Background save already in progress");
     }
 
-    /** Saves as a save point asks for. The next start need not be shorter for it. */
+    /** Starts a background save for a save point. Unlike BGSAVE, it does not also persist the rows. */
     void saveAsDue() {
         try {
             isDue = startIfIdle(
@@ -155,36 +159,36 @@ public final class SaveCommands implements AutoCloseable {
                     },
                     true);
         } catch (CommandException e) {
-            LOG.debug("a save that is due has not begun, it is tried again", e);
+            LOG.debug("could not start a scheduled save, will retry", e);
         }
     }
 
-    /** Does not save what a save point asks for, or gives that up: writes need the room on the disk. */
-    void giveWay() {
-        if (isUnderWay()) {
+    /** Skips or aborts a save point's save, because writes need the remaining disk space. */
+    void yieldDiskSpace() {
+        if (isInProgress()) {
             if (isDue) {
-                lacksRoom = true;
-                file.giveUp();
+                lacksSpace = true;
+                file.abort();
             }
             return;
         }
         startedMillis = System.currentTimeMillis();
         failed(true);
-        lacksRoom = true;
-        LOG.warn(NO_ROOM);
+        lacksSpace = true;
+        LOG.warn(NO_SPACE);
     }
 
-    /** Whether somebody saves. */
-    boolean isUnderWay() {
+    /** Returns whether a save is in progress. */
+    boolean isInProgress() {
         return idle.availablePermits() == 0;
     }
 
-    /** Unix time of the last save that succeeded, or of the start. */
+    /** Returns the Unix time of the last successful save, or of startup. */
     long lastSaveSeconds() {
         return lastSaveSeconds;
     }
 
-    /** Unix time of the last save that was begun. */
+    /** Returns the Unix time at which the last save started. */
     long lastTrySeconds() {
         return startedMillis / 1000;
     }
@@ -193,37 +197,37 @@ public final class SaveCommands implements AutoCloseable {
         consecutiveFailures.updateAndGet(count -> hasFailed ? count + 1 : 0);
     }
 
-    /** Whether the last save failed. */
+    /** Returns whether the last save failed. */
     boolean lastFailed() {
         return consecutiveFailures.get() > 0;
     }
 
-    /** Whether it failed since the disk has no room for it. */
-    boolean lacksRoom() {
-        return lastFailed() && lacksRoom;
+    /** Returns whether the last save failed for lack of disk space. */
+    boolean lacksSpace() {
+        return lastFailed() && lacksSpace;
     }
 
-    /** Takes the data that there is now for what the dump file has. */
+    /** Treats the current keyspace as the one that the dump file contains. */
     void beginWithData() {
         known = new WeakReference<>(engine.handle().keyspace());
     }
 
-    /** Whether all data has been replaced since the last save, by a full resynchronization; its keys count as no changes. */
+    /** Returns whether a full resync has replaced the data since the last save. Its keys do not count as changes. */
     boolean isReplaced() {
         return !known.refersTo(engine.handle().keyspace());
     }
 
-    /** Whether the dump file has everything. */
+    /** Returns whether the dump file contains all changes. */
     boolean isUpToDate() {
         return isSaved && engine.applied() == offsetAtLastSave && changes() == 0 && !isReplaced();
     }
 
-    /** Changes since the last save, or since the start. */
+    /** Returns the number of changes since the last save, or since startup. */
     long changes() {
         return engine.handle().changeCount() - changesAtLastSave;
     }
 
-    /** Bytes that the disk of the dump file has left. */
+    /** Returns the free space on the dump file's disk. */
     long usableBytes() {
         return file.directory().toFile().getUsableSpace();
     }
@@ -242,15 +246,15 @@ public final class SaveCommands implements AutoCloseable {
                 Thread thread = threads.newThread(work);
                 thread.setDaemon(true);
                 thread.start();
-            } catch (OutOfMemoryError e) { // the system has no thread for it, perhaps only for a while
+            } catch (OutOfMemoryError e) { // The OS cannot create a thread, perhaps only temporarily.
                 if (saves) {
                     startedMillis = System.currentTimeMillis();
                     failed(true);
-                    lacksRoom = false;
+                    lacksSpace = false;
                 }
                 inBackground = false;
                 idle.release();
-                LOG.error("nothing is saved, since no thread can be had reason=\"{}\"", e.getMessage());
+                LOG.error("cannot save: unable to create a thread reason=\"{}\"", e.getMessage());
                 throw new CommandException("ERR " + e.getMessage());
             }
         }
@@ -270,12 +274,12 @@ public final class SaveCommands implements AutoCloseable {
     }
 
     private void tell(Throwable failure) {
-        if (lacksRoom) {
-            LOG.warn(NO_ROOM);
-        } else if (failure instanceof InterruptedIOException) { // by BGSAVE CANCEL, or since the server ends
+        if (lacksSpace) {
+            LOG.warn(NO_SPACE);
+        } else if (failure instanceof InterruptedIOException) { // Caused by BGSAVE CANCEL or by shutdown.
             LOG.info("background save cancelled");
         } else if (failure instanceof StoreFullException || isFull(String.valueOf(failure.getMessage()))) {
-            lacksRoom = true;
+            lacksSpace = true;
             LOG.error("dump file could not be written reason=\"{}\"", failure.getMessage());
         } else {
             LOG.error("dump file could not be written", failure);
@@ -283,28 +287,28 @@ public final class SaveCommands implements AutoCloseable {
     }
 
     /**
-     * Writes the dump file for the last time, in place of a save that is under way; nobody may write meanwhile.
+     * Writes the final dump file at shutdown, aborting any save in progress. Writes must be paused.
      *
-     * @throws CommandException if that fails: the server can go on
+     * @throws CommandException if the save fails, in which case the server can keep running
      */
     public void saveAtEnd() {
-        giveUp();
+        abort();
         cancelled = false;
         runNow();
     }
 
-    /** Gives up a save that is under way, and begins no other. */
+    /** Aborts any save in progress and prevents further ones. */
     @Override
     public void close() {
-        giveUp();
+        abort();
     }
 
-    private void giveUp() {
+    private void abort() {
         boolean interrupted = false;
         while (true) {
-            file.giveUp(); // again and again: it may not have begun to write yet
+            file.abort(); // Repeated, because the save may not have started writing yet.
             try {
-                if (idle.tryAcquire(GIVE_UP_MILLIS, TimeUnit.MILLISECONDS)) {
+                if (idle.tryAcquire(ABORT_POLL_MILLIS, TimeUnit.MILLISECONDS)) {
                     break;
                 }
             } catch (InterruptedException e) {
@@ -316,7 +320,7 @@ public final class SaveCommands implements AutoCloseable {
         }
     }
 
-    /** Saves on the calling thread, which has the permit. */
+    /** Saves on the calling thread, which must hold the permit. */
     private void runNow() {
         try {
             run();
@@ -332,7 +336,7 @@ public final class SaveCommands implements AutoCloseable {
 
     private void write() throws IOException {
         startedMillis = System.currentTimeMillis();
-        lacksRoom = false;
+        lacksSpace = false;
         Keyspace saving = engine.handle().keyspace();
         long offset = engine.applied();
         long changes = engine.handle().changeCount();
@@ -355,18 +359,21 @@ public final class SaveCommands implements AutoCloseable {
         }
     }
 
-    /** An operator that saves before a restart wants that to be short. A server that ends does not wait for it. */
+    /**
+     * Persists the rows, because an operator who saves before a restart wants that restart to be fast. Shutdown does
+     * not wait for this.
+     */
     private void keepRows() {
         try {
             engine.keepRows();
             areRowsKept = true;
         } catch (IOException | StorageException e) {
             areRowsKept = false;
-            LOG.warn("the dump file is written, but the next start has to run all of the log", e);
+            LOG.warn("the dump file was written, but the next start must replay the entire WAL", e);
         }
     }
 
-    /** Adds Redis's fields of the section Persistence. */
+    /** Adds Redis's fields of the Persistence section of INFO. */
     public void figures(InfoSection.Fields fields) {
         boolean busy = idle.availablePermits() == 0;
         fields.add("rdb_changes_since_last_save", changes());

@@ -8,17 +8,18 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Has the dump file written as {@code save} says: so many seconds after the last time, if there were so many changes since, and when the
- * server ends. Looks once a second, on its thread {@code save-points}. A save that fails is tried again after some seconds.
+ * Writes the dump file according to the {@code save} directive: after the given number of seconds and changes, and at
+ * shutdown. The {@code save-points} thread checks once per second, and retries a failed save after a few seconds.
  *
- * <p>A save that leaves less room on the disk than writes need is given up, and tried again when there is more, or after ten minutes.
+ * <p>A save that would leave too little disk space for writes is aborted, and retried when more space is free or after
+ * ten minutes.
  *
  * <p><i>Thread-safe.</i>
  */
 public final class SavePoints implements AutoCloseable {
-    private static final long LOOK_MILLIS = 1000;
+    private static final long POLL_MILLIS = 1000;
     private static final long RETRY_SECONDS = 5;
-    private static final long ROOM_RETRY_SECONDS = 600;
+    private static final long SPACE_RETRY_SECONDS = 600;
     private static final String MISCONF =
             "MISCONF Redis is configured to save RDB snapshots, but it's currently unable to persist to disk. Commands that"
                     + " may modify the data set are disabled, because this instance is configured to report errors during"
@@ -29,16 +30,17 @@ public final class SavePoints implements AutoCloseable {
     private final SaveCommands saves;
     private final Thread thread = new Thread(this::run, "save-points");
     private final CountDownLatch closed = new CountDownLatch(1);
-    private long roomBefore; // the thread's: bytes beyond min-free-disk-bytes when it began the last save
+    // The free bytes above min-free-disk-bytes when the last save started; confined to the thread.
+    private long spaceBefore;
 
-    /** Looks at nothing before {@link #start}. */
+    /** Creates an instance that is inactive until {@link #start}. */
     public SavePoints(Configuration configuration, SaveCommands saves) {
         this.configuration = configuration;
         this.saves = saves;
         thread.setDaemon(true);
     }
 
-    /** Begins to look. */
+    /** Starts the periodic check. */
     public void start() {
         saves.beginWithData();
         thread.start();
@@ -46,7 +48,7 @@ public final class SavePoints implements AutoCloseable {
 
     private boolean rests() {
         try {
-            return !closed.await(LOOK_MILLIS, TimeUnit.MILLISECONDS);
+            return !closed.await(POLL_MILLIS, TimeUnit.MILLISECONDS);
         } catch (InterruptedException e) {
             return false;
         }
@@ -54,23 +56,23 @@ public final class SavePoints implements AutoCloseable {
 
     private void run() {
         while (rests()) {
-            long room = saves.usableBytes() - configuration.number(Directives.MIN_FREE);
-            boolean begins = !saves.isUnderWay() && isDue(System.currentTimeMillis() / 1000, room);
+            long space = saves.usableBytes() - configuration.number(Directives.MIN_FREE);
+            boolean begins = !saves.isInProgress() && isDue(System.currentTimeMillis() / 1000, space);
             if (begins) {
-                roomBefore = room;
+                spaceBefore = space;
             }
-            if (room < 0 && (begins || saves.isUnderWay())) {
-                saves.giveWay();
+            if (space < 0 && (begins || saves.isInProgress())) {
+                saves.yieldDiskSpace();
             } else if (begins) {
                 saves.saveAsDue();
             }
         }
     }
 
-    private boolean isDue(long now, long room) {
+    private boolean isDue(long now, long space) {
         long rested = now - saves.lastTrySeconds();
-        boolean mayTry = saves.lacksRoom()
-                ? room > roomBefore || rested > ROOM_RETRY_SECONDS
+        boolean mayTry = saves.lacksSpace()
+                ? space > spaceBefore || rested > SPACE_RETRY_SECONDS
                 : !saves.lastFailed() || rested > RETRY_SECONDS;
         long seconds = now - saves.lastSaveSeconds();
         long changes = saves.isReplaced() ? Long.MAX_VALUE : saves.changes();
@@ -78,9 +80,9 @@ public final class SavePoints implements AutoCloseable {
         return mayTry && points.stream().anyMatch(point -> changes >= point.changes() && seconds > point.seconds());
     }
 
-    /** Why clients may not write, as an error reply, or null. */
+    /** Returns the error reply for a write, or null if writes are allowed. */
     public @Nullable String refusesWrite() {
-        boolean isTold = saves.lastFailed() && !saves.lacksRoom();
+        boolean isTold = saves.lastFailed() && !saves.lacksSpace();
         return isTold
                         && configuration.isYes(Directives.STOP_WRITES)
                         && !configuration.savePoints().isEmpty()
@@ -88,12 +90,12 @@ public final class SavePoints implements AutoCloseable {
                 : null;
     }
 
-    /** Whether the dump file is to be written when the server ends, and nobody has said so or otherwise. */
+    /** Returns whether a shutdown without SAVE or NOSAVE must write the dump file. */
     public boolean savesAtEnd() {
         return !configuration.savePoints().isEmpty() && !saves.isUpToDate();
     }
 
-    /** Begins no more saves. */
+    /** Stops starting new saves. */
     @Override
     public void close() {
         closed.countDown();

@@ -8,7 +8,7 @@ import java.io.InputStream;
 import java.util.BitSet;
 
 /**
- * Passes on the keys that are not due yet: what a primary takes from a dump file.
+ * Filters out expired keys, as a primary does when it loads a dump file.
  *
  * <p><i>Confined to the loading thread.</i>
  */
@@ -23,12 +23,12 @@ final class UnexpiredKeys implements EntrySink {
         this.nowMillis = nowMillis;
     }
 
-    /** From now on none is left out: commands that follow may know it, or even keep it. */
+    /** Stops filtering, because commands after the snapshot may use an expired key or even extend its TTL. */
     void keepDue() {
         nowMillis = -1;
     }
 
-    /** Keys that were not passed on. */
+    /** Returns the number of keys filtered out. */
     long leftOut() {
         return leftOut;
     }

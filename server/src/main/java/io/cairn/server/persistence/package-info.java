@@ -1,6 +1,6 @@
 /**
- * Snapshot files of the server: SAVE, BGSAVE, LASTSAVE, and at the first start the files of another
- * server ({@link io.cairn.server.persistence.FirstStart}).
+ * The server's snapshot files: SAVE, BGSAVE and LASTSAVE, and the import of another server's files at the first start
+ * ({@link io.cairn.server.persistence.FirstStart}).
  */
 @NullMarked
 package io.cairn.server.persistence;

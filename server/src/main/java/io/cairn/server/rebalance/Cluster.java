@@ -13,16 +13,16 @@ import java.util.Map;
 import java.util.Objects;
 
 /**
- * The primaries of a cluster, each of which says itself which slots it has, and a connection to each.
+ * The primaries of a cluster, each with the slots that it reports for itself and a connection to it.
  *
  * <p><i>Confined to the calling thread.</i>
  */
 final class Cluster implements Closeable {
-    private static final int PATIENCE_MILLIS = 30_000;
+    private static final int TIMEOUT_MILLIS = 30_000;
     private static final int ATTEMPTS = 20;
     private static final long RETRY_MILLIS = 200;
 
-    /** What nodes say does not fit together; shortly after a move that passes. */
+    /** Signals that the nodes disagree, which is normal for a short time after a migration. */
     private static final class UnsettledException extends IOException {
         private static final long serialVersionUID = 1;
 
@@ -37,9 +37,9 @@ final class Cluster implements Closeable {
     private Cluster() {}
 
     /**
-     * Asks all primaries.
+     * Queries all primaries.
      *
-     * @throws IOException if one cannot be reached, or they do not have each slot exactly once; the message says what to do
+     * @throws IOException if one is unreachable, or a slot does not have exactly one owner; the message says what to do
      */
     static Cluster of(ServerAddress server) throws IOException, InterruptedException {
         for (int left = ATTEMPTS; ; left--) {
@@ -59,7 +59,7 @@ final class Cluster implements Closeable {
         try {
             List<Primary> known;
             try (Connection first = server.connect()) {
-                first.patience(PATIENCE_MILLIS);
+                first.patience(TIMEOUT_MILLIS);
                 known = Primary.of(first.call("CLUSTER", "NODES"), server.host());
             }
             for (Primary each : known) {
@@ -78,16 +78,16 @@ final class Cluster implements Closeable {
             if (known.slots().isEmpty()) {
                 return;
             }
-            throw new IOException(known.address() + " has slots and has failed: start it, or have a replica take over");
+            throw new IOException(known.address() + " owns slots and has failed: start it, or fail over to a replica");
         }
         Connection connection = server.connect(known.host(), known.port());
         connections.put(known.id(), connection);
-        connection.patience(PATIENCE_MILLIS);
+        connection.patience(TIMEOUT_MILLIS);
         List<Primary> own = Primary.of(connection.call("CLUSTER", "NODES"), known.host());
         Primary itself = own.stream()
                 .filter(each -> each.isMyself() && each.id().equals(known.id()))
                 .findFirst()
-                .orElseThrow(() -> new UnsettledException(known.address() + " is no primary any more: try again"));
+                .orElseThrow(() -> new UnsettledException(known.address() + " is no longer a primary: try again"));
         primaries.put(known.id(), itself);
     }
 
@@ -95,17 +95,18 @@ final class Cluster implements Closeable {
         BitSet all = new BitSet(SlotRanges.SLOTS);
         for (Primary each : primaries.values()) {
             if (each.openSlot() != null) {
-                throw new IOException("slot " + each.openSlot() + " is on its way by SETSLOT, as " + each.address()
-                        + " says: wait for redis-cli --cluster reshard, or run redis-cli --cluster fix "
-                        + each.address());
+                throw new IOException(
+                        "slot " + each.openSlot() + " is being migrated with SETSLOT, according to " + each.address()
+                                + ": wait for redis-cli --cluster reshard, or run redis-cli --cluster fix "
+                                + each.address());
             }
             if (all.intersects(each.slots())) {
-                throw new UnsettledException("nodes do not agree who has which slot: try again in a moment");
+                throw new UnsettledException("nodes disagree about slot ownership: try again in a moment");
             }
             all.or(each.slots());
         }
         if (all.cardinality() < SlotRanges.SLOTS) {
-            throw new UnsettledException("nobody has slot " + all.nextClearBit(0) + ": run redis-cli --cluster fix "
+            throw new UnsettledException("no node owns slot " + all.nextClearBit(0) + ": run redis-cli --cluster fix "
                     + primaries.values().iterator().next().address());
         }
     }
@@ -122,7 +123,7 @@ final class Cluster implements Closeable {
         return Objects.requireNonNull(connections.get(id));
     }
 
-    /** The primary that an operator means: by its id, the beginning of that, or its address. */
+    /** Finds a primary by its node ID, a prefix of the ID, or its address. */
     Primary named(String name) {
         List<Primary> found = primaries.values().stream()
                 .filter(each -> !name.isEmpty() && each.id().startsWith(name)

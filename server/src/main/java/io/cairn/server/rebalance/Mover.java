@@ -16,14 +16,15 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Has nodes move slots, one move after another. The nodes do the work: if this process ends, the move under way comes to its end without it.
+ * Runs slot migrations one at a time. The nodes do the work, so the migration in progress completes even if this
+ * process exits.
  *
- * <p><i>Confined to the calling thread</i>, but for {@link #now}.
+ * <p><i>Confined to the calling thread</i>, except for {@link #now}.
  */
 final class Mover {
-    private static final long LOOK_MILLIS = 100;
+    private static final long POLL_MILLIS = 100;
     private static final long RETRY_MILLIS = 1_000;
-    private static final int ATTEMPTS = 5; // nodes may not have told each other everything yet
+    private static final int ATTEMPTS = 5; // A topology change may not have reached all nodes yet.
 
     private final Cluster cluster;
     private final Console console;
@@ -34,15 +35,15 @@ final class Mover {
         this.console = console;
     }
 
-    /** What is under way at the moment, for a reader. Any thread. */
+    /** Describes the migration in progress, for display. Callable from any thread. */
     String now() {
         return now;
     }
 
     /**
-     * Makes sure that all nodes of a plan can move slots so.
+     * Checks that all nodes in a plan support atomic slot migration.
      *
-     * @throws IOException if one cannot, with what to do instead
+     * @throws IOException if one does not; the message suggests an alternative
      */
     void check(List<Move> moves) throws IOException {
         Set<String> nodes = moves.stream().map(Move::from).collect(Collectors.toSet());
@@ -56,39 +57,40 @@ final class Mover {
             if (!isKnown) {
                 String address = cluster.primary(id).address();
                 throw new IOException(address
-                        + " cannot move slots in one piece, as Cairn and Valkey 9 do. Use redis-cli --cluster rebalance "
+                        + " does not support atomic slot migration, as Cairn and Valkey 9 do."
+                        + " Use redis-cli --cluster rebalance "
                         + address + " --cluster-use-empty-masters; to drain a node, with --cluster-weight ID=0");
             }
         }
     }
 
-    /** Waits for moves that somebody else has begun. */
+    /** Waits for migrations that were started by others. */
     void awaitOthers() throws IOException, InterruptedException {
         for (Primary each : cluster.primaries()) {
             boolean isTold = false;
-            for (Migration open = open(each); open != null; open = open(each)) {
+            for (MigrationStatus open = open(each); open != null; open = open(each)) {
                 if (!isTold) {
-                    console.say("slots " + open.slots() + " are already on their way from " + each.address()
-                            + ": waiting for that");
+                    console.say("slots " + open.slots() + " are already migrating from " + each.address()
+                            + ": waiting for that to finish");
                     isTold = true;
                 }
-                Thread.sleep(LOOK_MILLIS);
+                Thread.sleep(POLL_MILLIS);
             }
         }
     }
 
-    private @Nullable Migration open(Primary node) throws IOException {
+    private @Nullable MigrationStatus open(Primary node) throws IOException {
         try {
-            return Migration.of(cluster.connection(node.id())).stream()
+            return MigrationStatus.of(cluster.connection(node.id())).stream()
                     .filter(each -> each.isExport() && !each.isOver())
                     .findFirst()
                     .orElse(null);
         } catch (RefusedException e) {
-            return null; // a node that knows nothing of such moves has none
+            return null; // The node does not support atomic slot migration.
         }
     }
 
-    /** Has all moves under way given up; returns from how many nodes there were some. */
+    /** Cancels all migrations in progress. Returns the number of nodes that had any. */
     int cancel() throws IOException {
         int cancelled = 0;
         for (Primary each : cluster.primaries()) {
@@ -101,10 +103,10 @@ final class Mover {
     }
 
     /**
-     * Moves slots; returns when their former owner says that they have moved.
+     * Migrates slots, and returns when the source reports success.
      *
-     * @param said is told what went wrong and is tried again
-     * @throws IOException if they stay, with the reason
+     * @param said receives the errors that are retried
+     * @throws IOException if the migration fails, with the reason
      */
     void run(Move move, Consumer<String> said) throws IOException, InterruptedException {
         for (int attempt = 1; ; attempt++) {
@@ -112,26 +114,29 @@ final class Mover {
             if (reason.isEmpty()) {
                 return;
             }
-            String what = cluster.primary(move.from()).address() + " could not give slots to "
+            String what = cluster.primary(move.from()).address() + " could not migrate slots to "
                     + cluster.primary(move.to()).address() + ": " + reason;
             if (attempt == ATTEMPTS) {
-                throw new IOException(what + "; they stay where they were");
+                throw new IOException(what + "; the slots were not moved");
             }
             said.accept(what + "; trying again");
             Thread.sleep(RETRY_MILLIS);
         }
     }
 
-    /** Whether nothing of it is left at its source, which may keep no moves that have ended. */
+    /**
+     * Returns whether the source no longer owns any of the slots. Needed because it may keep no finished migrations.
+     */
     private static boolean hasLeft(Connection source, Move move) throws IOException {
         return Primary.of(source.call("CLUSTER", "NODES"), "").stream()
                 .noneMatch(each -> each.isMyself() && each.slots().intersects(move.slots()));
     }
 
-    /** Returns why it has failed, or nothing. */
+    /** Tries the migration once. Returns the failure reason, or an empty string on success. */
     private String attempt(Move move) throws IOException, InterruptedException {
         Connection source = cluster.connection(move.from());
-        Set<String> before = Migration.of(source).stream().map(Migration::name).collect(Collectors.toSet());
+        Set<String> before =
+                MigrationStatus.of(source).stream().map(MigrationStatus::name).collect(Collectors.toSet());
         List<String> command = new ArrayList<>(List.of("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE"));
         for (int first = move.slots().nextSetBit(0); first >= 0; ) {
             int behind = move.slots().nextClearBit(first);
@@ -145,12 +150,12 @@ final class Mover {
             return e.error();
         }
         while (true) {
-            Migration own = Migration.of(source).stream()
+            MigrationStatus own = MigrationStatus.of(source).stream()
                     .filter(each -> each.isExport() && each.target().equals(move.to()) && !before.contains(each.name()))
                     .findFirst()
                     .orElse(null);
             if (own == null) {
-                return hasLeft(source, move) ? "" : "it knows nothing of the move any more";
+                return hasLeft(source, move) ? "" : "the source no longer reports the migration";
             }
             now = String.format(
                     Locale.ROOT,
@@ -161,7 +166,7 @@ final class Mover {
             if (own.isOver()) {
                 return own.hasSucceeded() ? "" : own.state() + (own.message().isEmpty() ? "" : ", " + own.message());
             }
-            Thread.sleep(LOOK_MILLIS);
+            Thread.sleep(POLL_MILLIS);
         }
     }
 }

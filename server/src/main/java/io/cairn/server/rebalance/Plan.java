@@ -9,35 +9,36 @@ import java.util.List;
 import java.util.stream.IntStream;
 
 /**
- * Which slots go from which node to which, so that all have about the same load, or none.
+ * Plans slot moves so that all nodes have about the same load, and drained nodes have none.
  *
  * <ul>
- *   <li>No node gets more than its share, and none that stays in use gives up more than it has too much: so as little as possible moves, and
- *       a plan that was carried out in part leads to one for the rest.
- *   <li>Slots that stand in a row go together, since clients keep a list of ranges.
- *   <li>An empty slot counts a little, so that a cluster without keys is evened out, too.
+ *   <li>No node receives more than its share, and no remaining node loses more than its surplus. This minimizes the
+ *       data moved, and replanning after a partial run yields the rest of the work.
+ *   <li>Adjacent slots move together, because clients store slot ranges.
+ *   <li>An empty slot has a small weight, so that a cluster without keys is balanced too.
  * </ul>
  *
  * <p><i>Confined to the calling thread.</i>
  */
 final class Plan {
-    /** A node that may have slots; one that is drained is to have none. */
+    /** A primary and its slots. A drained node must end up with none. */
     record Node(String id, BitSet slots, boolean isDrained) {}
 
-    /** Slots that go from one node to another. */
+    /** Slots that move from one node to another. */
     record Move(String from, String to, BitSet slots) {}
 
-    private static final double EMPTY_SHARE = 0.01; // of an average slot
-    private static final double EXACTNESS = 0.1; // of what a node may differ
+    private static final double EMPTY_SHARE = 0.01; // The weight of an empty slot, relative to an average slot.
+    // The remaining imbalance at which to stop, relative to the allowed deviation.
+    private static final double EXACTNESS = 0.1;
 
     private final List<Node> nodes;
     private final double[] weights = new double[SlotRanges.SLOTS];
     private final double[] loads;
-    private final BitSet[] planned; // which slots each is to have
+    private final BitSet[] planned; // The planned slots of each node.
     private final boolean isEmpty;
     private final double emptyWeight;
     private final double share;
-    private final double differs; // by so much a node may
+    private final double differs; // The allowed deviation of a node's load.
 
     private Plan(List<Node> nodes, long[] slotLoads, double threshold) {
         this.nodes = nodes;
@@ -55,11 +56,11 @@ final class Plan {
     }
 
     /**
-     * Makes a plan.
+     * Computes a plan.
      *
-     * @param nodes one at least that is not drained
-     * @param slotLoads how much each slot counts: 0 and more
-     * @param threshold by which part of the average load nodes may differ from it
+     * @param nodes must include at least one node that is not drained
+     * @param slotLoads the non-negative load of each slot
+     * @param threshold the allowed deviation from the average load, as a fraction of it
      */
     static List<Move> of(List<Node> nodes, long[] slotLoads, double threshold) {
         Plan plan = new Plan(nodes, slotLoads, threshold);
@@ -74,7 +75,7 @@ final class Plan {
         return IntStream.range(0, nodes.size()).filter(node -> !nodes.get(node).isDrained());
     }
 
-    /** Of the nodes that stay in use, the one with the least load first. */
+    /** Returns the nodes that are not drained, least loaded first. */
     private List<Integer> byLoad() {
         return used().boxed()
                 .sorted(Comparator.comparingDouble(node -> loads[node]))
@@ -105,20 +106,21 @@ final class Plan {
         }
     }
 
-    /** Moves what one node has too much and the other too little; each slot as a whole, if it fits. */
+    /** Moves one node's surplus toward another's deficit, using the slots that fit. */
     private void relieve(int from, int to) {
         double amount = Math.min(loads[from] - share, share - loads[to]);
         BitSet fitting = new BitSet();
-        int most = planned[from].cardinality() - 1;
+        int max = planned[from].cardinality() - 1;
         for (int slot = planned[from].length() - 1;
-                slot >= 0 && amount > differs * EXACTNESS && fitting.cardinality() < most;
+                slot >= 0 && amount > differs * EXACTNESS && fitting.cardinality() < max;
                 slot = planned[from].previousSetBit(slot - 1)) {
             if (weights[slot] <= amount) {
                 amount -= weights[slot];
                 fitting.set(slot);
             }
         }
-        if (isEmpty || fitting.stream().anyMatch(slot -> weights[slot] > emptyWeight)) { // else it would be of no help
+        // Moving only empty slots would not help.
+        if (isEmpty || fitting.stream().anyMatch(slot -> weights[slot] > emptyWeight)) {
             fitting.stream().forEach(slot -> move(slot, from, to));
         }
     }
@@ -145,13 +147,13 @@ final class Plan {
     }
 
     /**
-     * The same moves in parts, one after another.
+     * Splits the moves into smaller sequential parts.
      *
-     * @param counts how much each slot counts
-     * @param most of that may a part have, unless it is one slot
-     * @param slotsMost so many slots may a part have
+     * @param counts the size of each slot
+     * @param max the maximum total size of a part, unless it is a single slot
+     * @param maxSlots the maximum number of slots in a part
      */
-    static List<Move> parts(List<Move> moves, long[] counts, long most, int slotsMost) {
+    static List<Move> parts(List<Move> moves, long[] counts, long max, int maxSlots) {
         List<Move> parts = new ArrayList<>();
         for (Move move : moves) {
             BitSet part = new BitSet();
@@ -159,7 +161,7 @@ final class Plan {
             for (int slot = move.slots().nextSetBit(0);
                     slot >= 0;
                     slot = move.slots().nextSetBit(slot + 1)) {
-                if (!part.isEmpty() && (count + counts[slot] > most || part.cardinality() == slotsMost)) {
+                if (!part.isEmpty() && (count + counts[slot] > max || part.cardinality() == maxSlots)) {
                     parts.add(new Move(move.from(), move.to(), part));
                     part = new BitSet();
                     count = 0;

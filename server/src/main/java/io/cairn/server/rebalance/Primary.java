@@ -8,12 +8,12 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A primary as CLUSTER NODES names it.
+ * A primary as listed by CLUSTER NODES.
  *
  * <p><i>Immutable.</i>
  *
- * @param isMyself whether it said so itself: then {@code slots} is what counts
- * @param openSlot one that is on its way by SETSLOT, or null; a node says so of itself only
+ * @param isMyself whether the node reported this itself, which makes {@code slots} authoritative
+ * @param openSlot a slot that SETSLOT has marked as migrating or importing, or null; a node reports only its own
  */
 record Primary(
         String id,
@@ -29,9 +29,9 @@ record Primary(
     private static final int SLOTS_AT = 8;
 
     /**
-     * The primaries of a reply.
+     * Parses the primaries in a CLUSTER NODES reply.
      *
-     * @param askedHost where the node was reached that says this: it may not know its own address
+     * @param askedHost the host at which the replying node was reached, since it may not know its own address
      */
     static List<Primary> of(String nodes, String askedHost) throws IOException {
         try {
@@ -41,7 +41,7 @@ record Primary(
                     .map(words -> of(words, askedHost))
                     .toList();
         } catch (IllegalArgumentException | IndexOutOfBoundsException e) {
-            throw new IOException("CLUSTER NODES has another form than expected: " + nodes, e);
+            throw new IOException("unexpected format of CLUSTER NODES: " + nodes, e);
         }
     }
 
@@ -73,7 +73,7 @@ record Primary(
                 open);
     }
 
-    /** As an operator names it. */
+    /** Returns {@code host:port}. */
     String address() {
         return host + ":" + port;
     }

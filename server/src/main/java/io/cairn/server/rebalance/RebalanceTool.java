@@ -28,9 +28,9 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /**
- * {@code bin/cairn-rebalance}: evens out the primaries of a cluster, or empties some.
+ * {@code bin/cairn-rebalance}: balances the primaries of a cluster, or drains some of them.
  *
- * <p>It keeps nothing: each call looks at what there is, plans, and has the nodes move slots.
+ * <p>The tool is stateless: each run inspects the cluster, computes a plan and tells the nodes to migrate slots.
  *
  * <p><i>Confined to the main thread.</i>
  */
@@ -38,18 +38,20 @@ import picocli.CommandLine.Option;
         name = "cairn-rebalance",
         versionProvider = RebalanceTool.OwnVersion.class,
         sortOptions = false,
-        description =
-                "Evens out keys, bytes or slots over the primaries of a cluster, or empties some of them. Slots move in one piece, while clients write.",
+        description = "Balances keys, bytes or slots across the primaries of a cluster, or drains some of them."
+                + " Slots are migrated atomically while clients keep writing.",
         footer = {
             "",
-            "It can be interrupted at any moment: the move under way comes to its end without it, and the same command goes on from there.",
+            "It is safe to interrupt: the migration in progress completes on its own, and running the same command"
+                    + " again resumes the work.",
             "",
-            "All nodes need the login and the certificate that the first one needs, and masterauth if the others have a password.",
+            "All nodes must accept the same credentials and certificate as the first one, and need masterauth if the"
+                    + " others require a password.",
             "",
-            "Exit status: 0 it is done, 1 it could not be, 2 called wrongly. docs/cluster.md says more."
+            "Exit status: 0 success, 1 failure, 2 usage error. See docs/cluster.md."
         })
 public final class RebalanceTool implements Callable<Integer> {
-    /** So little of the work is lost if a move fails. */
+    /** Limits the work that is lost if a migration fails. */
     private static final int SLOTS_PER_MOVE = 1_000;
 
     private static final long KEYS_PER_MOVE = 1_000_000;
@@ -67,31 +69,30 @@ public final class RebalanceTool implements Callable<Integer> {
             names = "--by",
             paramLabel = "LOAD",
             defaultValue = "keys",
-            description =
-                    "What is to be even: keys, bytes or slots. For bytes it goes through all keys first. Default: ${DEFAULT-VALUE}")
+            description = "What to balance: keys, bytes or slots. Balancing bytes scans all keys first."
+                    + " Default: ${DEFAULT-VALUE}")
     private Load load = Load.KEYS;
 
     @Option(
             names = "--drain",
             paramLabel = "NODE",
-            description =
-                    "Take all slots from this primary, named by HOST:PORT or the beginning of its id; may be given again")
+            description = "Move all slots off this primary, given as HOST:PORT or a node ID prefix; repeatable")
     private List<String> drained = List.of();
 
     @Option(
             names = "--threshold",
             paramLabel = "PERCENT",
             defaultValue = "2",
-            description = "Nodes may differ from the average by so much. Default: ${DEFAULT-VALUE}")
+            description = "The allowed deviation of a node from the average. Default: ${DEFAULT-VALUE}")
     private double thresholdPercent;
 
-    @Option(names = "--dry-run", description = "Only say what would move")
+    @Option(names = "--dry-run", description = "Print the plan without moving any slots")
     private boolean isDry;
 
-    @Option(names = "--cancel", description = "Give up the moves that are under way, and do nothing else")
+    @Option(names = "--cancel", description = "Cancel the migrations in progress and exit")
     private boolean cancels;
 
-    @SuppressWarnings("UnusedVariable") // picocli shows it, and needs a field
+    @SuppressWarnings("UnusedVariable") // picocli handles the option but needs a field.
     @Option(names = "--help", usageHelp = true, description = "Show this help")
     private boolean wantsHelp;
 
@@ -110,14 +111,14 @@ public final class RebalanceTool implements Callable<Integer> {
     public static void main(String[] args) {
         if (LoggerFactory.getILoggerFactory() instanceof LoggerContext context) {
             context.getLogger(Logger.ROOT_LOGGER_NAME)
-                    .detachAndStopAllAppenders(); // a server's, which tell of its life
+                    .detachAndStopAllAppenders(); // These are the server's log appenders.
         }
         RebalanceTool tool = new RebalanceTool(Console.of("cairn-rebalance", System.out, System.err));
         Runtime.getRuntime().addShutdownHook(new Thread(tool::interrupted, "interrupted"));
         System.exit(tool.run(args));
     }
 
-    /** Runs the tool; returns its exit status. */
+    /** Runs the tool and returns its exit status. */
     static int run(Console console, String... args) {
         return new RebalanceTool(console).run(args);
     }
@@ -136,8 +137,8 @@ public final class RebalanceTool implements Callable<Integer> {
 
     private void interrupted() {
         if (isMoving) {
-            console.say(
-                    "interrupted; the move under way goes on by itself, --cancel gives it up, the same command goes on from there");
+            console.say("interrupted; the migration in progress continues: cancel it with --cancel,"
+                    + " or run the same command to resume");
         }
     }
 
@@ -151,14 +152,16 @@ public final class RebalanceTool implements Callable<Integer> {
             Mover mover = new Mover(cluster, console);
             if (cancels) {
                 int cancelled = mover.cancel();
-                console.line(cancelled == 0 ? "no move is under way" : "moves from %d nodes are given up", cancelled);
+                console.line(
+                        cancelled == 0 ? "no migration is in progress" : "cancelled the migrations from %d nodes",
+                        cancelled);
                 return 0;
             }
             if (!isDry) {
                 mover.awaitOthers();
             }
         }
-        try (Cluster cluster = Cluster.of(server)) { // as it is by now
+        try (Cluster cluster = Cluster.of(server)) { // Reads the topology again after waiting.
             rebalance(cluster);
         }
         return 0;
@@ -168,7 +171,7 @@ public final class RebalanceTool implements Callable<Integer> {
         Set<String> empty =
                 drained.stream().map(name -> cluster.named(name).id()).collect(Collectors.toSet());
         if (empty.size() == cluster.primaries().size()) {
-            throw new IllegalArgumentException("one primary at least has to keep the slots: drain fewer");
+            throw new IllegalArgumentException("cannot drain all primaries: at least one must keep the slots");
         }
         long[] keys = SlotLoads.keys(cluster);
         long[] loads = switch (load) {
@@ -182,7 +185,7 @@ public final class RebalanceTool implements Callable<Integer> {
         List<Move> moves = Plan.of(nodes, loads, thresholdPercent / 100);
         show(cluster, moves, keys, loads);
         if (moves.isEmpty()) {
-            console.line("nothing is to be moved");
+            console.line("nothing to move");
             return;
         }
         Mover mover = new Mover(cluster, console);
@@ -192,7 +195,7 @@ public final class RebalanceTool implements Callable<Integer> {
         }
     }
 
-    /** What each node has, and what it will have. */
+    /** Prints each node's current and planned load. */
     private void show(Cluster cluster, List<Move> moves, long[] keys, long[] loads) {
         Map<String, BitSet> after = new HashMap<>();
         cluster.primaries()
@@ -236,7 +239,7 @@ public final class RebalanceTool implements Callable<Integer> {
 
     private void move(Mover mover, List<Move> parts, long[] keys) throws IOException, InterruptedException {
         long startNanos = System.nanoTime();
-        // A slot takes time without keys, too.
+        // Even an empty slot takes time.
         long[] works = Arrays.stream(keys).map(count -> count + 100).toArray();
         long all = parts.stream().mapToLong(part -> sum(part.slots(), works)).sum();
         AtomicLong done = new AtomicLong();
@@ -267,7 +270,7 @@ public final class RebalanceTool implements Callable<Integer> {
         return ProgressLine.share(share) + left + "  " + now;
     }
 
-    /** The server's version. */
+    /** Supplies the version for {@code --version}. */
     static final class OwnVersion implements CommandLine.IVersionProvider {
         @Override
         public String[] getVersion() {

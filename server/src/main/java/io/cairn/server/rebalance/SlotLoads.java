@@ -11,22 +11,22 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * How much each slot holds.
+ * Measures the load of each slot.
  *
  * <p><i>Confined to the calling thread.</i>
  */
 final class SlotLoads {
     private static final int KEYS_PER_SCAN = 1000;
 
-    /** Of a primary with more keys some are measured, and stand for all. */
-    private static final long MEASURED_MOST = 200_000;
+    /** On a primary with more keys than this, only a sample is measured. */
+    private static final long MAX_MEASURED = 200_000;
 
     private static final byte[] MEMORY = "MEMORY".getBytes(UTF_8);
     private static final byte[] USAGE = "USAGE".getBytes(UTF_8);
 
     private SlotLoads() {}
 
-    /** Keys. */
+    /** Returns the number of keys in each slot. */
     static long[] keys(Cluster cluster) throws IOException {
         long[] keys = new long[SlotRanges.SLOTS];
         for (Primary each : cluster.primaries()) {
@@ -42,17 +42,17 @@ final class SlotLoads {
         return keys;
     }
 
-    /** Bytes as MEMORY USAGE tells them, about. */
+    /** Estimates the bytes in each slot with MEMORY USAGE. */
     static long[] bytes(Cluster cluster, long[] keys) throws IOException {
         long[] bytes = new long[SlotRanges.SLOTS];
         for (Primary each : cluster.primaries()) {
             long all = each.slots().stream().mapToLong(slot -> keys[slot]).sum();
-            measure(cluster.connection(each.id()), 1 + all / MEASURED_MOST, bytes);
+            measure(cluster.connection(each.id()), 1 + all / MAX_MEASURED, bytes);
         }
         return bytes;
     }
 
-    /** Goes through all keys, and measures one in {@code oneIn}. */
+    /** Scans all keys and measures one in {@code oneIn}. */
     private static void measure(Connection connection, long oneIn, long[] bytes) throws IOException {
         long seen = 0;
         String cursor = "0";
@@ -75,7 +75,7 @@ final class SlotLoads {
         } while (!cursor.equals("0"));
     }
 
-    /** Of a key that has gone, or is another node's by now, nothing. */
+    /** Reads a MEMORY USAGE reply. A key that has been deleted or migrated counts as 0. */
     private static long size(Connection connection) throws IOException {
         try {
             String size = connection.receive();

@@ -1,6 +1,7 @@
 /**
- * {@code bin/cairn-rebalance}: evens out the primaries of a cluster. Begin at {@link io.cairn.server.rebalance.RebalanceTool}; {@link
- * io.cairn.server.rebalance.Plan} decides which slots go where.
+ * {@code bin/cairn-rebalance}: balances the primaries of a cluster. The entry point is
+ * {@link io.cairn.server.rebalance.RebalanceTool}; {@link io.cairn.server.rebalance.Plan} decides which slots move
+ * where.
  */
 @NullMarked
 package io.cairn.server.rebalance;

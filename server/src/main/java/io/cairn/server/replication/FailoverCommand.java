@@ -13,7 +13,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * FAILOVER: a planned change of roles between this primary and one of its replicas.
+ * FAILOVER: a coordinated role switch between this primary and one of its replicas.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -23,7 +23,9 @@ final class FailoverCommand {
     private final Replication replication;
     private final boolean isInCluster;
 
-    /** @param isInCluster whether the node is one of a cluster, which has CLUSTER FAILOVER for that */
+    /**
+     * @param isInCluster whether cluster mode is enabled, in which CLUSTER FAILOVER is used instead
+     */
     FailoverCommand(Engine engine, Failover failover, Replication replication, boolean isInCluster) {
         this.isInCluster = isInCluster;
         this.engine = engine;

@@ -12,9 +12,9 @@ import java.nio.charset.StandardCharsets;
 import java.util.Locale;
 
 /**
- * What a replica says once it is fed: acknowledgements and bare line feeds. Neither is answered.
+ * Reads a replica's input after PSYNC: acknowledgements and keepalive newlines, neither of which gets a reply.
  *
- * <p>Stands in front of the connection's own handler, which no longer sees input but still its end.
+ * <p>This handler precedes the connection's regular handler, which no longer sees input but still sees the close.
  *
  * <p><i>Confined to the channel's event loop.</i>
  */
@@ -36,7 +36,7 @@ final class FeedInput extends ChannelInboundHandlerAdapter {
             for (byte[][] args = decoder.next(pending); args != null; args = decoder.next(pending)) {
                 heard(args);
             }
-            if (decoder.excessBytes() > 0) { // no replica has so much to say
+            if (decoder.excessBytes() > 0) { // No real replica sends a request this large.
                 ctx.close();
             }
         } catch (ProtocolException e) {

@@ -12,29 +12,31 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What a primary does before it ends as planned: it lets nobody write any more, and waits until its replicas have everything, so that
- * whichever takes its place lacks nothing.
+ * A primary's graceful shutdown: it pauses writes and waits until its replicas have caught up, so that whichever
+ * replaces it loses no data.
  *
  * <p><i>Thread-safe.</i>
  */
 public final class LastWrites implements ServerCommands.Replicas {
     private static final Logger LOG = LoggerFactory.getLogger(LastWrites.class);
 
-    private static final long MOST_TOLD_MILLIS = 1_000;
+    private static final long AWAIT_ONE_MILLIS = 1_000;
 
     private final Engine engine;
     private final ReplicaFeeds feeds;
     private final Pause pause;
-    private final LongSupplier mostMillis;
+    private final LongSupplier maxMillis;
     private volatile @Nullable CompletableFuture<Boolean> waiting;
     private volatile boolean isOver;
 
-    /** @param mostMillis how long replicas are waited for; 0 for not at all */
-    LastWrites(Engine engine, ReplicaFeeds feeds, Pause pause, LongSupplier mostMillis) {
+    /**
+     * @param maxMillis how long to wait for replicas; 0 to not wait
+     */
+    LastWrites(Engine engine, ReplicaFeeds feeds, Pause pause, LongSupplier maxMillis) {
         this.engine = engine;
         this.feeds = feeds;
         this.pause = pause;
-        this.mostMillis = mostMillis;
+        this.maxMillis = maxMillis;
     }
 
     @Override
@@ -45,7 +47,7 @@ public final class LastWrites implements ServerCommands.Replicas {
     @Override
     public boolean await() {
         int replicas = feeds.good(Long.MAX_VALUE);
-        long millis = mostMillis.getAsLong();
+        long millis = maxMillis.getAsLong();
         if (isOver || replicas == 0 || millis == 0 || engine.isReplica()) {
             return true;
         }
@@ -57,24 +59,24 @@ public final class LastWrites implements ServerCommands.Replicas {
         return isOver;
     }
 
-    /** Whether that was done, or is not to be. */
+    /** Returns whether the wait has completed or was skipped. */
     public boolean isOver() {
         return isOver;
     }
 
-    /** Waits until one replica has everything, for a second at most. */
+    /** Waits up to one second until one replica has caught up. */
     public void awaitOne() {
         CompletableFuture<AckWaiters.Reached> told = new CompletableFuture<>();
         feeds.waiters()
                 .waiter(
                         new AckWaiters.Wanted(engine.offset(), false, false, 1),
-                        System.currentTimeMillis() + MOST_TOLD_MILLIS,
+                        System.currentTimeMillis() + AWAIT_ONE_MILLIS,
                         told::complete)
                 .begin();
         told.join();
     }
 
-    /** The waiting that is under way, so that aborting it stops all that want the end. */
+    /** Starts the wait or joins the one in progress, so that an abort cancels all shutdown requests. */
     private synchronized CompletableFuture<Boolean> begun(int replicas, long millis) {
         CompletableFuture<Boolean> known = waiting;
         if (known != null) {
@@ -100,7 +102,7 @@ public final class LastWrites implements ServerCommands.Replicas {
     private static void tell(AckWaiters.Reached reached, int replicas, long offset) {
         if (reached.replicas() < replicas) {
             LOG.warn(
-                    "the server ends before all replicas have everything offset={} replicas={} in_step={}",
+                    "shutting down before all replicas have caught up offset={} replicas={} in_sync={}",
                     offset,
                     replicas,
                     reached.replicas());

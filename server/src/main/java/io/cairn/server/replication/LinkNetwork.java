@@ -30,8 +30,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Opens connections to a primary, all on the one thread {@code link}, which also appends the stream to the log: it may
- * wait for the disk, and nobody else's sockets are on it.
+ * Opens connections to a primary. They run on the {@code link} thread, which also appends the replication stream to the
+ * WAL. That thread may block on the disk, so it serves no other sockets.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -48,7 +48,9 @@ final class LinkNetwork implements Connector, AutoCloseable {
     private final SourceAddress source;
     private final Tls tls;
 
-    /** @param sessions shows the primary among the clients while there is a connection to it */
+    /**
+     * @param sessions lists the primary as a client while it is connected
+     */
     LinkNetwork(Sessions sessions, Counters counters, SourceAddress source, Tls tls) {
         this.tls = tls;
         this.source = source;
@@ -162,16 +164,16 @@ final class LinkNetwork implements Connector, AutoCloseable {
         try {
             group.execute(task);
         } catch (RejectedExecutionException e) {
-            LOG.debug("link thread has ended, task dropped", e);
+            LOG.debug("link thread has stopped, task dropped", e);
         }
     }
 
-    /** Runs a task again and again on the link's thread, as {@link Activity#repeat} says. */
+    /** Runs a task periodically on the link thread; see {@link Activity#repeat}. */
     void repeat(Activity activity, BooleanSupplier isUrgent, Runnable task) {
         activity.repeat(group, isUrgent, () -> run(task));
     }
 
-    /** A task that throws once would never be run again. */
+    /** Runs a task and logs any failure, which would otherwise cancel its schedule. */
     private static void run(Runnable task) {
         try {
             task.run();

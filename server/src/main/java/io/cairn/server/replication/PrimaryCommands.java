@@ -25,7 +25,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What replicas say to a primary (REPLCONF, PSYNC, SYNC).
+ * The commands that replicas send to a primary: REPLCONF, PSYNC and SYNC.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -41,9 +41,9 @@ final class PrimaryCommands {
     private final LongAdder sentBytes;
 
     /**
-     * @param threads runs tasks that may wait, each on a thread of its own
-     * @param ofFiles what reads snapshots that are kept as files
-     * @param sentBytes counts what replicas are sent
+     * @param threads runs each blocking task on its own thread
+     * @param ofFiles the RDB dialect for snapshots that the receiver stores as files
+     * @param sentBytes counts the bytes sent to replicas
      */
     PrimaryCommands(
             Engine engine,
@@ -91,8 +91,8 @@ final class PrimaryCommands {
                     throw new CommandException("ERR REPLCONF ip-address provided by replica instance is too long: "
                             + ip.length() + " bytes");
                 }
-                if (!ip.matches("[\\w.:%-]*")) { // it stands in lines of INFO and of the log
-                    throw new CommandException("ERR REPLCONF ip-address is neither an address nor a name");
+                if (!ip.matches("[\\w.:%-]*")) { // The value appears in INFO and in the server log.
+                    throw new CommandException("ERR REPLCONF ip-address is not a valid IP address or hostname");
                 }
                 hello = hello.withIp(ip.isEmpty() ? null : ip);
             } else if (call.is(i, "capa")) {
@@ -102,10 +102,11 @@ final class PrimaryCommands {
             } else if (call.is(i, "rdb-filter-only")) {
                 hello = hello.withContents(contents(call.text(i + 1)));
             } else if (call.is(i, "ack") || call.is(i, "getack")) {
-                return Reply.SILENT; // meant for a connection that is being fed; those do not come here
+                return Reply.SILENT; // Meaningful only after PSYNC, when input no longer reaches this handler.
             } else if (call.is(i, "version")) {
                 hello = hello.withVersion(call.text(i + 1));
-            } else if (!call.is(i, "set-cluster-node-id")) { // the cluster knows its nodes
+                // That option is ignored, because the cluster bus identifies nodes.
+            } else if (!call.is(i, "set-cluster-node-id")) {
                 throw new CommandException("ERR Unrecognized REPLCONF option: " + call.text(i));
             }
         }
@@ -114,7 +115,7 @@ final class PrimaryCommands {
         return asksForIds ? Reply.simple("OK " + replication.feeds().ids()) : Reply.OK;
     }
 
-    /** What a list of parts, separated by blanks, leaves in a snapshot. */
+    /** Parses the space-separated list of rdb-filter-only. */
     private static ReplicaHello.Contents contents(String parts) {
         ReplicaHello.Contents contents = ReplicaHello.Contents.NOTHING;
         for (String part : parts.strip().split("\\s+")) {
@@ -157,9 +158,9 @@ final class PrimaryCommands {
     }
 
     /**
-     * Hands the connection over once what was replied before is on its way.
+     * Turns the connection into a replica feed, once earlier replies have been written.
      *
-     * @param takesOver whether the other side is this node's primary, which wants to be its replica
+     * @param takesOver whether the peer is this node's primary, which wants to become its replica
      */
     private Reply feed(Call call, @Nullable String id, long offset, boolean takesOver) {
         Session session = Session.of(call);
@@ -176,7 +177,7 @@ final class PrimaryCommands {
         if (takesOver) {
             threads.execute(() -> {
                 LOG.info(
-                        "this node takes over, as its primary wants primary={} offset={}",
+                        "promoting this replica at the request of its primary primary={} offset={}",
                         channel.remoteAddress(),
                         offset);
                 replication.promote();
@@ -202,7 +203,7 @@ final class PrimaryCommands {
         peer.onWritable(feed::onWritable);
         Tls.addFirst(channel, new FeedInput(feed));
         channel.config()
-                .setOption(ChannelOption.ALLOW_HALF_CLOSURE, false); // a replica that is silent for good is gone
+                .setOption(ChannelOption.ALLOW_HALF_CLOSURE, false); // A replica that shuts down its output is gone.
         if (!channel.isActive()) {
             feed.onClosed();
         }

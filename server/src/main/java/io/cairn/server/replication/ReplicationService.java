@@ -34,10 +34,10 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Replication of a server: put together, ticked, ended.
+ * Assembles, runs and stops a server's replication.
  *
- * <p>Life: constructed with the engine, it tells the role that the configuration says; {@link #start} takes it; {@link #close} before the
- * engine is closed.
+ * <p>Life cycle: once constructed with the engine, it reports the configured role. {@link #start} assumes that role.
+ * Call {@link #close} before closing the engine.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -58,13 +58,13 @@ public final class ReplicationService implements AutoCloseable {
     private final Waiters waiters;
 
     /**
-     * @param executor runs the commands of a primary's stream
-     * @param port the port on which this server listens, once it does
-     * @param waiters clients that are let go when this node becomes a replica, or one of another primary
-     * @param pause holds up clients that write while it does so on purpose
-     * @param sessions has the primary among the clients
-     * @param counters count what goes between nodes
-     * @param tls for the link to a primary
+     * @param executor executes the commands of a primary's replication stream
+     * @param port supplies this server's port, once it is listening
+     * @param waiters the blocked clients, which are unblocked when this node becomes a replica or changes its primary
+     * @param pause pauses writes during a coordinated failover
+     * @param sessions lists the primary as a client
+     * @param counters count the replication traffic
+     * @param tls used for the link to a primary
      */
     public ReplicationService(
             Engine engine,
@@ -107,7 +107,7 @@ public final class ReplicationService implements AutoCloseable {
         withPrimary(replication::expect);
     }
 
-    /** Makes the data a primary's or a replica's, as the configuration says, before anybody can write. */
+    /** Puts the engine into the configured role, before any client can write. */
     public static void takeRole(Engine engine, Configuration configuration) {
         if (configuration.text(Directives.REPLICAOF).isEmpty()) {
             engine.beginHistory();
@@ -125,7 +125,7 @@ public final class ReplicationService implements AutoCloseable {
         };
     }
 
-    /** Takes the configured role: follows the primary named there; without one, data that was a replica's is promoted. */
+    /** Starts replicating from the configured primary. If there is none, a former replica is promoted. */
     public void start() {
         if (!withPrimary(replication::resume) && engine.isReplica()) {
             replication.promote();
@@ -137,7 +137,7 @@ public final class ReplicationService implements AutoCloseable {
                 });
     }
 
-    /** Does something with the configured primary; false if there is none. */
+    /** Calls {@code work} with the configured primary. Returns false if there is none. */
     private boolean withPrimary(ObjIntConsumer<String> work) {
         String configured = configuration.text(Directives.REPLICAOF);
         if (configured.isEmpty()) {
@@ -166,7 +166,7 @@ public final class ReplicationService implements AutoCloseable {
                 configuration.isYes(BackupDirectives.BACKUP_FOLLOWER));
     }
 
-    /** Says what this node is called in its cluster. */
+    /** Sets the source of this node's cluster node ID. */
     public void nodeId(Supplier<@Nullable String> id) {
         nodeId = id;
     }
@@ -175,7 +175,7 @@ public final class ReplicationService implements AutoCloseable {
         return text.isEmpty() ? null : text;
     }
 
-    /** The commands of replication. */
+    /** Returns the replication commands. */
     public List<Command> commands() {
         List<Command> commands = new ArrayList<>();
         commands.addAll(new PrimaryCommands(
@@ -193,7 +193,7 @@ public final class ReplicationService implements AutoCloseable {
         return commands;
     }
 
-    /** Clients that wait are let go when the node becomes a replica; CONFIG GET and CONFIG REWRITE tell the present primary. */
+    /** Unblocks clients if the node has become a replica, and records the primary for CONFIG GET and CONFIG REWRITE. */
     private void primaryChanged(String host, int ofPort) {
         if (!host.isEmpty()) {
             waiters.roleChanged();
@@ -203,39 +203,39 @@ public final class ReplicationService implements AutoCloseable {
 
     private void hold(Pause pause, boolean on) {
         if (on) {
-            engine.handle().alone(() -> pause.changesRole(true)); // writers under way are waited for
+            engine.handle().alone(() -> pause.changesRole(true)); // Waits for writes in progress.
         } else {
             pause.changesRole(false);
         }
     }
 
-    /** The section of INFO. */
+    /** Returns the Replication section of INFO. */
     public InfoSection section() {
         return new ReplicationFigures(engine, replication, failover, configuration).section();
     }
 
-    /** Lines for the section Stats of INFO. */
+    /** Returns the replication fields of the Stats section of INFO. */
     public InfoSection counters() {
         return new ReplicationFigures(engine, replication, failover, configuration).counters();
     }
 
-    /** What is done before the server ends as planned. */
+    /** Returns the wait for replicas that precedes a graceful shutdown. */
     public LastWrites lastWrites() {
         return lastWrites;
     }
 
-    /** Host and port of the primary, or empty. */
+    /** Returns the primary's host and port, or an empty string. */
     public String primaryAddress() {
         ReplicaLink link = replication.link();
         return link == null ? "" : link.host() + ":" + link.port();
     }
 
-    /** What the role forbids clients. */
+    /** Returns the restrictions that the role places on clients. */
     public RoleRules rules() {
         return rules;
     }
 
-    /** Both roles. */
+    /** Returns the replication state of both roles. */
     public Replication replication() {
         return replication;
     }

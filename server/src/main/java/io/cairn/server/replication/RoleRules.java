@@ -8,7 +8,7 @@ import io.cairn.server.config.Directives;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the node's role and its replicas forbid clients.
+ * The restrictions that the node's role and the state of its replicas place on clients.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -32,7 +32,7 @@ public final class RoleRules {
         configuration.follow(Directives.SERVE_STALE, value -> servesStale = value.equals("yes"));
     }
 
-    /** Why a client may not write, as an error reply, or null if it may. */
+    /** Returns the error reply for a write, or null if writes are allowed. */
     public @Nullable String refusesWrite() {
         if (engine.isReplica()) {
             return READONLY;
@@ -43,13 +43,13 @@ public final class RoleRules {
         return tooFew ? NOREPLICAS : null;
     }
 
-    /** Where this node's primary is, as the error reply {@code REDIRECT}, or null if it is one itself. */
+    /** Returns the {@code REDIRECT} error that points to this node's primary, or null on a primary. */
     public @Nullable String redirect() {
         ReplicaLink link = replication.link();
         return link == null ? null : "REDIRECT " + link.host() + ":" + link.port();
     }
 
-    /** Why data may not be read, as an error reply, or null if it may. */
+    /** Returns the error reply for a read of stale data, or null if reads are allowed. */
     public @Nullable String refusesStale() {
         return !servesStale && engine.isReplica() && replication.isLinkDown() ? MASTERDOWN : null;
     }

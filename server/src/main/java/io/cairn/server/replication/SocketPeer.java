@@ -17,15 +17,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A socket to another node. It bounds what is on its way: file regions cost no memory, but a queue of them would.
+ * A replication socket. It limits the bytes in flight: a file region takes almost no memory, but an unbounded queue of
+ * them would.
  *
- * <p><i>Confined to the channel's event loop</i>, but for what {@link PeerChannel} lets any thread call.
+ * <p><i>Confined to the channel's event loop</i>, except for the methods that {@link PeerChannel} allows on any thread.
  */
 final class SocketPeer implements PeerChannel {
     private static final Logger LOG = LoggerFactory.getLogger(SocketPeer.class);
     private static final long ON_THEIR_WAY_MAX_BYTES = 1 << 20;
 
-    /** A stretch of a log file that goes out with sendfile; the segment is let go of when it is sent, not closed. */
+    /** A region of a WAL segment that is sent with sendfile. The segment is released afterwards, not closed. */
     private static final class LogRegion extends DefaultFileRegion {
         private final Region region;
 
@@ -46,16 +47,18 @@ final class SocketPeer implements PeerChannel {
     private Runnable onWritable = () -> {};
     private long onTheirWayBytes;
     private boolean
-            hasFailed; // with TLS a channel that is closed stays active until that is told, which may take seconds
+            hasFailed; // With TLS, a closed channel stays active until close_notify is sent, which may take seconds.
 
-    /** @param sentBytes counts what is sent */
+    /**
+     * @param sentBytes counts the bytes sent
+     */
     SocketPeer(Channel channel, LongConsumer sentBytes) {
         this.channel = channel;
         this.sentBytes = sentBytes;
         this.isSecure = Tls.isOn(channel);
     }
 
-    /** Called on the event loop whenever the connection takes more after it did not. */
+    /** Sets the listener that is called on the event loop when the connection becomes writable again. */
     void onWritable(Runnable listener) {
         onWritable = listener;
     }
@@ -71,13 +74,13 @@ final class SocketPeer implements PeerChannel {
             write(new LogRegion(region), region.length());
             return;
         }
-        ByteBuf bytes = channel.alloc().directBuffer(region.length()); // what is encrypted passes through this process
+        ByteBuf bytes = channel.alloc().directBuffer(region.length()); // TLS rules out sendfile.
         try {
             read(region, bytes);
             write(bytes, region.length());
         } catch (IOException e) {
             bytes.release();
-            LOG.warn("the log cannot be read for a replica, its connection is closed to={}", remoteHost(), e);
+            LOG.warn("cannot read the WAL for a replica, closing its connection to={}", remoteHost(), e);
             fail();
         } finally {
             letGo(region);
@@ -88,7 +91,7 @@ final class SocketPeer implements PeerChannel {
         while (into.isWritable()) {
             long position = region.filePosition() + into.writerIndex();
             if (into.writeBytes(region.channel(), position, into.writableBytes()) < 0) {
-                throw new EOFException("the file ends within the stretch at " + region.position());
+                throw new EOFException("unexpected end of file in the WAL region at " + region.position());
             }
         }
     }
@@ -97,7 +100,7 @@ final class SocketPeer implements PeerChannel {
         try {
             region.release();
         } catch (IOException e) {
-            LOG.warn("segment of the log could not be let go of position={}", region.position(), e);
+            LOG.warn("could not release a WAL segment position={}", region.position(), e);
         }
     }
 
@@ -142,7 +145,7 @@ final class SocketPeer implements PeerChannel {
         try {
             channel.eventLoop().execute(task);
         } catch (RejectedExecutionException e) {
-            LOG.debug("event loop has ended, task dropped", e);
+            LOG.debug("event loop has stopped, task dropped", e);
         }
     }
 

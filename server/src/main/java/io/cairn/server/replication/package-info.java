@@ -1,6 +1,6 @@
 /**
- * Replication over Netty: connections as {@code PeerChannel}s, the commands of both roles, what the role forbids clients.
- * {@link io.cairn.server.replication.ReplicationService} puts it together.
+ * Replication over Netty: {@code PeerChannel} implementations, the commands of both roles, and the restrictions that a
+ * role places on clients. {@link io.cairn.server.replication.ReplicationService} assembles them.
  */
 @NullMarked
 package io.cairn.server.replication;

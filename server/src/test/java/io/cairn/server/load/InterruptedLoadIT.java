@@ -29,7 +29,9 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A load that is killed again and again, in keys and in commands, comes to what a real Redis has. */
+/**
+ * Checks that a load that is killed repeatedly, in the snapshot and in the commands, ends with the same data as Redis.
+ */
 final class InterruptedLoadIT {
     private static final int KEYS = 30_000;
     private static final int COMMANDS = 60_000;
@@ -192,7 +194,7 @@ final class InterruptedLoadIT {
         }
         assertEquals(0, load.exitValue(), told());
         assertTrue(kills > 1, told());
-        assertTrue(told().contains("goes on with"), told());
+        assertTrue(told().contains("resuming with"), told());
     }
 
     private void assertServes(Path expected) throws IOException {

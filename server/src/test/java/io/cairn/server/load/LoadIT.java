@@ -26,7 +26,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Files that {@code cairn-load} takes, compared with what a real Redis makes of them. */
+/** Compares the data that {@code cairn-load} imports with what a real Redis loads from the same files. */
 final class LoadIT {
     private final ByteArrayOutputStream told = new ByteArrayOutputStream();
 
@@ -177,9 +177,9 @@ final class LoadIT {
         String set = "*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$1\r\nv\r\n";
         String[][] wrong = {
             {"", "is empty"},
-            {"\0\0\0\0", "is no dump file"},
+            {"\0\0\0\0", "is not a dump file"},
             {"{\"k\": \"v\"}", "it begins with \"{\"k\": \"v\"}\""},
-            {"\u001f\u008b\b", "packed with gzip"},
+            {"\u001f\u008b\b", "compressed with gzip"},
             {"REDIS0099", "version 99 is not supported"},
             {"REDIS0011\u00fe\0\0\1k\1v\u00ff12345678", "checksum"},
             {"REDIS0011\u00fe\0\0\1k\5v", "ends too early"},
@@ -188,10 +188,10 @@ final class LoadIT {
                 "ends within a command or a transaction that begins at position " + set.length()
             },
             {set + "*1\r\n$5\r\nMULTI\r\n" + set, "that begins at position " + set.length()},
-            {set + "nonsense\r\n" + set, "damaged at position " + set.length()},
+            {set + "nonsense\r\n" + set, "corrupt at position " + set.length()},
             {set.replace("\r", ""), "CR LF"},
-            {"SET k v\n\n# so\nSET k \"v\nSET l v", "line 4: a quote"},
-            {"RPUSH l a\rRPUSH m b\r", "CR alone"},
+            {"SET k v\n\n# so\nSET k \"v\nSET l v", "line 4: unbalanced quotes"},
+            {"RPUSH l a\rRPUSH m b\r", "CR line endings"},
             {"SET k v\nHSET k f v", "line 2: command HSET cannot be run: WRONGTYPE"},
             {"good morning", "line 1: command good"},
             {"SELECT 16\nSET k v", "databases"},
@@ -201,7 +201,7 @@ final class LoadIT {
         }
         assertRefused("does not exist", folder.resolve("missing"));
         Path snapshot = Files.writeString(folder.resolve("snapshot"), "REDIS0011");
-        assertRefused("only the first may", write("SET k v", UTF_8), snapshot);
+        assertRefused("only the first file may", write("SET k v", UTF_8), snapshot);
         assertLoads(write("SET k v", UTF_8));
         assertHolds("k", "v");
     }

@@ -15,7 +15,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Collectors;
 
 /**
- * A node in the test's hands that keys are sent to: it answers each command as the test says.
+ * A fake MIGRATE target whose replies the test controls.
  *
  * <p><i>Thread-safe.</i>
  */

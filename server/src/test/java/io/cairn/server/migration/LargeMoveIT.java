@@ -21,7 +21,7 @@ import java.util.Random;
 import java.util.function.IntFunction;
 import org.junit.jupiter.api.Test;
 
-/** Large values of all types on their way from one node of a cluster to another, in pieces. */
+/** Tests the chunked transfer of large values of all types between cluster nodes. */
 final class LargeMoveIT {
     private static final String OTHER_ID = "b".repeat(40);
     private static final String[] KEYS = {

@@ -9,7 +9,7 @@ import java.io.IOException;
 import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.Test;
 
-/** Connections over which MIGRATE sends keys: how long they wait, and how long they are kept. */
+/** Tests the timeouts and caching of MIGRATE's connections. */
 final class MigrateConnectionsIT {
     private static final String HOST = "127.0.0.1";
 

@@ -23,7 +23,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Test;
 
-/** Keys that move to another node: to and from a real server, between two of ours, and to one that behaves badly. */
+/** Tests MIGRATE to and from Redis, between two Cairn servers, and to a misbehaving target. */
 final class MigrateIT {
     private static final String HOST = "127.0.0.1";
     private static final String PASSWORD = "secret";
@@ -310,9 +310,9 @@ final class MigrateIT {
 
     /** Takes pieces of a hash that a client replaces as a whole when the second one comes. */
     private static FakeTarget targetOfAReplacedHash(RawClient client) throws IOException {
-        AtomicInteger pieces = new AtomicInteger();
+        AtomicInteger chunks = new AtomicInteger();
         return new FakeTarget(command -> {
-            if (command.startsWith("HSET") && pieces.incrementAndGet() == 2) {
+            if (command.startsWith("HSET") && chunks.incrementAndGet() == 2) {
                 replace(client);
             }
             return answerOfPieces(command);
@@ -372,7 +372,7 @@ final class MigrateIT {
                         new FakeTarget(command -> command.endsWith(" XX") ? ":0\r\n" : answerOfPieces(command))) {
             fillHash(wire);
             assertEquals(
-                    "-ERR Target instance replied with error: ERR the key was lost on its way\r\n",
+                    "-ERR Target instance replied with error: ERR the partially transferred key was lost on the target\r\n",
                     wire.call("MIGRATE", HOST, target.port(), "hash", "0", "60000"));
             assertEquals(":6000\r\n", wire.call("HLEN", "hash"));
             assertFalse(target.heard().stream().anyMatch(command -> command.startsWith("RENAME-ASKING ")));

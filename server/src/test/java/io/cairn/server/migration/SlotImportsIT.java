@@ -18,7 +18,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Slots that move between Valkey 9 nodes in one piece, as replicas and files of the new owner see it. */
+/** Tests how atomic slot migrations between Valkey 9 nodes appear to the target's replicas and in its files. */
 final class SlotImportsIT {
     private static final String NOTHING = "*0\r\n";
     private static final String MOVED = "*2\r\n$6\r\n{06S}1\r\n$6\r\n{06S}2\r\n"; // of slot 0

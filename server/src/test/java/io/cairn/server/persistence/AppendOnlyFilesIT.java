@@ -15,7 +15,7 @@ import java.nio.file.Path;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Append-only files that a real server wrote, loaded at the first start: what that server serves is served here. */
+/** Checks that append-only files written by a real server yield the same data when imported at the first start. */
 final class AppendOnlyFilesIT {
     private static final int COMMANDS = 3000;
 

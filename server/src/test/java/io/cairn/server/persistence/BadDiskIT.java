@@ -25,8 +25,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * A disk whose reads of rows fail, or do not come back, until the cause is gone: a library between server and system plays it, as two
- * files tell it.
+ * Tests disk reads that fail or hang until the fault is cleared. A preloaded library injects the faults, controlled by
+ * two files.
  */
 final class BadDiskIT {
     private static final int KEYS = 20_000;

@@ -16,7 +16,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What {@code redis-cli} exports ({@code --rdb}, {@code --functions-rdb}), loaded by a real server. */
+/** Checks that a real server can load what {@code redis-cli --rdb} and {@code --functions-rdb} export. */
 final class ExportIT {
     private static final String CODE = "#!lua name=lib\nredis.register_function('f', function() return 7 end)";
 

@@ -27,7 +27,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.slf4j.LoggerFactory;
 
-/** Files of other servers in the data directory, as they are found there: whole, cut off, damaged, incomplete, too late. */
+/**
+ * Tests the import of other servers' files from the data directory: intact, truncated, corrupt, incomplete, or added
+ * after the first start.
+ */
 final class FirstStartIT {
     private static final Charset BYTES = StandardCharsets.ISO_8859_1;
     private static final String FIRST = request("SELECT", "0") + request("SET", "first", "1");
@@ -289,7 +292,7 @@ final class FirstStartIT {
             {"file 2.aof seq 2 type x\n", "line 1"},
             {"file 2.aof seq two type i\n", "line 1"},
             {"file ../2.aof seq 2 type i\n", "line 1"},
-            {"", "names no file"},
+            {"", "lists no files"},
         }) {
             write(manifest, lines[0]);
             IOException refusal = assertThrows(IOException.class, () -> start().close(), lines[0]);

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A dump file at the first start. */
+/** Tests the import of a dump file at the first start. */
 class ImportIT {
     @TempDir
     private Path directory;

@@ -28,7 +28,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What clients hear of a server whose data is not there yet, and when it comes and goes. */
+/** Tests what clients see while a server is starting, loading its data and stopping. */
 final class LoadingIT {
     private static final String LOADING = "-LOADING Redis is loading the dataset in memory\r\n";
 

@@ -27,7 +27,7 @@ class SaveCommandsTest {
                 throw new OutOfMemoryError("unable to create native thread");
             });
             saves.saveAsDue();
-            assertFalse(saves.isUnderWay());
+            assertFalse(saves.isInProgress());
             assertTrue(saves.lastFailed());
             saves.saveAtEnd();
             assertTrue(Files.exists(directory.resolve("dump.rdb")));

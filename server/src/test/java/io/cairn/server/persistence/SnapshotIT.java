@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
 
-/** When the dump file is written without SAVE and BGSAVE. */
+/** Tests when the dump file is written without SAVE or BGSAVE. */
 class SnapshotIT {
     @Test
     void shutdownSavesIfAskedTo() throws IOException {

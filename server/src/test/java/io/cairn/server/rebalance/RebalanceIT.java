@@ -25,7 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Nodes of a cluster, and the tool as an operator calls it. */
+/** Runs {@code cairn-rebalance} against a cluster, as an operator would. */
 class RebalanceIT {
     private static final int KEYS = 3_000;
 
@@ -130,7 +130,7 @@ class RebalanceIT {
             client.succeed("CONFIG", "SET", "cluster-slot-migration-log-max-len", 0);
         }
         succeed();
-        assertTrue(succeed().contains("nothing is to be moved"));
+        assertTrue(succeed().contains("nothing to move"));
     }
 
     @ParameterizedTest
@@ -153,7 +153,7 @@ class RebalanceIT {
         for (int node = 0; node < 3; node++) {
             assertEquals(KEYS / 3.0, (double) keys(node), KEYS * 0.02, "node " + node);
         }
-        assertTrue(succeed().contains("nothing is to be moved"));
+        assertTrue(succeed().contains("nothing to move"));
 
         succeed("--by", "bytes", "--drain", "127.0.0.1:" + ports.get(2));
         assertEquals(KEYS / 2.0, (double) keys(0), KEYS * 0.05);
@@ -175,13 +175,13 @@ class RebalanceIT {
         real(PeerServer.INSTALLED);
         awaitWell();
         assertTrue(tool("--drain", "nobody").messages().contains("no primary is called nobody"));
-        assertTrue(tool("--drain", "127.0.0.1:" + ports.get(0)).messages().contains("drain fewer"));
+        assertTrue(tool("--drain", "127.0.0.1:" + ports.get(0)).messages().contains("cannot drain all primaries"));
         assertEquals(2, tool("--threshold", "200").status());
         assertEquals(2, tool("--by", "weight").status());
         assertTrue(tool("--cert", "x").messages().contains("go with --tls"));
         try (RespClient client = new RespClient(ports.get(0))) {
             client.succeed("CLUSTER", "DELSLOTS", "7");
         }
-        assertTrue(tool().messages().contains("nobody has slot 7: run redis-cli --cluster fix"));
+        assertTrue(tool().messages().contains("no node owns slot 7: run redis-cli --cluster fix"));
     }
 }

@@ -15,7 +15,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
-/** FAILOVER: a primary hands its role to a replica, while a client writes; either may be a real Redis. */
+/** Tests FAILOVER under write load. Either server may be a real Redis. */
 class FailoverIT {
     private static final String LOCAL = "127.0.0.1";
 

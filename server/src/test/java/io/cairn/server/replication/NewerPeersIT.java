@@ -19,7 +19,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Newer servers as primaries and as replicas of this one. */
+/** Tests newer Redis and Valkey versions as primaries and as replicas of Cairn. */
 class NewerPeersIT {
     @TempDir
     Path path;

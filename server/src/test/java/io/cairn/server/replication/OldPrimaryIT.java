@@ -25,10 +25,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * A replica of Redis 6.2 follows its stream, also where that has what a later server refuses.
+ * Checks that a replica of Redis 6.2 follows its stream, even where later versions would reject a command.
  *
- * <p>HINCRBYFLOAT by infinity fails there, but leaves a hash without fields. It can be renamed, copied and replaced, and these commands are
- * in the stream, though nothing told of the hash.
+ * <p>In that version, HINCRBYFLOAT by infinity fails but leaves an empty hash. Commands that rename, copy or replace it
+ * are replicated, although its creation never was.
  */
 final class OldPrimaryIT {
     private static final int COMMANDS = 4000;

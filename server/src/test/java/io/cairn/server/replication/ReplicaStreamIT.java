@@ -16,7 +16,7 @@ import io.cairn.snapshot.peer.RespClient;
 import java.io.IOException;
 import org.junit.jupiter.api.Test;
 
-/** A replica of a real Redis: what it takes out of the stream, and what becomes of what it cannot run. */
+/** Tests how a replica of a real Redis applies the stream and handles commands that it cannot execute. */
 class ReplicaStreamIT {
     /** Defined in Redis, and not here. */
     private static final String[] UNKNOWN = {"STRANGE", "strange", "value"};

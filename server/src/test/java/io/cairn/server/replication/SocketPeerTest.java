@@ -12,7 +12,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import org.junit.jupiter.api.Test;
 
-/** A connection to another node as replication sees it. */
+/** Tests the replication socket. */
 class SocketPeerTest {
     /** As TLS does while the other side does not read: nothing can be sent any more, and the channel is not closed yet. */
     private static final class Closing extends ChannelOutboundHandlerAdapter {

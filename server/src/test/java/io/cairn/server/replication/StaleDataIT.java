@@ -9,7 +9,7 @@ import io.cairn.server.support.RunningServer;
 import java.io.IOException;
 import org.junit.jupiter.api.Test;
 
-/** A replica without its primary that is not to serve what it has. */
+/** Tests a disconnected replica that is configured not to serve stale data. */
 class StaleDataIT {
     /** The role changes between MULTI and EXEC. */
     @Test

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** A primary that ends with SHUTDOWN FAILOVER has a replica take its place, long before the others would miss it. */
+/** Checks that SHUTDOWN FAILOVER promotes a replica long before failure detection would. */
 final class SuccessionIT {
     private static final String TIMEOUT_MILLIS = "600000";
     private static final String PATIENCE_SECONDS = "600"; // with a replica that is to take over

@@ -14,7 +14,7 @@ import java.io.IOException;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 
-/** Clients that wait for replicas and disks, mostly with a replica that is a socket in this test's hands. */
+/** Tests WAIT and WAITAOF, mostly with a fake replica that the test controls. */
 class WaitIT {
     @Test
     void clientThatLeavesWhileItWaitsIsForgotten() throws IOException {

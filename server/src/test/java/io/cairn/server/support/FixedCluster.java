@@ -226,7 +226,7 @@ public final class FixedCluster implements ClusterControl {
     }
 
     @Override
-    public void giveAway(BitSet slots, String toNodeId) {
+    public void beginHandover(BitSet slots, String toNodeId) {
         change(() -> {
             held.or(slots);
             given.computeIfAbsent(toNodeId, to -> new BitSet()).or(slots);
@@ -234,7 +234,7 @@ public final class FixedCluster implements ClusterControl {
     }
 
     @Override
-    public void rememberGiven() {} // as long as this object is there
+    public void persistHandovers() {} // as long as this object is there
 
     @Override
     public synchronized Map<String, BitSet> given() {
@@ -242,7 +242,7 @@ public final class FixedCluster implements ClusterControl {
     }
 
     @Override
-    public void keepSlots(BitSet slots) {
+    public void cancelHandover(BitSet slots) {
         change(() -> {
             held.andNot(slots);
             given.values().forEach(to -> to.andNot(slots));

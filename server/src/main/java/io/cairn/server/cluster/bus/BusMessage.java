@@ -5,15 +5,15 @@ import java.util.BitSet;
 import java.util.List;
 
 /**
- * A message between two nodes.
+ * A message on the cluster bus.
  *
  * <p><i>Immutable.</i>
  */
 public sealed interface BusMessage {
-    /** What it says of its sender. */
+    /** Returns the header, which describes the sender. */
     Header header();
 
-    /** The types, each at the place that is its number on the wire. */
+    /** The message types. The ordinal is the type's number on the wire. */
     enum Type {
         PING,
         PONG,
@@ -28,7 +28,7 @@ public sealed interface BusMessage {
         PUBLISHSHARD
     }
 
-    /** Its type. */
+    /** Returns the message type. */
     Type type();
 
     /**
@@ -39,7 +39,7 @@ public sealed interface BusMessage {
     record Heartbeat(Type type, Header header, List<Gossip> gossip, Extensions extensions) implements BusMessage {}
 
     /**
-     * A majority does not reach a node.
+     * FAIL: the majority of primaries cannot reach a node.
      *
      * <p><i>Immutable.</i>
      */
@@ -51,14 +51,14 @@ public sealed interface BusMessage {
     }
 
     /**
-     * PUBLISH or PUBLISHSHARD: something for subscribers.
+     * PUBLISH or PUBLISHSHARD: a pub/sub message.
      *
      * <p><i>Immutable.</i>
      */
     record Publish(Type type, Header header, ByteBuffer channel, ByteBuffer text) implements BusMessage {}
 
     /**
-     * What the receiver holds of a primary's slots is out of date.
+     * UPDATE: corrects the receiver's stale view of a primary's slots.
      *
      * <p><i>Immutable.</i>
      */
@@ -70,7 +70,7 @@ public sealed interface BusMessage {
     }
 
     /**
-     * AUTH_REQUEST, AUTH_ACK or MFSTART: the header says it all.
+     * AUTH_REQUEST, AUTH_ACK or MFSTART: a message without a body.
      *
      * <p><i>Immutable.</i>
      */

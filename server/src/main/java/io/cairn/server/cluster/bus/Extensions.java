@@ -4,27 +4,27 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What newer versions add to a heartbeat.
+ * The ping extensions that newer Redis versions append to a heartbeat.
  *
  * <p><i>Immutable.</i>
  *
- * @param hostname the name by which clients reach the sender, empty for none
- * @param shard names the sender's shard: a primary and its replicas have it in common; null before 7.2
- * @param forgotten nodes that the sender was told to forget
- * @param areSent whether there was any extension
+ * @param hostname the sender's announced hostname, empty for none
+ * @param shard the sender's shard ID, shared by a primary and its replicas; null before Redis 7.2
+ * @param forgotten the nodes that the sender has been told to forget
+ * @param areSent whether the message has any extension
  */
 public record Extensions(String hostname, @Nullable String shard, List<Forgotten> forgotten, boolean areSent) {
     /** No extensions. */
     public static final Extensions NONE = new Extensions("", null, List.of(), false);
 
     /**
-     * A node that is not to be learned anew for a while.
+     * A forgotten node, and how long it must not be added again.
      *
      * <p><i>Immutable.</i>
      */
     public record Forgotten(String id, long seconds) {}
 
-    /** What to send: areSent follows from the others. */
+    /** Creates the extensions of an outgoing message, deriving {@code areSent} from the arguments. */
     public static Extensions of(String hostname, @Nullable String shard, List<Forgotten> forgotten) {
         return new Extensions(hostname, shard, forgotten, !hostname.isEmpty() || shard != null || !forgotten.isEmpty());
     }

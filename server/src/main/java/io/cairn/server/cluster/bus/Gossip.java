@@ -4,14 +4,12 @@ import io.cairn.server.cluster.NodeFlag;
 import java.util.Set;
 
 /**
- * What a heartbeat says of a third node.
+ * A gossip entry in a heartbeat: the sender's view of a third node.
  *
  * <p><i>Immutable.</i>
  *
- * @param id its id
- * @param pingSentSeconds when the sender last pinged it without an answer so far, since 1970; 0 if it answered
- * @param pongReceivedSeconds when it last answered, since 1970
- * @param ip its address
+ * @param pingSentSeconds when the sender's pending ping was sent, in Unix time; 0 if none is pending
+ * @param pongReceivedSeconds when the sender last received a pong from the node, in Unix time
  */
 public record Gossip(
         String id,

@@ -6,21 +6,21 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What every message says of its sender.
+ * The header of every bus message, which describes the sender.
  *
  * <p><i>Immutable.</i>
  *
- * @param sender its id
- * @param currentEpoch the newest epoch that it knows of
- * @param configEpoch the epoch in which its slots were won; a replica's is that of its primary
- * @param offset its replication offset: of what it has applied
- * @param slots the slots that it serves, a replica those of its primary; nobody changes the set
- * @param primary the id of its primary, or null for a primary
- * @param ip the address that it announces, empty if the socket's is meant
- * @param port where clients connect
- * @param secondPort where clients connect without TLS if {@code port} is for TLS, and the reverse; 0 for none
- * @param busPort where nodes connect
- * @param isUp whether the cluster serves requests, as far as it knows
+ * @param sender the sender's node ID
+ * @param currentEpoch the highest epoch that the sender has seen
+ * @param configEpoch the epoch of its slot claim; a replica sends its primary's
+ * @param offset the replication offset that it has applied
+ * @param slots the slots that it serves, or its primary's for a replica; must not be modified
+ * @param primary the ID of its primary, or null for a primary
+ * @param ip its announced address; if empty, the socket's peer address applies
+ * @param port the client port
+ * @param secondPort the plaintext client port if {@code port} uses TLS, and vice versa; 0 for none
+ * @param busPort the cluster bus port
+ * @param isUp whether the cluster is up in the sender's view
  */
 public record Header(
         String sender,
@@ -36,13 +36,13 @@ public record Header(
         Set<NodeFlag> flags,
         boolean isUp,
         Set<Mark> marks) {
-    /** What is said of a message. */
+    /** The message flags. */
     public enum Mark {
-        /** The sender, a primary, takes no writes: a manual failover is under way. */
+        /** The sender is a primary that has paused writes for a manual failover. */
         PAUSED,
-        /** Vote even though the primary works: its replica replaces it by hand. */
+        /** Requests a vote although the primary has not failed, for a manual failover. */
         FORCE_ACK,
-        /** The sender understands extensions; there may be some. */
+        /** The sender supports extensions, and the message may contain some. */
         EXTENSIONS;
 
         int bit() {

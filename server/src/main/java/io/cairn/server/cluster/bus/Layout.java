@@ -5,7 +5,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.regex.Pattern;
 
 /**
- * Where things stand in a message. Numbers are big-endian, texts are padded with zeros. The header:
+ * The wire layout of a bus message. Integers are big-endian and strings are zero-padded. The header:
  *
  * <pre>
  *     0  4 "RCmb"            16  8 current epoch    2168 46 ip              2246 2 second port
@@ -16,9 +16,9 @@ import java.util.regex.Pattern;
  *    14  2 gossip entries  2128 40 primary
  * </pre>
  *
- * <p>Behind it: gossip entries of 104 bytes, then extensions (4 length with this head, a multiple of 8; 2 type; 2 zeros;
- * content); for FAIL an id; for PUBLISH and PUBLISHSHARD 4 and 4 length of channel and text, and both; for UPDATE 8 config
- * epoch, 40 id, 2048 slots.
+ * <p>The body follows, with sizes in bytes. A heartbeat has gossip entries of 104 bytes, then extensions (4 length
+ * including this prefix, a multiple of 8; 2 type; 2 zeros; content). FAIL has a node ID. PUBLISH and PUBLISHSHARD have
+ * 4 channel length, 4 message length, the channel and the message. UPDATE has 8 config epoch, 40 node ID, 2048 slots.
  */
 final class Layout {
     static final int MAGIC = 0x52436d62;
@@ -39,10 +39,10 @@ final class Layout {
     static final int FORGOTTEN = 2;
     static final int SHARD = 3;
 
-    /** What a {@code nodes.conf} can hold, and so what is taken from others. */
+    /** The node IDs that {@code nodes.conf} can store; no others are accepted from peers. */
     private static final Pattern ID = Pattern.compile("[0-9a-z]{40}");
 
-    /** An IP address, or a name where somebody has set one in its place. */
+    /** An IP address, or a hostname that was configured in its place. */
     private static final Pattern ADDRESS = Pattern.compile("[!-~&&[^,@\"#]]{0,46}");
 
     private static final Pattern HOSTNAME_TEXT = Pattern.compile("[0-9a-zA-Z._-]{0,255}");
@@ -61,7 +61,7 @@ final class Layout {
         return HOSTNAME_TEXT.matcher(text).matches();
     }
 
-    /** A text that is padded with zeros. */
+    /** Reads a zero-padded string. */
     static String text(ByteBuffer in, int bytes) {
         byte[] all = new byte[bytes];
         in.get(all);

@@ -13,11 +13,11 @@ import java.util.EnumSet;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Takes one whole message apart. What it finds wrong concerns this message alone, so the connection stays. */
+/** Parses one complete bus message. A parse error affects only that message, so the connection stays open. */
 final class MessageParser {
     private MessageParser() {}
 
-    /** A message that is dropped. */
+    /** Signals an invalid message, which is dropped. */
     static final class BadMessageException extends Exception {
         private static final long serialVersionUID = 1;
 
@@ -26,7 +26,7 @@ final class MessageParser {
         }
     }
 
-    /** The type of a message of which the header is there. */
+    /** Returns the message type from a complete header. */
     static BusMessage.Type type(ByteBuffer header) throws BadMessageException {
         int version = header.getShort(8) & 0xffff;
         if (version != Layout.VERSION) {
@@ -39,7 +39,7 @@ final class MessageParser {
         return BusMessage.Type.values()[type];
     }
 
-    /** Takes a message apart, which is all that is left of the buffer; null for one that is of no concern here. */
+    /** Parses the remaining bytes of the buffer as one message. Returns null for a type that Cairn ignores. */
     static @Nullable BusMessage parse(ByteBuffer in) throws BadMessageException {
         BusMessage.Type type = type(in);
         int entries = in.getShort(14) & 0xffff;
@@ -67,7 +67,7 @@ final class MessageParser {
 
     private static void requireBytes(ByteBuffer in, int bytes) throws BadMessageException {
         if (in.remaining() != bytes) {
-            throw new BadMessageException(in.remaining() + " bytes behind the header, not " + bytes);
+            throw new BadMessageException(in.remaining() + " bytes after the header, expected " + bytes);
         }
     }
 
@@ -81,7 +81,7 @@ final class MessageParser {
         BitSet slots = slots(in);
         String primary = Layout.text(in, Layout.ID_BYTES);
         if (!primary.isEmpty() && !Layout.isId(primary)) {
-            throw new BadMessageException("a primary's id that is none");
+            throw new BadMessageException("invalid primary ID");
         }
         String ip = ip(in);
         in.position(2246);
@@ -112,7 +112,7 @@ final class MessageParser {
                 marked);
     }
 
-    /** Epochs are counted up by one; a number that leaves no room for that would end all elections. */
+    /** Validates an epoch. Elections increment it, so a value close to overflow would make them impossible. */
     private static long epoch(long epoch) throws BadMessageException {
         if (epoch < 0 || epoch > Long.MAX_VALUE / 2) {
             throw new BadMessageException("epoch " + Long.toUnsignedString(epoch));
@@ -123,12 +123,12 @@ final class MessageParser {
     private static String id(ByteBuffer in) throws BadMessageException {
         String id = Layout.text(in, Layout.ID_BYTES);
         if (!Layout.isId(id)) {
-            throw new BadMessageException("an id that is none");
+            throw new BadMessageException("invalid node ID");
         }
         return id;
     }
 
-    /** An address that a {@code nodes.conf} cannot hold is as good as none; all else that the message says counts. */
+    /** Reads an address. One that {@code nodes.conf} cannot store is treated as absent; the message remains valid. */
     private static String ip(ByteBuffer in) {
         String ip = Layout.text(in, Layout.IP_BYTES);
         return Layout.isAddress(ip) ? ip : "";
@@ -175,12 +175,12 @@ final class MessageParser {
         List<Forgotten> forgotten = new ArrayList<>();
         for (int i = 0; i < count; i++) {
             if (in.remaining() < Layout.EXTENSION_HEAD_BYTES) {
-                throw new BadMessageException("an extension is cut off");
+                throw new BadMessageException("truncated extension");
             }
             int bytes = in.getInt(in.position());
             int type = in.getShort(in.position() + 4) & 0xffff;
             if (bytes < Layout.EXTENSION_HEAD_BYTES || bytes % 8 != 0 || bytes > in.remaining()) {
-                throw new BadMessageException("an extension of " + bytes + " bytes");
+                throw new BadMessageException("invalid extension length of " + bytes + " bytes");
             }
             ByteBuffer content =
                     in.slice(in.position() + Layout.EXTENSION_HEAD_BYTES, bytes - Layout.EXTENSION_HEAD_BYTES);
@@ -188,7 +188,7 @@ final class MessageParser {
             if (type == Layout.HOSTNAME) {
                 hostname = Layout.text(content, content.remaining());
                 if (!Layout.isHostname(hostname)) {
-                    throw new BadMessageException("a host's name that is none");
+                    throw new BadMessageException("invalid hostname");
                 }
             } else if (type == Layout.SHARD && content.remaining() >= Layout.ID_BYTES) {
                 shard = id(content);
@@ -202,12 +202,13 @@ final class MessageParser {
 
     private static Publish publish(BusMessage.Type type, Header header, ByteBuffer in) throws BadMessageException {
         if (in.remaining() < Layout.PUBLISH_HEAD_BYTES) {
-            throw new BadMessageException("a publication of " + in.remaining() + " bytes");
+            throw new BadMessageException("truncated publish message of " + in.remaining() + " bytes");
         }
         long channel = in.getInt() & 0xffff_ffffL;
         long text = in.getInt() & 0xffff_ffffL;
         if (channel + text != in.remaining()) {
-            throw new BadMessageException("a publication of " + channel + " and " + text + " in " + in.remaining());
+            throw new BadMessageException(
+                    "publish message with lengths " + channel + " and " + text + " in " + in.remaining());
         }
         return new Publish(
                 type, header, in.slice(in.position(), (int) channel), in.slice(in.position() + (int) channel, (int)

@@ -5,42 +5,43 @@ import java.nio.ByteBuffer;
 import java.util.Arrays;
 
 /**
- * Finds the messages in what a connection delivers.
+ * Splits the byte stream of a connection into bus messages.
  *
- * <p>Bytes that are no messages end the connection. A message that is wrong in itself, or larger than its type and its sender
- * may be, is passed over without being gathered. What is gathered grows as bytes arrive, so a length alone takes no memory.
+ * <p>Invalid framing closes the connection. A message that is invalid, or larger than its type and sender allow, is
+ * skipped without being buffered. The buffer grows only as bytes arrive, so a declared length alone allocates no
+ * memory.
  *
  * <p><i>Confined to the connection's thread.</i>
  */
 public final class MessageReader {
-    /** Extensions of one heartbeat; a thousand forgotten nodes are 56 kB. */
-    private static final int EXTENSIONS_MOST_BYTES = 256 << 10;
+    /** The size limit for the extensions of one heartbeat; a thousand forgotten nodes take 56 kB. */
+    private static final int MAX_EXTENSIONS_BYTES = 256 << 10;
 
     private static final int FIRST_BYTES = 4096;
 
     private final Receiver receiver;
-    private byte[] gathered = new byte[FIRST_BYTES];
+    private byte[] buffer = new byte[FIRST_BYTES];
     private int filled;
     private long toSkip;
 
     /**
-     * Takes what a connection delivers.
+     * Receives the messages of a connection.
      *
      * <p><i>Confined to the connection's thread.</i>
      */
     public interface Receiver {
-        /** A message; its buffers are the receiver's. */
+        /** Called for each message. The receiver owns the message's buffers. */
         void received(BusMessage message);
 
-        /** A message was passed over. */
+        /** Called when a message is skipped. */
         void dropped(String reason);
 
-        /** How large a publication from this sender may be: 0 for one that is not known. */
-        int publicationMostBytes(String sender);
+        /** Returns the maximum size of a pub/sub message from this sender: 0 if the sender is unknown. */
+        int maxPublishBytes(String sender);
     }
 
     /**
-     * The connection delivers something else than messages of a cluster.
+     * Signals that the peer does not speak the cluster bus protocol.
      *
      * <p><i>Immutable.</i>
      */
@@ -52,22 +53,22 @@ public final class MessageReader {
         }
     }
 
-    /** A reader of one connection. */
+    /** Creates a reader for one connection. */
     public MessageReader(Receiver receiver) {
         this.receiver = receiver;
     }
 
-    /** Whether a message has come in part. */
+    /** Returns whether a message has been received partially. */
     public boolean isWithinMessage() {
         return filled > 0 || toSkip > 0;
     }
 
-    /** What there is of it takes so many bytes of the heap. */
-    public int gatheredBytes() {
-        return gathered.length > FIRST_BYTES ? gathered.length : 0;
+    /** Returns the heap size of the buffer if it has grown beyond its initial size, otherwise 0. */
+    public int bufferedBytes() {
+        return buffer.length > FIRST_BYTES ? buffer.length : 0;
     }
 
-    /** Takes the next bytes. */
+    /** Consumes the next bytes of the stream. */
     public void receive(ByteBuffer in) throws NoBusException {
         while (in.hasRemaining()) {
             if (toSkip > 0) {
@@ -79,7 +80,7 @@ public final class MessageReader {
                 requireStart();
             } else if (filled < Layout.HEADER_BYTES) {
                 fill(in, Layout.HEADER_BYTES);
-                judge();
+                checkHeader();
             } else {
                 fill(in, length());
             }
@@ -91,10 +92,10 @@ public final class MessageReader {
 
     private void fill(ByteBuffer in, int upTo) {
         int now = Math.min(upTo - filled, in.remaining());
-        if (filled + now > gathered.length) {
-            gathered = Arrays.copyOf(gathered, (int) Math.min(upTo, Math.max(filled + now, gathered.length * 2L)));
+        if (filled + now > buffer.length) {
+            buffer = Arrays.copyOf(buffer, (int) Math.min(upTo, Math.max(filled + now, buffer.length * 2L)));
         }
-        in.get(gathered, filled, now);
+        in.get(buffer, filled, now);
         filled += now;
     }
 
@@ -102,49 +103,48 @@ public final class MessageReader {
         if (filled < 8) {
             return;
         }
-        int magic = ByteBuffer.wrap(gathered).getInt(0);
+        int magic = ByteBuffer.wrap(buffer).getInt(0);
         if (magic != Layout.MAGIC) {
-            throw new NoBusException("starts with 0x" + Integer.toHexString(magic));
+            throw new NoBusException("bad magic number 0x" + Integer.toHexString(magic));
         }
         if (unsignedLength() < Layout.HEADER_BYTES) {
-            throw new NoBusException("a message of " + unsignedLength() + " bytes");
+            throw new NoBusException("invalid message length of " + unsignedLength() + " bytes");
         }
     }
 
     private long unsignedLength() {
-        return ByteBuffer.wrap(gathered).getInt(4) & 0xffff_ffffL;
+        return ByteBuffer.wrap(buffer).getInt(4) & 0xffff_ffffL;
     }
 
-    /** Once it is certain that the message is gathered. */
+    /** Returns the message length. Valid only after the length has passed the size check. */
     private int length() {
         return (int) unsignedLength();
     }
 
-    /** With the header there: is the rest worth gathering? */
-    private void judge() {
+    /** Once the header is complete, skips the message if it is invalid or too large. */
+    private void checkHeader() {
         if (filled < Layout.HEADER_BYTES) {
             return;
         }
         long body = unsignedLength() - Layout.HEADER_BYTES;
         try {
-            ByteBuffer header = ByteBuffer.wrap(gathered, 0, filled);
+            ByteBuffer header = ByteBuffer.wrap(buffer, 0, filled);
             BusMessage.Type type = MessageParser.type(header);
-            long most = mostBytes(type, header);
-            if (body > most) {
-                throw new BadMessageException(type + " of " + body + " bytes, at most " + most + " are taken");
+            long max = maxBytes(type, header);
+            if (body > max) {
+                throw new BadMessageException(type + " of " + body + " bytes, at most " + max + " are allowed");
             }
         } catch (BadMessageException e) {
             drop(e, body);
         }
     }
 
-    private long mostBytes(BusMessage.Type type, ByteBuffer header) {
+    private long maxBytes(BusMessage.Type type, ByteBuffer header) {
         return switch (type) {
-            case PING, PONG, MEET ->
-                (header.getShort(14) & 0xffff) * (long) Layout.GOSSIP_BYTES + EXTENSIONS_MOST_BYTES;
+            case PING, PONG, MEET -> (header.getShort(14) & 0xffff) * (long) Layout.GOSSIP_BYTES + MAX_EXTENSIONS_BYTES;
             case FAIL -> Layout.ID_BYTES;
             case PUBLISH, PUBLISHSHARD ->
-                receiver.publicationMostBytes(Layout.text(header.duplicate().position(40), Layout.ID_BYTES));
+                receiver.maxPublishBytes(Layout.text(header.duplicate().position(40), Layout.ID_BYTES));
             case UPDATE -> Layout.UPDATE_BYTES;
             case AUTH_REQUEST, AUTH_ACK, MFSTART, MODULE -> 0;
         };
@@ -157,12 +157,12 @@ public final class MessageReader {
     }
 
     private void deliver() {
-        ByteBuffer whole = ByteBuffer.wrap(gathered, 0, filled);
+        ByteBuffer whole = ByteBuffer.wrap(buffer, 0, filled);
         filled = 0;
         try {
             BusMessage message = MessageParser.parse(whole);
-            if (message instanceof BusMessage.Publish || gathered.length > FIRST_BYTES) {
-                gathered = new byte[FIRST_BYTES];
+            if (message instanceof BusMessage.Publish || buffer.length > FIRST_BYTES) {
+                buffer = new byte[FIRST_BYTES];
             }
             if (message != null) {
                 receiver.received(message);

@@ -11,14 +11,14 @@ import java.util.Arrays;
 import java.util.BitSet;
 
 /**
- * Writes messages.
+ * Serializes bus messages.
  *
  * <p><i>Immutable.</i>
  */
 public final class MessageWriter {
     private MessageWriter() {}
 
-    /** The bytes of a message, ready to be read. */
+    /** Returns the serialized message in a buffer that is ready for reading. */
     public static ByteBuffer write(BusMessage message) {
         ByteBuffer out = ByteBuffer.allocate(Layout.HEADER_BYTES + bodyBytes(message));
         int entries =

@@ -5,7 +5,10 @@ import java.util.Collections;
 import java.util.EnumSet;
 import java.util.Set;
 
-/** Flags of nodes as bits. Bits that mean nothing here are of newer versions, or concern their sender alone: they are dropped. */
+/**
+ * Converts node flags to and from their wire bits. Unknown bits belong to newer versions or are local to the sender,
+ * and are ignored.
+ */
 final class WireFlags {
     private WireFlags() {}
 

@@ -1,8 +1,8 @@
 /**
- * The messages that the nodes of a Redis Cluster send each other, and their bytes.
+ * The messages of the Redis Cluster bus and their wire format.
  *
- * <p>{@link io.cairn.server.cluster.bus.MessageReader} finds messages in what a socket delivers,
- * {@link io.cairn.server.cluster.bus.MessageWriter} writes them. Nothing here knows what a message means.
+ * <p>{@link io.cairn.server.cluster.bus.MessageReader} decodes messages from a byte stream, and
+ * {@link io.cairn.server.cluster.bus.MessageWriter} encodes them. This package does not interpret messages.
  */
 @NullMarked
 package io.cairn.server.cluster.bus;

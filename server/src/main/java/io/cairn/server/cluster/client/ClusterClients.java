@@ -10,9 +10,10 @@ import io.cairn.server.session.Topic;
 import java.util.List;
 
 /**
- * Tells clients of what happens to slots, and other nodes of what clients publish.
+ * Notifies clients of slot ownership changes, and forwards their pub/sub messages to other nodes.
  *
- * <p>A client that waits for a key whose slot has left is sent after it. One that listens to a shard channel whose slot has left is told that this has ended.
+ * <p>When a slot moves away, clients blocked on its keys are redirected, and subscribers of its shard channels are
+ * unsubscribed.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -25,7 +26,7 @@ public final class ClusterClients implements Announcements {
         this.broker = broker;
     }
 
-    /** Begins to tell them. */
+    /** Creates an instance and subscribes it to topology changes. */
     public static ClusterClients follow(ClusterControl control, SlotRouter router, Waiters waiters, Broker broker) {
         waiters.refusal(router::refusesToWait);
         control.follow(topology -> {

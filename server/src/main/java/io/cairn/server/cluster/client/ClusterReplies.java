@@ -17,14 +17,14 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The cluster as CLUSTER NODES, SLOTS, SHARDS, LINKS and INFO tell it.
+ * Formats the replies of CLUSTER NODES, SLOTS, SHARDS, LINKS and INFO.
  *
  * <p><i>Thread-safe.</i>
  */
 final class ClusterReplies {
     private static final Liveness UNKNOWN = new Liveness(0, 0, false, 0);
 
-    /** Slots in a row that one node has, the last included. */
+    /** An inclusive range of slots with the same owner. */
     private record Range(int first, int last, ClusterNode owner) {}
 
     private final ClusterControl control;
@@ -71,9 +71,9 @@ final class ClusterReplies {
     // ---- NODES
 
     /**
-     * All nodes, a line each.
+     * Returns one line per node.
      *
-     * @param isSecure whether for a client with TLS, here and below
+     * @param isSecure whether the client uses TLS, here and in the methods below
      */
     Reply nodes(boolean isSecure) {
         Topology now = control.topology();
@@ -82,7 +82,7 @@ final class ClusterReplies {
         return new Reply.Verbatim("txt", text.toString().getBytes(StandardCharsets.UTF_8));
     }
 
-    /** The replicas of a primary, a line each. */
+    /** Returns one line per replica of the primary. */
     Reply replicas(ClusterNode primary, boolean isSecure) {
         Topology now = control.topology();
         return Reply.array(lines(now, replicas(now, primary), isSecure).stream()
@@ -137,7 +137,7 @@ final class ClusterReplies {
 
     // ---- SLOTS
 
-    /** Ranges of slots, each with its primary and the replicas that have data. */
+    /** Returns the slot ranges, each with its primary and the replicas that have data. */
     Reply slots(boolean isSecure) {
         Topology now = control.topology();
         Map<String, Liveness> liveness = control.liveness();
@@ -179,7 +179,7 @@ final class ClusterReplies {
 
     // ---- SHARDS
 
-    /** Primaries with their slots, each with its replicas. */
+    /** Returns each primary with its slots and replicas. */
     Reply shards() {
         Topology now = control.topology();
         Map<String, Liveness> liveness = control.liveness();
@@ -229,7 +229,7 @@ final class ClusterReplies {
 
     // ---- LINKS
 
-    /** The connections on the bus. */
+    /** Returns the cluster bus connections. */
     Reply links() {
         return Reply.array(control.links().stream().map(ClusterReplies::link).toList());
     }
@@ -247,7 +247,7 @@ final class ClusterReplies {
 
     // ---- INFO
 
-    /** Figures of the cluster, a line each. */
+    /** Returns the cluster state and statistics, one field per line. */
     Reply info() {
         Topology now = control.topology();
         int assigned = 0;

@@ -20,8 +20,9 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * CLUSTERSCAN: iterates over the keys of the whole cluster, slot by slot. A cursor is {@code number-{tag}-0}: the tag stands in the slot to go
- * on with, so the cursor's own slot says which node to ask; the number finds the last key, as in SCAN, and is 0 at the slot's beginning.
+ * CLUSTERSCAN: iterates over the keys of the whole cluster, slot by slot. A cursor has the form {@code number-{tag}-0}.
+ * The tag hashes to the slot at which the scan resumes, so the cursor routes to the right node like a key. The number
+ * identifies the last key, as in SCAN, and is 0 at the start of a slot.
  *
  * <p><i>Immutable.</i>
  */
@@ -34,7 +35,7 @@ final class ClusterScan {
     private final Glob glob;
     private final @Nullable String type;
     private final long count;
-    private final int only; // slot, or NO_SLOT for all
+    private final int only; // The only slot to scan, or NO_SLOT for all.
 
     private ClusterScan(Glob glob, @Nullable String type, long count, int only) {
         this.glob = glob;
@@ -43,9 +44,9 @@ final class ClusterScan {
         this.only = only;
     }
 
-    /** Made when it is first needed. */
+    /** A holder class for lazy initialization. */
     private static final class Tags {
-        /** For each slot a text that stands in it. */
+        /** A hash tag for each slot. */
         private static final String[] OF = new String[Topology.SLOTS];
 
         static {
@@ -116,7 +117,7 @@ final class ClusterScan {
     private Reply from(Call call, long number, int slot, Topology topology) {
         CommandBatch batch = call.batch();
         Caller caller = Objects.requireNonNull(call.caller());
-        int behind = slot + 1; // the first slot that is not looked at
+        int behind = slot + 1; // The end of the scanned slots, exclusive.
         ClusterNode owner = topology.owner(slot);
         while (only == NO_SLOT && behind < Topology.SLOTS && Objects.equals(topology.owner(behind), owner)) {
             behind++;

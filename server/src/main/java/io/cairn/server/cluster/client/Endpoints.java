@@ -9,15 +9,16 @@ import io.cairn.server.session.Session;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where clients are told that nodes are: at an address, a host name, or wherever they have reached this one.
+ * Chooses the node endpoints that clients are given: an IP address, a hostname, or none, in which case the client
+ * reuses the address of its current connection.
  *
  * <p><i>Thread-safe.</i>
  */
 final class Endpoints {
-    /** The error for a slot that no node has. */
+    /** The error for an unassigned slot. */
     static final String UNSERVED = "CLUSTERDOWN Hash slot not served";
 
-    /** What stands for a host name that is not known. */
+    /** The placeholder for an unknown hostname. */
     private static final String NO_HOSTNAME = "?";
 
     private final Configuration configuration;
@@ -26,12 +27,12 @@ final class Endpoints {
         this.configuration = configuration;
     }
 
-    /** What is preferred: {@code ip}, {@code hostname} or {@code unknown-endpoint}. */
+    /** Returns the preferred endpoint type: {@code ip}, {@code hostname} or {@code unknown-endpoint}. */
     String preferred() {
         return configuration.text(ClusterDirectives.ENDPOINT_TYPE);
     }
 
-    /** Host of a node in redirections; empty for the one that the client has asked. */
+    /** Returns the node's host for redirections; empty if the client should reuse its current host. */
     String host(ClusterNode node) {
         return switch (preferred()) {
             case "ip" -> node.ip();
@@ -40,23 +41,23 @@ final class Endpoints {
         };
     }
 
-    /** The same in CLUSTER SLOTS. */
+    /** Returns the node's host for CLUSTER SLOTS. */
     Reply hostOrNull(ClusterNode node) {
         return preferred().equals("unknown-endpoint") ? Reply.NULL : Reply.bulk(host(node));
     }
 
-    /** Port of a node for clients with TLS, or for those without; the other one if it has none for them. */
+    /** Returns the node's TLS or plaintext port, or its other port if it lacks the requested one. */
     int port(ClusterNode node, boolean isSecure) {
         int wanted = areSecure() == isSecure ? node.port() : node.secondPort();
         return wanted > 0 ? wanted : node.port() + node.secondPort();
     }
 
-    /** Whether the first port of nodes is for TLS. */
+    /** Returns whether the first port of a node is its TLS port. */
     boolean areSecure() {
         return configuration.isYes(TlsDirectives.CLUSTER);
     }
 
-    /** A redirection of a client, as an error. */
+    /** Formats a MOVED or ASK error. */
     String redirection(String word, int slot, @Nullable ClusterNode node, Session session) {
         return node == null ? UNSERVED : word + " " + slot + " " + host(node) + ":" + port(node, session.isSecure());
     }

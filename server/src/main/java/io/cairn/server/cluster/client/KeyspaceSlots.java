@@ -11,20 +11,20 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * The slots of the keyspace in use.
+ * Implements {@link SlotData} on the engine's current keyspace.
  *
  * <p><i>Thread-safe.</i>
  */
 public final class KeyspaceSlots implements SlotData {
     private static final byte[] FLUSHALL = "FLUSHALL".getBytes(StandardCharsets.US_ASCII);
-    private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(1);
+    private static final long PREEMPT_AFTER_NANOS = TimeUnit.SECONDS.toNanos(1);
     private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
 
     private final EngineContext handle;
-    private final CommandBatch batch; // guarded by itself, as is the rest
+    private final CommandBatch batch; // Its monitor guards itself and the following field.
     private final KeyDeletion deletion;
 
-    /** Slots of the handle's keyspace. */
+    /** Creates a view of the engine's keyspace. */
     public KeyspaceSlots(EngineContext handle) {
         this.handle = handle;
         this.batch = new CommandBatch(handle, true);
@@ -55,7 +55,7 @@ public final class KeyspaceSlots implements SlotData {
     public boolean drop(BitSet slots) {
         synchronized (batch) {
             if (slots.cardinality() == Topology.SLOTS) {
-                alone(() -> {
+                runExclusively(() -> {
                     if (!isEmpty()) {
                         batch.whole().flushAll();
                         batch.logOutOfBand(FLUSHALL);
@@ -67,25 +67,25 @@ public final class KeyspaceSlots implements SlotData {
         }
     }
 
-    /** Clients see nothing of the keys from the first call on. */
+    /** Runs one step of the deletion. The keys are hidden from clients from the first call on. */
     private boolean dropSome(BitSet slots) {
         BitSet held = (BitSet) slots.clone();
         slots.stream().filter(slot -> keysIn(slot) == 0).forEach(held::clear);
         held.andNot(lost());
         if (!held.isEmpty()) {
-            alone(() -> {
+            runExclusively(() -> {
                 held.or(lost());
                 batch.whole().lose(held);
             });
         }
         if (!handle.primary()) {
-            return false; // a replica has what its primary has
+            return false; // A replica receives the deletions from its primary.
         }
         if (deletion.run(slots)) {
             return true;
         }
         if (lost().intersects(slots)) {
-            alone(() -> {
+            runExclusively(() -> {
                 BitSet left = (BitSet) lost().clone();
                 left.andNot(slots);
                 batch.whole().lose(left);
@@ -94,8 +94,11 @@ public final class KeyspaceSlots implements SlotData {
         return false;
     }
 
-    /** Runs it beside no other batch, if this node is a primary. A script that lasts is ended after a while: changes of role wait for this. */
-    private void alone(Runnable change) {
+    /**
+     * Runs the change exclusively, if this node is a primary. A long-running script is preempted after a second,
+     * because role changes wait for this method.
+     */
+    private void runExclusively(Runnable change) {
         Runnable work = () -> {
             if (handle.primary()) {
                 change.run();
@@ -103,7 +106,7 @@ public final class KeyspaceSlots implements SlotData {
         };
         long since = System.nanoTime();
         while (batch.tryExclusively(System.currentTimeMillis(), work) != null) {
-            if (System.nanoTime() - since > PATIENCE_NANOS) {
+            if (System.nanoTime() - since > PREEMPT_AFTER_NANOS) {
                 handle.preempt(() -> batch.exclusively(System.currentTimeMillis(), work));
                 return;
             }

@@ -7,7 +7,7 @@ import io.cairn.server.command.Numbers;
 import java.util.BitSet;
 
 /**
- * Slots as arguments of commands.
+ * Parses slot numbers in command arguments.
  *
  * <p><i>Immutable.</i>
  */
@@ -22,7 +22,7 @@ final class SlotArguments {
         return (int) slot;
     }
 
-    /** Adds the slots from one argument to another, both included. */
+    /** Parses an inclusive range and adds it to {@code slots}. */
     static void range(BitSet slots, byte[] from, byte[] to) {
         int first = slot(from);
         int last = slot(to);
@@ -32,7 +32,7 @@ final class SlotArguments {
         slots.set(first, last + 1);
     }
 
-    /** The error for arguments that are too few, too many or unknown. */
+    /** Returns the error for missing, extra or unknown arguments. */
     static CommandException wrong(Call call) {
         return new CommandException(
                 "ERR unknown subcommand or wrong number of arguments for '" + call.text(1) + "'. Try CLUSTER HELP.");

@@ -25,8 +25,8 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * The commands by which newer servers move slots in one piece. Those of Valkey work; CLUSTER MIGRATION, by which Redis does the same in a way of its
- * own, never has such a move, and none can be begun.
+ * The commands for atomic slot migration. Valkey's commands are supported. Redis's CLUSTER MIGRATION uses a different
+ * protocol: it always reports no migrations and cannot start one.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -39,7 +39,10 @@ final class SlotMigration {
         this.nodes = nodes;
     }
 
-    /** Adds the subcommands; {@code service} throws where there is no cluster, and {@code nodes} answers CLUSTER NODES. */
+    /**
+     * Adds the subcommands. {@code service} throws if cluster mode is disabled, and {@code nodes} answers CLUSTER
+     * NODES.
+     */
     static void add(Command.Builder all, Supplier<MoveService> service, Function<Call, Reply> nodes) {
         SlotMigration commands = new SlotMigration(service, nodes);
         all.sub(commands.declare("migration", -4, SlotMigration::migration))
@@ -55,7 +58,7 @@ final class SlotMigration {
                 .sub(commands.declare("syncslots", -3, commands::syncSlots).flags(EXCLUSIVE, NO_MULTI, NOSCRIPT));
     }
 
-    /** Groups of {@code SLOTSRANGE first last [first last ...] NODE id}. */
+    /** Parses groups of {@code SLOTSRANGE first last [first last ...] NODE id} and starts their migrations. */
     private Reply migrateSlots(Call call) {
         Map<String, BitSet> slotsByTarget = new LinkedHashMap<>();
         for (int i = 2; i < call.count(); i += 2) {
@@ -75,7 +78,7 @@ final class SlotMigration {
         return Reply.OK;
     }
 
-    /** How a source begins; what it says behind that does not come here. */
+    /** Handles a source node's requests up to ESTABLISH. Later ones bypass command dispatch. */
     private Reply syncSlots(Call call) {
         if (call.is(2, "capa")) {
             return Reply.SILENT;
@@ -88,13 +91,16 @@ final class SlotMigration {
             return service.get().moves().told();
         }
         if (!call.is(2, "establish")) {
-            throw new CommandException("ERR this connection has no slots on their way");
+            throw new CommandException("ERR no slot migration is in progress on this connection");
         }
         service.get().imports().establish(call, text(call, "source"), text(call, "name"), slots(call));
         return Reply.OK;
     }
 
-    /** What a Valkey primary tells its replicas of slots that come to their shard, as it logs it: all else about moves concerns the two primaries. */
+    /**
+     * Declares SYNCSLOTS as it appears in the replication stream, where a Valkey primary marks the start and end of an
+     * import. The rest of the protocol concerns only the two primaries.
+     */
     static Command.Builder ofStream() {
         return Command.of("syncslots", -3, call -> {
                     if (call.is(2, "establish")) {
@@ -107,7 +113,7 @@ final class SlotMigration {
                 .flags(ADMIN, EXCLUSIVE);
     }
 
-    /** What stands behind a word. */
+    /** Returns the argument after a keyword. */
     private static String text(Call call, String word) {
         return new String(call.arg(indexOf(call, word) + 1), StandardCharsets.ISO_8859_1);
     }

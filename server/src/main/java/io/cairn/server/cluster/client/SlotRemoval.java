@@ -20,8 +20,8 @@ import java.util.BitSet;
 import java.util.List;
 
 /**
- * CLUSTER FLUSHSLOT and TRIMSLOTS, which delete the keys of slots. Newer servers log them as they were called; here they are logged as
- * DEL, which every replica knows.
+ * CLUSTER FLUSHSLOT and TRIMSLOTS, which delete the keys of slots. Valkey and Redis propagate them verbatim; Cairn
+ * propagates DEL, which every replica supports.
  *
  * <p><i>Immutable.</i>
  */
@@ -31,7 +31,10 @@ public final class SlotRemoval {
 
     private SlotRemoval() {}
 
-    /** What comes out of streams of such servers, and {@code succession}, which is a command of the same container. */
+    /**
+     * Returns the commands that may appear in such a server's replication stream, including {@code succession}, which
+     * is also a CLUSTER subcommand.
+     */
     public static List<Command> ofStreams(Succession succession) {
         Handler flush = call -> delete(call, flushed(call));
         Handler trim = call -> delete(call, trimmed(call));
@@ -59,7 +62,7 @@ public final class SlotRemoval {
                 .group("server");
     }
 
-    /** The slot of CLUSTER FLUSHSLOT. */
+    /** Parses the slot of CLUSTER FLUSHSLOT. */
     static BitSet flushed(Call call) {
         if (call.count() > 4) {
             throw SlotArguments.wrong(call);
@@ -72,7 +75,7 @@ public final class SlotRemoval {
         return slots;
     }
 
-    /** The slots of TRIMSLOTS. */
+    /** Parses the slots of TRIMSLOTS. */
     static BitSet trimmed(Call call) {
         if (!call.is(1, "ranges")) {
             throw new CommandException("ERR missing ranges argument");

@@ -26,11 +26,12 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Says whether a client's request runs on this node; if not, why, or which node has its slot. The checks come in Redis's order.
+ * Decides whether a request runs on this node, or else which redirection or error it gets. The checks are in the same
+ * order as in Redis.
  *
- * <p>A request is asked about twice. When it is admitted, so that a client is sent elsewhere before anything else is looked at; and with its
- * keys held when it runs, since it may have waited while its slot went to another node. Only then does it count which keys of a slot that
- * moves are still here, or here already.
+ * <p>Each request is checked twice: on admission, so that a redirection precedes any other check, and again when it
+ * runs with its keys locked, because its slot may have moved while it waited. Only the second check decides which keys
+ * of a migrating or importing slot exist locally.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -42,13 +43,13 @@ public final class SlotRouter {
 
     private static final String MIGRATE = "migrate";
 
-    /** How much is asked about the keys of a slot that moves. */
+    /** How to check for the existence of keys in a migrating or importing slot. */
     private enum Look {
-        /** Nothing: that is asked when the request runs. */
+        /** No check: it is deferred until the request runs. */
         NOT,
-        /** Which are here, as far as memory knows. */
+        /** A check that uses only data in memory. */
         QUICK,
-        /** Which are here, and they stay so until the batch ends. */
+        /** An exact check, which stays valid until the batch ends. */
         EXACT
     }
 
@@ -56,14 +57,14 @@ public final class SlotRouter {
     private final Configuration configuration;
     private final Endpoints endpoints;
 
-    /** Requests of the cluster that {@code control} knows. */
+    /** Creates a router that uses the topology of {@code control}. */
     public SlotRouter(ClusterControl control, Configuration configuration) {
         this.control = control;
         this.configuration = configuration;
         this.endpoints = new Endpoints(configuration);
     }
 
-    /** Why a request that has come is not for this node, as an error; null if it is. */
+    /** Checks a request on admission. Returns the error reply, or null if this node accepts the request. */
     public @Nullable String refusesToAdmit(
             CommandBatch batch, Session session, CommandTable.Entry entry, byte[][] args, boolean isExec) {
         session.slots().nextRequest(session.transaction().isOpen());
@@ -72,9 +73,9 @@ public final class SlotRouter {
     }
 
     /**
-     * Why a request whose keys are held does not run here, as an error; null if it does.
+     * Checks a request whose keys are locked. Returns the error reply, or null if it may run.
      *
-     * @throws WouldBlockException if it must be run where it may wait, to find out
+     * @throws WouldBlockException if the check must be retried on a thread that may block
      */
     public @Nullable String refusesToRun(
             CommandBatch batch, Session session, CommandTable.Entry entry, byte[][] args, boolean isExec) {
@@ -112,13 +113,16 @@ public final class SlotRouter {
             if (look == Look.EXACT) {
                 throw e;
             }
-            return null; // whether a function writes is known when it runs
+            return null; // Whether a function writes is determined when it runs.
         } catch (CommandException e) {
             return e.reply();
         }
     }
 
-    /** What empties databases or slots waits while any slot is between two nodes: the other one may have its keys. */
+    /**
+     * Blocks commands that flush databases or slots during any slot handover, because the other node may already have
+     * the keys.
+     */
     private void awaitWhole(Topology now, CommandTable.Entry entry) {
         if (now.holdsAny() && entry.is(Flag.WRITE) && entry.is(Flag.EXCLUSIVE)) {
             throw new WouldBlockException((Need.Until) () -> !control.topology().holdsAny());
@@ -129,7 +133,7 @@ public final class SlotRouter {
         return requests.stream().anyMatch(each -> writes(batch, each.entry(), each.args()));
     }
 
-    /** As Redis sees it: a script that declares nothing may be tried on a replica. */
+    /** Returns whether the request counts as a write. As in Redis, a script without flags may be tried on a replica. */
     private static boolean writes(CommandBatch batch, CommandTable.Entry entry, byte[][] args) {
         MayWrite calls = entry.command().mayWrite();
         if (!entry.is(Flag.RUNS_SCRIPT) || calls == null) {
@@ -159,7 +163,7 @@ public final class SlotRouter {
             return keys.existing > 0 ? UNSTABLE : endpoints.redirection("ASK", keys.slot, now.node(leaving), session);
         }
         if (keys.isComing && (session.slots().isAsking() || entry.is(Flag.ASKING))) {
-            boolean isForClients = !entry.is(Flag.ASKING); // nodes send keys that are not here yet
+            boolean isForClients = !entry.is(Flag.ASKING); // Other nodes send keys that do not exist here yet.
             return isForClients && keys.several && keys.missing > 0 ? UNSTABLE : null;
         }
         ClusterNode owner = now.owner(keys.slot);
@@ -173,8 +177,9 @@ public final class SlotRouter {
     }
 
     /**
-     * Keys are about to leave, or to be new elsewhere. After a crash they would be missing here if this node did not know that their slot was on
-     * its way. Nobody waits for that where a slot is empty, and no client asks for it.
+     * Makes the slot's migrating state durable before keys are moved to or created on the target. Otherwise they would
+     * appear to be missing after a crash. Migrating an empty slot that no client accesses thus never waits for the
+     * disk.
      */
     private void rememberMoves(Keys keys) {
         if (keys.look == Look.NOT || control.remembersMoves()) {
@@ -205,10 +210,10 @@ public final class SlotRouter {
     // ---- scripts
 
     /**
-     * Why a command of a script does not run here, as an error; null if it does. A slot that begins to leave meanwhile is the script's
-     * until that ends, since the command that has the slot leave waits for it ({@link ClusterCommands}).
+     * Checks a command called by a script. Returns the error reply, or null if it may run. A script keeps access to a
+     * slot that starts migrating while it runs, because SETSLOT waits for it (see {@link ClusterCommands}).
      *
-     * @param mayCross whether the script may use keys of several slots that are all here
+     * @param mayCross whether the script may use keys of several local slots
      */
     public @Nullable String refusesInScript(
             CommandBatch batch, Session session, CommandTable.Entry entry, byte[][] args, boolean mayCross) {
@@ -240,12 +245,12 @@ public final class SlotRouter {
                 : "ERR Script attempted to access keys that do not hash to the same slot";
     }
 
-    // ---- clients that have waited
+    // ---- blocked clients
 
     /**
-     * Why a client that waits for a key waits in vain by now, as an error; null if it does not.
+     * Checks whether a blocked client must be unblocked with an error. Returns the error reply, or null.
      *
-     * @param isGone whether the key was here, and may be where its slot is going
+     * @param isGone whether the key existed here and may have been migrated
      */
     public @Nullable String refusesToWait(Session session, byte[] key, boolean isGone) {
         Topology now = control.topology();
@@ -264,14 +269,14 @@ public final class SlotRouter {
         return isHere ? null : endpoints.redirection("MOVED", slot, owner, session);
     }
 
-    /** Whether this node, or its primary, has the slot of a shard channel. */
+    /** Returns whether this node or its primary owns the slot of a shard channel. */
     public boolean hasChannel(byte[] name) {
         Topology now = control.topology();
         ClusterNode owner = now.owner(KeySlot.of(name));
         return now.isMyself(owner) || isReplicaOf(now, owner);
     }
 
-    /** The keys of a request, and what is known of their slot. */
+    /** The keys of a request and the state of their slot. */
     private static final class Keys {
         private final CommandBatch batch;
         private final Topology topology;
@@ -280,7 +285,7 @@ public final class SlotRouter {
         private int slot = -1;
         private boolean isLeaving;
         private boolean isComing;
-        private boolean areSent; // by one of the commands
+        private boolean areSent; // Whether one of the commands is MIGRATE.
         private boolean several;
         private int missing;
         private int existing;
@@ -302,13 +307,14 @@ public final class SlotRouter {
             boolean isMigrate = command.name().equals(MIGRATE);
             areSent |= isMigrate;
             command.eachKey(0, args, (key, db) -> {
-                if (error == null && (key.length > 0 || !isMigrate)) { // an empty one stands for those behind KEYS
+                // An empty key is the placeholder for MIGRATE's KEYS option.
+                if (error == null && (key.length > 0 || !isMigrate)) {
                     add(key, areKeys);
                 }
             });
         }
 
-        /** Channels of a shard and the cursor of CLUSTERSCAN only have a slot. */
+        /** Returns false for shard channels and the CLUSTERSCAN cursor, which have a slot but are not keys. */
         private static boolean namesKeys(Command command) {
             for (KeySpec spec : command.keys()) {
                 if (spec.access().contains(KeySpec.Access.NOT_KEY)) {
@@ -355,7 +361,7 @@ public final class SlotRouter {
                 if (look == Look.EXACT) {
                     throw e;
                 }
-                existing++; // EXEC will tell
+                existing++; // EXEC repeats the check exactly.
             }
         }
     }

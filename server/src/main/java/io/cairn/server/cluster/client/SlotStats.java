@@ -12,8 +12,8 @@ import java.util.List;
 import java.util.stream.IntStream;
 
 /**
- * CLUSTER SLOT-STATS: how many keys the slots of this shard have. What else real servers count for a slot they count only with
- * {@code cluster-slot-stats-enabled}, and here nothing is.
+ * CLUSTER SLOT-STATS: the number of keys in each slot of this shard. Redis and Valkey collect further statistics only
+ * with {@code cluster-slot-stats-enabled}; Cairn does not collect them.
  *
  * <p><i>Immutable.</i>
  */

@@ -17,8 +17,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A primary that ends as planned (SHUTDOWN FAILOVER) names the replica that is to take its place, behind all that it has written. It does so
- * as Valkey does:
+ * Failover on shutdown. With SHUTDOWN FAILOVER, a primary names its successor at the end of its replication stream,
+ * using the same command as Valkey:
  *
  * <pre>
  *   CLUSTER FAILOVER FORCE REPLICAID id
@@ -31,15 +31,15 @@ public final class Succession {
 
     private volatile Consumer<String> successor = id -> {};
 
-    /** Nobody is told: what is replayed at a start is over. */
+    /** Creates an instance without a listener, so that commands replayed at startup have no effect. */
     public Succession() {}
 
-    /** Tells somebody from now on which node is named. */
+    /** Sets the listener that receives the ID of the named successor. */
     public void follow(Consumer<String> told) {
         successor = told;
     }
 
-    /** The command as it comes out of a primary's stream; it changes no data. */
+    /** Declares the command as it appears in the replication stream. It changes no data. */
     Command.Builder ofStream() {
         return Command.of("failover", -2, call -> {
                     if (call.count() > ID_AT && call.is(ID_AT - 1, "replicaid")) {
@@ -50,7 +50,7 @@ public final class Succession {
                 .flags(ADMIN);
     }
 
-    /** Names the replica that has most of what this node has written; false if there is none that works. */
+    /** Names the replica with the highest offset as the successor. Returns false if no replica is eligible. */
     public static boolean name(ClusterControl control, CommandBatch batch) {
         Map<String, Liveness> liveness = control.liveness();
         String myself = control.topology().myself().id();
@@ -67,7 +67,7 @@ public final class Succession {
         return next.isPresent();
     }
 
-    /** How much a node has; -1 if it cannot be reached. */
+    /** Returns the node's replication offset, or -1 if it is unreachable. */
     private static long offset(@Nullable Liveness node) {
         return node != null && node.connected() ? node.replicationOffset() : -1;
     }

@@ -1,9 +1,9 @@
 /**
- * The side of a cluster that clients see: {@link io.cairn.server.cluster.client.SlotRouter} says where a request runs, {@link
- * io.cairn.server.cluster.client.ClusterCommands} are what clients and operators ask of the cluster, and {@link
- * io.cairn.server.cluster.client.KeyspaceSlots} is this node's keys by slot.
+ * The client-facing side of a cluster node: {@link io.cairn.server.cluster.client.SlotRouter} routes requests,
+ * {@link io.cairn.server.cluster.client.ClusterCommands} implements the CLUSTER commands, and
+ * {@link io.cairn.server.cluster.client.KeyspaceSlots} accesses the local keys by slot.
  *
- * <p>What it knows of other nodes it has from {@link io.cairn.server.cluster.ClusterControl}.
+ * <p>All information about other nodes comes from {@link io.cairn.server.cluster.ClusterControl}.
  */
 @NullMarked
 package io.cairn.server.cluster.client;

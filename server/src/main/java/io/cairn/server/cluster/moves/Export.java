@@ -22,24 +22,26 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One move of slots from this node to another: what is there as of a moment, then the log of these slots. When little of it is unsent, writes to
- * these slots are held up, the rest is sent, and the target may take them.
+ * The source side of one atomic slot migration. It sends a snapshot of the slots and then their changes from the WAL.
+ * Once the target has nearly caught up, it pauses writes to the slots, sends the remainder, and allows the target to
+ * take over.
  *
- * <p>Until then whatever goes wrong ends the move, and the slots stay. The rest is a {@link Handover}.
+ * <p>Any failure up to that point aborts the migration, and this node keeps the slots. {@link Handover} handles the
+ * rest.
  *
- * <p><i>Confined to the move's thread</i>, but for {@link #cancel}.
+ * <p><i>Confined to the migration's thread</i>, except for {@link #cancel}.
  */
 final class Export implements Runnable {
     private static final Logger LOG = LoggerFactory.getLogger(Export.class);
 
     private static final long ACK_MILLIS = 1000;
-    private static final long LOOK_MILLIS = 5;
+    private static final long POLL_MILLIS = 5;
 
-    /** So much of the log is read within some milliseconds. */
+    /** An amount of WAL that can be read in a few milliseconds. */
     private static final long LITTLE_BYTES = 1 << 20;
 
-    /** For how long little must have been unsent, so that the target has run what it was sent before. */
-    private static final long IN_STEP_MILLIS = 100;
+    /** How long the unsent WAL must stay small, so that the target has applied what it received earlier. */
+    private static final long IN_SYNC_MILLIS = 100;
 
     private static final long BATCH_MILLIS = 20;
     private static final long EPOCH_MILLIS = 10_000;
@@ -51,17 +53,19 @@ final class Export implements Runnable {
     private final Semaphore snapshots;
     private final Handover handover;
     private final Wal wal;
-    private @Nullable String cancelled; // why; guarded by this
+    private @Nullable String cancelled; // The reason; guarded by this.
     private @Nullable TargetLink link; // guarded by this
     private boolean isGranted; // guarded by this
-    private boolean knowsProducers; // the target
-    private volatile long keptFrom = Long.MAX_VALUE; // the log is kept from there on
+    private boolean knowsProducers; // Whether the target supports idempotent stream producers.
+    private volatile long keptFrom = Long.MAX_VALUE; // The WAL is retained from this offset.
     private long toldMillis;
     private long lookedMillis;
-    private long triedMillis; // first to have writes wait
-    private long heldNanos; // since when they do
+    private long triedMillis; // The time of the first attempt to pause writes.
+    private long heldNanos; // The time at which writes were paused.
 
-    /** @param snapshots one at a time is read */
+    /**
+     * @param snapshots allows only one snapshot to be read at a time
+     */
     Export(MovingNode node, SlotMove move, Semaphore snapshots, Handover handover) {
         this.handover = handover;
         this.node = node;
@@ -74,13 +78,13 @@ final class Export implements Runnable {
         return word.getBytes(StandardCharsets.US_ASCII);
     }
 
-    /** Ends it unless the target may have taken the slots; from any thread. */
+    /** Cancels the migration unless the target may already have taken the slots. Callable from any thread. */
     synchronized void cancel(State end, String why) {
         if (!isGranted && move.end(end, why, now())) {
             cancelled = why;
             TargetLink waitedFor = link;
             if (waitedFor != null) {
-                waitedFor.giveUp();
+                waitedFor.abort();
             }
         }
     }
@@ -98,7 +102,7 @@ final class Export implements Runnable {
 
     @Override
     public void run() {
-        LOG.info("slots begin to leave move={} to={}", move, move.target());
+        LOG.info("slot export started move={} to={}", move, move.target());
         try (TargetLink target = TargetLink.connect(node, target())) {
             connected(target);
             establish(target);
@@ -109,7 +113,7 @@ final class Export implements Runnable {
                 } while (!isGiven());
                 hold(target, changes);
             }
-            node.control().rememberGiven();
+            node.control().persistHandovers();
             grant();
             handover.await(target);
         } catch (MoveFailedException | CommandException e) {
@@ -117,14 +121,17 @@ final class Export implements Runnable {
         } catch (IOException e) {
             stay("Connection lost to target. " + e.getMessage());
         } catch (RuntimeException | Error e) {
-            LOG.error("slots cannot leave move={}", move, e);
+            LOG.error("slot export failed move={}", move, e);
             stay("Unexpected failure: " + e);
         }
         long held = heldNanos == 0 ? 0 : TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - heldNanos);
-        LOG.info("slots leave no more move={} held_millis={} reason={}", move, held, move.message());
+        LOG.info("slot export finished move={} held_millis={} reason={}", move, held, move.message());
     }
 
-    /** Nothing that happens here proves that slots stay which the target may have. */
+    /**
+     * Aborts and keeps the slots, unless the takeover was granted: a local failure cannot prove that the target did not
+     * take them.
+     */
     private void stay(String reason) {
         if (!isGranted()) {
             handover.keep(reason);
@@ -146,7 +153,7 @@ final class Export implements Runnable {
     private ClusterNode target() throws MoveFailedException {
         ClusterNode target = node.control().topology().node(move.target());
         if (target == null) {
-            throw new MoveFailedException("The target is no node of this cluster any more");
+            throw new MoveFailedException("The target is no longer part of the cluster");
         }
         return target;
     }
@@ -155,7 +162,7 @@ final class Export implements Runnable {
         move.state(next, now());
     }
 
-    // ---- the link
+    // ---- connection
 
     private void establish(TargetLink link) throws IOException {
         go(State.READING_AUTH_RESPONSE);
@@ -163,8 +170,9 @@ final class Export implements Runnable {
         if (refusal != null) {
             throw new MoveFailedException("Failed to AUTH to target node: " + refusal);
         }
-        if (Outcome.ask(link, move) == Outcome.TAKEN) { // it must be possible to ask that later
-            throw new MoveFailedException("The target does not agree who has the slots");
+        if (HandoverOutcome.ask(link, move)
+                == HandoverOutcome.TAKEN) { // This also verifies that the outcome can be queried later.
+            throw new MoveFailedException("The target disagrees about slot ownership");
         }
         knowsProducers = link.knows("XIDMPRECORD");
         go(State.READING_ESTABLISH_RESPONSE);
@@ -181,18 +189,18 @@ final class Export implements Runnable {
         toldMillis = now();
     }
 
-    /** Hears the target, and tells it that this node lives; what it says beside that, or null. */
-    private @Nullable String listen(TargetLink link, long atMostMillis) throws IOException {
+    /** Sends a heartbeat if one is due, and returns the target's next message other than ACK, or null. */
+    private @Nullable String listen(TargetLink link, long maxMillis) throws IOException {
         requireMine();
         if (now() - toldMillis >= ACK_MILLIS) {
             link.say(TargetLink.ACK);
             toldMillis = now();
         }
-        return hear(link, atMostMillis);
+        return hear(link, maxMillis);
     }
 
-    private @Nullable String hear(TargetLink link, long atMostMillis) throws IOException {
-        String word = link.hear(atMostMillis);
+    private @Nullable String hear(TargetLink link, long maxMillis) throws IOException {
+        String word = link.hear(maxMillis);
         if (word != null) {
             move.heard(now());
         } else if (now() - move.ackMillis() > node.configuration().number(Directives.REPL_TIMEOUT) * 1000) {
@@ -201,7 +209,7 @@ final class Export implements Runnable {
         return TargetLink.ACK.equals(word) ? null : word;
     }
 
-    /** The move may go on: nobody has cancelled it, and slots and log are still this node's. */
+    /** Checks that the migration can continue: it is not canceled, and this node still has the slots and the WAL. */
     private void requireMine() throws MoveFailedException {
         synchronized (this) {
             if (cancelled != null) {
@@ -210,22 +218,22 @@ final class Export implements Runnable {
         }
         Topology now = node.control().topology();
         if (now.myself().is(NodeFlag.REPLICA) || node.engine().wal() != wal) {
-            throw new MoveFailedException("This node has other data now");
+            throw new MoveFailedException("The role or dataset of this node has changed");
         }
         if (!move.slots().stream().allMatch(slot -> now.isMyself(now.owner(slot)))) {
             throw new MoveFailedException("Slots are no longer served by this node");
         }
         if (wal.end() - keptFrom > node.configuration().number(Directives.REPL_LOG_MAX)) {
-            throw new MoveFailedException("The target is too slow: it kept more log than repl-log-bytes-max");
+            throw new MoveFailedException("The target is too slow: the WAL retained for it exceeds repl-log-bytes-max");
         }
     }
 
-    // ---- what is there
+    // ---- snapshot
 
     private SlotChanges snapshot(TargetLink link) throws IOException {
         go(State.WAITING_TO_SNAPSHOT);
         while (!snapshots.tryAcquire()) {
-            expectNothing(listen(link, LOOK_MILLIS));
+            expectNothing(listen(link, POLL_MILLIS));
         }
         try (Checkpoint frozen = node.engine().checkpoint()) {
             keptFrom = frozen.state().offset();
@@ -234,7 +242,7 @@ final class Export implements Runnable {
             link.send(FIRST_DATABASE);
             frozen.drain(
                     move.slots(),
-                    new KeyCommands(
+                    new KeyCommandWriter(
                             command -> {
                                 link.send(command);
                                 look(link);
@@ -247,9 +255,9 @@ final class Export implements Runnable {
         }
     }
 
-    /** Ten times a second. The target need not be told now that this node lives. */
+    /** Checks the migration and the link, at most ten times per second. No heartbeat is needed while data flows. */
     private void look(TargetLink link) throws IOException {
-        if (now() - lookedMillis >= IN_STEP_MILLIS) {
+        if (now() - lookedMillis >= IN_SYNC_MILLIS) {
             lookedMillis = now();
             requireMine();
             expectNothing(hear(link, 0));
@@ -262,26 +270,26 @@ final class Export implements Runnable {
         }
     }
 
-    // ---- what was written since
+    // ---- changes since the snapshot
 
-    /** Sends the log until little is unsent, and no batch lasts that would hold up others. */
+    /** Streams the WAL until little remains unsent and no long-running batch would prolong the write pause. */
     private void replicate(TargetLink link, SlotChanges changes) throws IOException {
         EngineContext handle = node.engine().handle();
         long behindMillis = 0;
         while (true) {
             send(link, changes, Math.min(wal.end(), changes.position() + LITTLE_BYTES));
             long unsent = wal.end() - changes.position();
-            long most = node.configuration().number(ClusterDirectives.MOVE_UNSENT_MOST);
-            if (most >= 0 && unsent > Math.max(most, LITTLE_BYTES)) {
+            long max = node.configuration().number(ClusterDirectives.MOVE_UNSENT_MOST);
+            if (max >= 0 && unsent > Math.max(max, LITTLE_BYTES)) {
                 behindMillis = now();
             }
-            String word = listen(link, unsent > LITTLE_BYTES ? 0 : LOOK_MILLIS);
+            String word = listen(link, unsent > LITTLE_BYTES ? 0 : POLL_MILLIS);
             if (word != null) {
                 expectNothing(word.equals("REQUEST-PAUSE") && move.state() == State.REPLICATING ? null : word);
                 go(State.WAITING_TO_PAUSE);
             }
             if (move.state() == State.WAITING_TO_PAUSE
-                    && now() - behindMillis >= IN_STEP_MILLIS
+                    && now() - behindMillis >= IN_SYNC_MILLIS
                     && handle.awaitBatches(BATCH_MILLIS)) {
                 return;
             }
@@ -300,11 +308,11 @@ final class Export implements Runnable {
         link.flush();
     }
 
-    /** Tries to have writes wait. The target may first have to hear of an epoch that this node has just taken. */
+    /** Tries to pause writes and start the handover. The target may first have to learn this node's latest epoch. */
     private boolean isGiven() {
         triedMillis = triedMillis == 0 ? now() : triedMillis;
         try {
-            node.control().giveAway(move.slots(), move.target());
+            node.control().beginHandover(move.slots(), move.target());
             heldNanos = System.nanoTime();
             return true;
         } catch (CommandException e) {
@@ -315,17 +323,17 @@ final class Export implements Runnable {
         }
     }
 
-    /** From here on nobody writes to these slots, so the log has an end for them. */
+    /** Sends the remaining changes, which are final now that writes are paused, and waits for REQUEST-FAILOVER. */
     private void hold(TargetLink link, SlotChanges changes) throws IOException {
-        long mostMillis = 2 * node.configuration().number(ClusterDirectives.MANUAL_FAILOVER_TIMEOUT);
-        link.timeout(mostMillis);
-        long untilMillis = now() + mostMillis;
+        long maxMillis = 2 * node.configuration().number(ClusterDirectives.MANUAL_FAILOVER_TIMEOUT);
+        link.timeout(maxMillis);
+        long untilMillis = now() + maxMillis;
         if (!node.engine().handle().awaitBatches(HELD_BATCH_MILLIS)) {
-            throw new MoveFailedException("A command lasts that may write to the slots");
+            throw new MoveFailedException("A long-running command may still write to the slots");
         }
         requireMine();
         send(link, changes, wal.end());
-        move.unsentBytes(() -> 0); // later writes concern other slots
+        move.unsentBytes(() -> 0); // Later writes affect only other slots.
         go(State.FAILOVER_PAUSED);
         link.say("PAUSED");
         String word = null;
@@ -333,7 +341,7 @@ final class Export implements Runnable {
             if (now() > untilMillis) {
                 throw new MoveFailedException("Timed out before streaming completed");
             }
-            word = listen(link, LOOK_MILLIS);
+            word = listen(link, POLL_MILLIS);
         }
         expectNothing(word.equals("REQUEST-FAILOVER") ? null : word);
     }

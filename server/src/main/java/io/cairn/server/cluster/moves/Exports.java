@@ -19,7 +19,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Slots that leave this node in one piece, each move on a thread of its own.
+ * Manages the atomic slot migrations from this node, each on its own thread.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -40,14 +40,14 @@ public final class Exports implements AutoCloseable {
         this.node = node;
     }
 
-    /** CLUSTER MIGRATESLOTS: begins a move to each of these nodes, or refuses all. */
+    /** CLUSTER MIGRATESLOTS: starts a migration to each of these nodes, or rejects all of them. */
     public synchronized void begin(Map<String, BitSet> slotsByTarget) {
         Topology now = node.control().topology();
         if (now.myself().is(NodeFlag.REPLICA)) {
             throw new CommandException("ERR Slot migration can only be used on primary nodes.");
         }
         if (node.engine().wal() == null) {
-            throw new CommandException("ERR Slots leave with the log of what is written, and there is none (wal no)");
+            throw new CommandException("ERR Atomic slot migration requires the WAL, which is disabled (wal no)");
         }
         BitSet all = moves.slots();
         slotsByTarget.forEach((target, slots) -> {
@@ -77,7 +77,7 @@ public final class Exports implements AutoCloseable {
         running.remove(ended);
     }
 
-    /** The data is there: it is found out who has the slots that this node had given away when it ended. */
+    /** Resolves the handovers that were pending when this node stopped. Called once the data is loaded. */
     synchronized void start() {
         String myId = node.control().topology().myself().id();
         node.control().given().forEach((target, slots) -> {
@@ -89,7 +89,7 @@ public final class Exports implements AutoCloseable {
                     target,
                     State.FAILOVER_GRANTED,
                     System.currentTimeMillis());
-            LOG.info("slots were leaving when this node ended move={} to={}", move, target);
+            LOG.info("resolving a slot handover that was pending before the restart move={} to={}", move, target);
             begin(move, () -> new Handover(node, move, () -> ends).await(null));
         });
     }
@@ -101,7 +101,7 @@ public final class Exports implements AutoCloseable {
                     try {
                         work.run();
                     } catch (RuntimeException | Error e) {
-                        LOG.error("a move of slots ended unexpectedly move={}", move, e);
+                        LOG.error("slot migration failed unexpectedly move={}", move, e);
                     } finally {
                         synchronized (this) {
                             threads.remove(Thread.currentThread());
@@ -140,21 +140,21 @@ public final class Exports implements AutoCloseable {
         return name.toString();
     }
 
-    /** CLUSTER CANCELSLOTMIGRATIONS: ends all that are under way, but for those whose target may have the slots by now. */
+    /** CLUSTER CANCELSLOTMIGRATIONS: cancels all exports, except those whose target may already own the slots. */
     public synchronized void cancel() {
-        if (moves.underWay(Direction.EXPORT).isEmpty()) {
+        if (moves.inProgress(Direction.EXPORT).isEmpty()) {
             throw new CommandException("ERR No migrations ongoing");
         }
         running.forEach(export -> export.cancel(State.CANCELLED, ""));
     }
 
-    /** The server ends. */
+    /** Cancels all exports at shutdown and waits for their threads. */
     @Override
     public void close() {
         List<Thread> last;
         synchronized (this) {
             ends = true;
-            running.forEach(export -> export.cancel(State.CANCELLED, "This node ends"));
+            running.forEach(export -> export.cancel(State.CANCELLED, "The server is shutting down"));
             last = List.copyOf(threads);
         }
         for (Thread thread : last) {

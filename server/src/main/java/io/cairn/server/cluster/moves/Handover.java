@@ -13,22 +13,25 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The end of a move: the target may take the slots. Nobody knows here whether it has, so writes to them are held up until the cluster tells, or the
- * target says that it has given up; if the target has failed, until all other nodes say that it had not taken them. A node that is started again meanwhile
- * goes on from there.
+ * The last phase of an export, in which the target may take the slots. This node cannot know whether it has, so writes
+ * to the slots stay paused until the topology shows a new owner or the target reports that it has aborted. If the
+ * target has failed, they stay paused until all other nodes confirm that it had not taken the slots. This phase resumes
+ * after a restart.
  *
- * <p><i>Confined to the move's thread.</i>
+ * <p><i>Confined to the migration's thread.</i>
  */
 final class Handover {
     private static final Logger LOG = LoggerFactory.getLogger(Handover.class);
     private static final long ASK_MILLIS = 1000;
-    private static final long LOOK_MILLIS = 5;
+    private static final long POLL_MILLIS = 5;
 
     private final MovingNode node;
     private final SlotMove move;
     private final BooleanSupplier ends;
 
-    /** @param ends whether this node does */
+    /**
+     * @param ends whether the server is shutting down
+     */
     Handover(MovingNode node, SlotMove move, BooleanSupplier ends) {
         this.node = node;
         this.move = move;
@@ -40,9 +43,10 @@ final class Handover {
     }
 
     /**
-     * Waits until it is known who has the slots.
+     * Blocks until the owner of the slots is known.
      *
-     * @param link the target hears there that it may take them; null after a start, when it has been told or never will be
+     * @param link the connection on which to grant the takeover; null after a restart, when the grant either has been
+     *     sent or never will be
      */
     void await(@Nullable TargetLink link) {
         boolean isHeard = link != null && isTold(link, "FAILOVER-GRANTED");
@@ -53,46 +57,48 @@ final class Handover {
             if (move.slots().stream().noneMatch(slot -> now.isMyself(now.owner(slot)))) {
                 boolean isTarget =
                         target != null && target.equals(now.owner(move.slots().nextSetBit(0)));
-                move.end(isTarget ? State.SUCCESS : State.FAILED, isTarget ? "" : "Another node has the slots", now());
+                move.end(isTarget ? State.SUCCESS : State.FAILED, isTarget ? "" : "Another node owns the slots", now());
                 return;
             }
             if (target == null) {
-                keep("The target is no node of this cluster any more");
+                keep("The target is no longer part of the cluster");
                 return;
             }
             if (now() >= askMillis) {
                 isHeard = isHeard && link != null && isTold(link, TargetLink.ACK);
                 boolean hasFailed =
-                        target.is(NodeFlag.FAILED) || target.is(NodeFlag.NO_ADDRESS); // another node is where it was
-                if ((hasFailed ? Outcome.askOthers(node, move) : Outcome.ask(node, target, move)) == Outcome.LEFT) {
+                        // NO_ADDRESS: another node now answers at its address.
+                        target.is(NodeFlag.FAILED) || target.is(NodeFlag.NO_ADDRESS);
+                if ((hasFailed ? HandoverOutcome.askOthers(node, move) : HandoverOutcome.ask(node, target, move))
+                        == HandoverOutcome.LEFT) {
                     keep(
                             hasFailed
-                                    ? "The target has failed before it took the slots"
+                                    ? "The target failed before it took the slots"
                                     : "The target did not take the slots");
                     return;
                 }
                 askMillis = now() + ASK_MILLIS;
             }
-            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(LOOK_MILLIS));
+            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(POLL_MILLIS));
         }
     }
 
-    /** The slots stay. */
+    /** Fails the migration and keeps the slots. */
     void keep(String reason) {
         try {
-            node.control().keepSlots(move.slots());
+            node.control().cancelHandover(move.slots());
         } finally {
             move.end(State.FAILED, reason, now());
         }
     }
 
-    /** Whether the target can be told something; that it hears it is not sure. */
+    /** Sends a message and returns whether that succeeded, which does not guarantee delivery. */
     private boolean isTold(TargetLink link, String word) {
         try {
             link.say(word);
             return true;
         } catch (IOException e) {
-            LOG.debug("the link to the target has ended move={}", move, e);
+            LOG.debug("connection to the migration target lost move={}", move, e);
             return false;
         }
     }

@@ -15,28 +15,28 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One set of slots on its way here, from the first word of its source until its link is closed.
+ * The target side of one atomic slot migration, from the source's first message until the link is closed.
  *
  * <pre>
- *   WAITING_FOR_ACK --ACK--> RECEIVING_SNAPSHOT --SNAPSHOT-EOF, we say REQUEST-PAUSE--> WAITING_FOR_PAUSED
- *     --PAUSED, we have all on disk and replicas have it, we say REQUEST-FAILOVER--> FAILOVER_REQUESTED
+ *   WAITING_FOR_ACK --ACK--> RECEIVING_SNAPSHOT --SNAPSHOT-EOF, send REQUEST-PAUSE--> WAITING_FOR_PAUSED
+ *     --PAUSED, wait for the disk and the replicas, send REQUEST-FAILOVER--> FAILOVER_REQUESTED
  *     --FAILOVER-GRANTED--> FAILOVER_GRANTED --this node owns the slots--> over
  *   any --an error, or the link is lost--> CLEANING_UP, over
  * </pre>
  *
- * Whether it has succeeded shows in who owns the slots then.
+ * The owner of the slots at that point determines whether the import has succeeded.
  *
- * <p><i>Confined to the thread of the imports.</i>
+ * <p><i>Confined to the import thread.</i>
  */
 final class Import {
     private static final Logger LOG = LoggerFactory.getLogger(Import.class);
-    private static final long TURN_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
+    private static final long TIME_SLICE_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
     private static final int INPUT_BYTES = 256 << 10;
 
-    /** Replicas may have much to run then. */
+    /** The timeout for persisting and replicating the snapshot, of which replicas may have much left to apply. */
     private static final long SNAPSHOT_SAFE_MILLIS = TimeUnit.MINUTES.toMillis(10);
 
-    /** The source holds up its clients meanwhile: Valkey for ten seconds at most. */
+    /** The same timeout while the source has paused writes, which Valkey does for at most ten seconds. */
     private static final long PAUSED_SAFE_MILLIS = 5_000;
 
     private final SlotMove move;
@@ -48,14 +48,16 @@ final class Import {
     private final RequestDecoder decoder = RequestDecoder.ofStream();
     private final ByteBuffer input = ByteBuffer.allocate(INPUT_BYTES);
     private int db;
-    private volatile long askedMillis; // for the slots
+    private volatile long askedMillis; // When the takeover was requested.
     private volatile boolean isUnsafe;
     private boolean isOver;
 
-    /** Says when what is logged by now is on disk, and replicas have it. */
+    /** Waits until everything in the WAL so far is durable and replicated. */
     interface Safety {
-        /** @param then told, on any thread, whether that has come in time */
-        void await(long atMostMillis, Consumer<Boolean> then);
+        /**
+         * @param then called on any thread, with false if the wait timed out
+         */
+        void await(long maxMillis, Consumer<Boolean> then);
     }
 
     Import(
@@ -73,7 +75,7 @@ final class Import {
         this.safety = safety;
     }
 
-    /** Runs what has come, for a while; whether there may be more. */
+    /** Processes received input for one time slice. Returns whether more may be pending. */
     boolean run() {
         long startNanos = System.nanoTime();
         boolean isLast = link.isClosed();
@@ -83,7 +85,7 @@ final class Import {
                 if (isOver) {
                     return false;
                 }
-                if (System.nanoTime() - startNanos > TURN_NANOS) {
+                if (System.nanoTime() - startNanos > TIME_SLICE_NANOS) {
                     writes.commit();
                     return true;
                 }
@@ -103,21 +105,21 @@ final class Import {
         return false;
     }
 
-    /** Whether the link has nothing more to say. */
+    /** Returns whether the import has finished with its link. */
     boolean isOver() {
         return isOver;
     }
 
-    /** Time has passed. */
+    /** Checks for timeouts. */
     void tick(long timeoutMillis) {
         if (isUnsafe) {
-            fail("Disk or replicas of the target lag behind");
+            fail("Timed out waiting for the target's disk or replicas");
         } else if (link.silentMillis() > timeoutMillis) {
             fail("Timed out after too long with no interaction");
         }
     }
 
-    /** Ends the link; an owner of the slots that has not granted them keeps them. */
+    /** Fails the import and closes the link. The source keeps the slots unless it has granted the takeover. */
     void fail(String reason) {
         if (!isOver) {
             LOG.warn("import failed move={} source={} reason=\"{}\"", move, move.source(), reason);
@@ -165,7 +167,7 @@ final class Import {
         }
     }
 
-    /** Nobody sees the keys yet, so nobody can see half of a transaction. */
+    /** Transaction boundaries can be skipped, because clients cannot see the keys yet. */
     private static boolean isPassedOver(byte[] name) {
         return Call.is(name, "multi") || Call.is(name, "exec") || Call.is(name, "ping");
     }
@@ -178,11 +180,12 @@ final class Import {
             }
             move.heard(System.currentTimeMillis());
         } else if (Call.is(word, "snapshot-eof") && move.state() == State.RECEIVING_SNAPSHOT) {
-            db = 0; // Valkey counts from there, and may not say so
+            db = 0; // Valkey's change stream starts in database 0, possibly without a SELECT.
             go(State.WAITING_FOR_PAUSED);
             writes.commit();
             safety.await(
-                    SNAPSHOT_SAFE_MILLIS, isSafe -> ask(isSafe, "REQUEST-PAUSE")); // later clients wait for the rest
+                    // Waiting now shortens the write pause later.
+                    SNAPSHOT_SAFE_MILLIS, isSafe -> ask(isSafe, "REQUEST-PAUSE"));
         } else if (Call.is(word, "paused") && move.state() == State.WAITING_FOR_PAUSED) {
             go(State.FAILOVER_REQUESTED);
             writes.commit();

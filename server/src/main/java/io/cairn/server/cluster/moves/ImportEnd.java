@@ -7,13 +7,13 @@ import java.util.BitSet;
 import java.util.stream.Stream;
 
 /**
- * What ends an import in the data: keys of slots that this node does not get are deleted, then the log says that the move is over. Replicas of any make
- * know these commands.
+ * Finishes an import in the keyspace: deletes the keys of slots that this node did not get, then records the end of the
+ * migration in the WAL. It uses commands that replicas of any implementation understand.
  *
- * <p><i>Confined to the thread of the imports.</i>
+ * <p><i>Confined to the import thread.</i>
  */
 final class ImportEnd {
-    private static final int TURNS = 6; // some 50 ms
+    private static final int TURNS = 6; // About 50 ms.
 
     private final EngineContext handle;
     private final CommandBatch batch;
@@ -25,7 +25,7 @@ final class ImportEnd {
         this.deletion = new KeyDeletion(handle);
     }
 
-    /** Deletes some keys of these slots; whether none is left. */
+    /** Deletes some keys of these slots. Returns whether none remain. */
     boolean delete(BitSet slots) {
         for (int turns = 0; turns < TURNS; turns++) {
             if (!deletion.run(slots)) {
@@ -35,7 +35,7 @@ final class ImportEnd {
         return false;
     }
 
-    /** Says that a move is over; whether that could be said. */
+    /** Records the end of a migration. Returns false if this node may not write that now. */
     boolean finish(String name, boolean hasSucceeded) {
         boolean[] isSaid = new boolean[1];
         batch.exclusively(System.currentTimeMillis(), () -> {

@@ -16,17 +16,18 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The connection on which a source sends slots. What comes is kept for the thread that runs it, and the socket is not read while that is much.
+ * The target's connection from a migration source. Input is queued for the import thread, and reading pauses while the
+ * queue is large.
  *
- * <p>The source takes any reply for a command, and drops what it reads together with the first one. So it is told nothing but these words, and
- * nothing before it has spoken.
+ * <p>The source parses any reply as a command, and discards whatever it reads together with the first reply. This side
+ * therefore sends only SYNCSLOTS messages, and none before the source has sent one.
  *
- * <p>Stands in front of the connection's own handler, which no longer sees input but still its end.
+ * <p>This handler precedes the connection's regular handler, which no longer sees input but still sees the close.
  *
  * <p><i>Thread-safe.</i>
  */
 final class ImportLink extends ChannelInboundHandlerAdapter {
-    private static final long WAITING_BYTES_MOST = 4 << 20;
+    private static final long MAX_QUEUED_BYTES = 4 << 20;
 
     private final Channel channel;
     private final Runnable woken;
@@ -36,18 +37,20 @@ final class ImportLink extends ChannelInboundHandlerAdapter {
     private volatile boolean closed;
     private @Nullable ScheduledFuture<?> acknowledging; // confined to the event loop
 
-    /** @param woken called when there is something to be taken, or the connection has ended */
+    /**
+     * @param woken called when input is available or the connection has closed
+     */
     ImportLink(Channel channel, Runnable woken) {
         this.channel = channel;
         this.woken = woken;
     }
 
-    /** Takes over what comes from now on. */
+    /** Takes over the connection's input. */
     void open() {
         channel.eventLoop().execute(() -> {
             Tls.addFirst(channel, this);
             channel.config()
-                    .setOption(ChannelOption.ALLOW_HALF_CLOSURE, false); // a source that is silent for good is gone
+                    .setOption(ChannelOption.ALLOW_HALF_CLOSURE, false); // A source that shuts down its output is gone.
             if (!channel.isActive()) {
                 ended();
             }
@@ -59,7 +62,7 @@ final class ImportLink extends ChannelInboundHandlerAdapter {
         ByteBuf in = (ByteBuf) message;
         heardNanos = System.nanoTime();
         received.add(in);
-        if (waitingBytes.addAndGet(in.readableBytes()) > WAITING_BYTES_MOST) {
+        if (waitingBytes.addAndGet(in.readableBytes()) > MAX_QUEUED_BYTES) {
             channel.config().setAutoRead(false);
         }
         woken.run();
@@ -80,29 +83,29 @@ final class ImportLink extends ChannelInboundHandlerAdapter {
         woken.run();
     }
 
-    /** The next bytes, which the caller releases; null if none wait. */
+    /** Returns the next buffer, which the caller must release, or null if none is queued. */
     @Nullable
     ByteBuf take() {
         ByteBuf next = received.poll();
         long left = next == null ? 0 : waitingBytes.addAndGet(-next.readableBytes());
-        // Also if nothing was left: the event loop may have stopped reading just after the last of it was taken.
-        if (left <= WAITING_BYTES_MOST / 2 && !channel.config().isAutoRead()) {
+        // Also checked if the queue was empty: the event loop may have stopped reading just after it was drained.
+        if (left <= MAX_QUEUED_BYTES / 2 && !channel.config().isAutoRead()) {
             channel.config().setAutoRead(true);
         }
         return next;
     }
 
-    /** Whether nothing more comes but what can be taken. */
+    /** Returns whether the connection has closed. Queued input may remain. */
     boolean isClosed() {
         return closed;
     }
 
-    /** For how long nothing has come, though this side has taken all. */
+    /** Returns the time since the last input, or 0 while input is queued. */
     long silentMillis() {
         return received.isEmpty() ? TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - heardNanos) : 0;
     }
 
-    /** Tells the source every second that this node is there, however busy it is. */
+    /** Starts sending an ACK every second from the event loop, independently of the import thread. */
     void acknowledge() {
         channel.eventLoop().execute(() -> {
             if (!closed) {
@@ -111,13 +114,13 @@ final class ImportLink extends ChannelInboundHandlerAdapter {
         });
     }
 
-    /** Tells the source something. */
+    /** Sends a SYNCSLOTS message to the source. */
     void say(String word) {
         String request = "*3\r\n$7\r\nCLUSTER\r\n$9\r\nSYNCSLOTS\r\n$" + word.length() + "\r\n" + word + "\r\n";
         channel.writeAndFlush(Unpooled.wrappedBuffer(request.getBytes(StandardCharsets.US_ASCII)));
     }
 
-    /** Ends the connection, and forgets what waits. */
+    /** Closes the connection and discards queued input. */
     void close() {
         channel.close().addListener(done -> {
             for (ByteBuf left = received.poll(); left != null; left = received.poll()) {

@@ -17,12 +17,13 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 /**
- * Runs what sources send as a replica would, and logs it as it came: to replicas, and to this node after a crash, these are its own writes. Expired keys
- * count as alive, since their owner says when they go.
+ * Applies the commands from a migration source as a replica would, and appends them to the WAL unchanged. To replicas
+ * and to crash recovery, they are this node's own writes. Expired keys count as live, because the slot's owner decides
+ * when they are deleted.
  *
- * <p>Many commands share a commit. Nobody else wants their keys, so it holds nobody up.
+ * <p>Many commands share one commit. That blocks no client, because clients cannot access these keys.
  *
- * <p><i>Confined to the thread of the imports.</i>
+ * <p><i>Confined to the import thread.</i>
  */
 final class ImportedWrites {
     private static final int COMMANDS_PER_COMMIT = 512;
@@ -36,9 +37,9 @@ final class ImportedWrites {
     private int commands;
 
     /**
-     * @param executor runs commands of streams
-     * @param table the commands of clients
-     * @param ends whether the server ends, so that nothing is waited for
+     * @param executor executes the commands of a replication stream
+     * @param table the client commands
+     * @param ends whether the server is shutting down, which ends any wait
      */
     ImportedWrites(EngineContext handle, CommandExecutor executor, Supplier<CommandTable> table, BooleanSupplier ends) {
         this.handle = handle;
@@ -50,14 +51,15 @@ final class ImportedWrites {
     }
 
     /**
-     * Runs a write; {@link #commit} makes it count.
+     * Executes a write, which takes effect at {@link #commit}.
      *
-     * @throws CommandException if it is none, or not on the slots that move, or the user of the connection may not do it
+     * @throws CommandException if the command is not a write, accesses other slots, or is denied to the connection's
+     *     user
      */
     void run(SlotMove move, Session session, int db, byte[][] args) {
         CommandTable.Entry entry = table.get().find(args);
         if (entry == null || !entry.command().accepts(args.length) || !isWrite(entry)) {
-            throw new CommandException("ERR '" + name(args) + "' is no write of one slot");
+            throw new CommandException("ERR '" + name(args) + "' is not a single-slot write command");
         }
         Denial denial = session.denies(entry, args);
         if (denial != null) {
@@ -87,7 +89,7 @@ final class ImportedWrites {
         return new String(args[0], 0, Math.min(args[0].length, 64), StandardCharsets.ISO_8859_1);
     }
 
-    /** Waits while clients that write are held up, too. */
+    /** Begins a batch, waiting for as long as client writes are stalled too. */
     private void begin(SlotMove move) {
         while (true) {
             handle.keyspace().awaitRows();
@@ -101,11 +103,11 @@ final class ImportedWrites {
         }
     }
 
-    /** What has come is of use still: nobody has flushed it, and this node may write. */
+    /** Checks that the import is still valid: its data has not been flushed, and this node may write. */
     void requireWanted(SlotMove move) {
         String refusal = handle.writeError();
         if (ends.getAsBoolean()) {
-            refusal = "The server ends";
+            refusal = "The server is shutting down";
         } else if (!handle.primary()) {
             refusal = "This node has become a replica";
         } else if (!handle.keyspace().state().imports().arriving().containsKey(move.name())) {
@@ -140,24 +142,24 @@ final class ImportedWrites {
     private void requireMoves(SlotMove move, byte[] key) {
         int slot = batch.slot(key);
         if (!move.slots().get(slot)) {
-            throw new CommandException("ERR slot " + slot + " does not move");
+            throw new CommandException("ERR slot " + slot + " is not part of the migration");
         }
     }
 
-    /** Another key may have the same stripe. */
+    /** Commits and then waits for the locks, which an unrelated key in the same lock stripe may hold. */
     private void lockAll(SlotMove move, List<DbKey> keys) {
         commit();
         begin(move);
         batch.lockAll(keys);
     }
 
-    /** Commits what has run. */
+    /** Commits the executed commands. */
     void commit() {
         commands = 0;
         batch.commit();
     }
 
-    /** Drops what is not committed. */
+    /** Discards the uncommitted commands. */
     void abandon() {
         commands = 0;
         batch.abandon();

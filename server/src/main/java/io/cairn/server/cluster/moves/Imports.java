@@ -33,13 +33,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Slots that come to this node in one piece.
+ * Manages the atomic slot migrations to this node.
  *
- * <p>The keyspace notes each of them from its first word to its end, and so does the log; until then nobody sees the keys. However the link ends, by then
- * the slots have one owner, and that decides: if it is this node, the keys stay; else they are deleted. A node that has been started again, or a
- * replica that has become a primary, finds the note and does the same.
+ * <p>Each import is recorded in the keyspace and the WAL from start to finish, and its keys are hidden meanwhile.
+ * However the link ends, the slots then have one owner: if it is this node, the keys are kept, and otherwise they are
+ * deleted. A restarted node or a promoted replica finds the record and applies the same rule.
  *
- * <p>One thread runs them all, in turns.
+ * <p>One thread runs all imports in time slices.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -49,7 +49,7 @@ public final class Imports implements AutoCloseable {
     private static final long REST_MILLIS = 1000;
     private static final int ID_CHARS = 40;
 
-    /** Replicas that were silent for longer are not waited for. */
+    /** Replicas that have been silent for longer than this are not waited for. */
     private static final long REPLICA_LAG_MILLIS = 5_000;
 
     private final SlotMoves moves;
@@ -62,13 +62,13 @@ public final class Imports implements AutoCloseable {
     private final Map<String, Import> open = new ConcurrentHashMap<>();
     private final ScheduledThreadPoolExecutor thread =
             new ScheduledThreadPoolExecutor(1, task -> new Thread(task, "slot-imports"));
-    private @Nullable ScheduledFuture<?> nextLook; // on the thread
+    private @Nullable ScheduledFuture<?> nextLook; // Confined to the import thread.
     private volatile boolean ends;
 
     /**
-     * @param replicas of this node
-     * @param executor runs commands of streams
-     * @param table the commands of clients
+     * @param replicas this node's replicas
+     * @param executor executes the commands of a replication stream
+     * @param table the client commands
      */
     Imports(
             SlotMoves moves,
@@ -85,37 +85,39 @@ public final class Imports implements AutoCloseable {
         this.end = new ImportEnd(handle);
     }
 
-    /** The data is there: what a crash has left of imports comes to its end. */
+    /**
+     * Starts the periodic check, which also resolves imports interrupted by a crash. Called once the data is loaded.
+     */
     void start() {
         thread.execute(this::look);
     }
 
-    /** Looks after imports now, and again soon if there are any. */
+    /** Checks the imports and schedules the next check, sooner if any are in progress. */
     private void look() {
         if (nextLook != null) {
             nextLook.cancel(false);
         }
         tick();
         boolean isAny = !open.isEmpty()
-                || !moves.underWay(SlotMove.Direction.IMPORT).isEmpty()
+                || !moves.inProgress(SlotMove.Direction.IMPORT).isEmpty()
                 || !handle.keyspace().state().imports().isEmpty();
         nextLook = thread.schedule(this::look, isAny ? TICK_MILLIS : REST_MILLIS, TimeUnit.MILLISECONDS);
     }
 
-    // ---- a move begins
+    // ---- starting an import
 
     /**
-     * CLUSTER SYNCSLOTS ESTABLISH: the connection is the source's link from now on.
+     * CLUSTER SYNCSLOTS ESTABLISH: turns the client connection into the link from the source.
      *
-     * @param call runs alone
-     * @param name of the move
+     * @param call must run exclusively
+     * @param name the name of the migration
      */
     public void establish(Call call, String source, String name, BitSet slots) {
         Topology now = control.topology();
         require(!now.myself().is(NodeFlag.REPLICA), "Slot migration can only be used on primary nodes.");
         require(now.node(source) != null, "Target node does not know the source node");
         require(!now.myself().id().equals(source), "Source node is target node itself");
-        require(name.length() == ID_CHARS && moves.find(name) == null, "Invalid or known name of a slot migration");
+        require(name.length() == ID_CHARS && moves.find(name) == null, "Invalid or duplicate slot migration name");
         CommandBatch batch = call.batch();
         for (int slot = slots.nextSetBit(0); slot >= 0; slot = slots.nextSetBit(slot + 1)) {
             ClusterNode owner = now.owner(slot);
@@ -158,7 +160,7 @@ public final class Imports implements AutoCloseable {
         call.batch().whenEnded(new Outcome() {
             @Override
             public void committed(long offset) {
-                LOG.info("slots are on their way here move={} source={}", move, move.source());
+                LOG.info("slot import started move={} source={}", move, move.source());
                 session.kind(Session.Kind.SLOT_SOURCE);
                 link.open();
                 thread.execute(Imports.this::look);
@@ -172,13 +174,13 @@ public final class Imports implements AutoCloseable {
         });
     }
 
-    // ---- on the thread of the imports
+    // ---- on the import thread
 
     private void wake(String name) {
         try {
             thread.execute(() -> run(name));
         } catch (RejectedExecutionException e) {
-            LOG.debug("the server ends, an import is not run on move={}", name, e);
+            LOG.debug("server is shutting down, slot import not resumed move={}", name, e);
         }
     }
 
@@ -207,21 +209,21 @@ public final class Imports implements AutoCloseable {
             open.values().removeIf(Import::isOver);
             settle();
         } catch (RuntimeException | Error e) {
-            LOG.error("imports of slots could not be looked after", e);
+            LOG.error("periodic check of slot imports failed", e);
         }
     }
 
-    /** Ends what the keyspace notes and no link brings on. */
+    /** Finishes the imports that are recorded in the keyspace but no longer have a link. */
     private void settle() {
         Set<String> noted = handle.keyspace().state().imports().arriving().keySet();
-        for (SlotMove move : moves.underWay(SlotMove.Direction.IMPORT)) {
+        for (SlotMove move : moves.inProgress(SlotMove.Direction.IMPORT)) {
             boolean isOver = move.state() == State.CLEANING_UP || move.state() == State.FAILOVER_GRANTED;
             if (isOver && !open.containsKey(move.name()) && !noted.contains(move.name())) {
-                end(move, others(move.slots()).isEmpty()); // a flush has ended it, or this node's new primary
+                end(move, others(move.slots()).isEmpty()); // It was ended by a flush or by this node's new primary.
             }
         }
         if (!handle.deletesByItself() || handle.failure() != null) {
-            return; // later, or another node does
+            return; // Retried later, or done by another node.
         }
         handle.keyspace().state().imports().arriving().forEach((name, slots) -> {
             if (!open.containsKey(name)) {
@@ -234,7 +236,7 @@ public final class Imports implements AutoCloseable {
         BitSet others = others(slots);
         boolean isTaken = !others.equals(slots);
         if (end.delete(others) && end.finish(name, isTaken)) {
-            LOG.info("import of slots is over move={} succeeded={}", name, isTaken);
+            LOG.info("slot import finished move={} succeeded={}", name, isTaken);
             SlotMove move = moves.find(name);
             if (move != null) {
                 end(move, isTaken);
@@ -246,7 +248,7 @@ public final class Imports implements AutoCloseable {
         move.end(isTaken ? State.SUCCESS : State.FAILED, isTaken ? "" : move.message(), System.currentTimeMillis());
     }
 
-    /** Those of the slots that this node does not have. */
+    /** Returns those of the slots that this shard does not own. */
     private BitSet others(BitSet slots) {
         Topology now = control.topology();
         BitSet others = new BitSet();
@@ -254,34 +256,37 @@ public final class Imports implements AutoCloseable {
         return others;
     }
 
-    /** A replica that has just become a primary may still be its replica to the cluster. */
+    /** Includes the primary's slots, because a just promoted node may still be a replica in the topology. */
     private static boolean isOurs(Topology now, int slot) {
         ClusterNode owner = now.owner(slot);
         return owner != null
                 && (now.isMyself(owner) || owner.id().equals(now.myself().primaryId()));
     }
 
-    /** What the source's clients were acknowledged, and WAIT confirmed, must be as safe here before it is this node's. */
-    private void whenSafe(long atMostMillis, Consumer<Boolean> then) {
+    /**
+     * Waits for the disk and the replicas. Writes that the source acknowledged or confirmed with WAIT must be equally
+     * safe here before this node takes over.
+     */
+    private void whenSafe(long maxMillis, Consumer<Boolean> then) {
         ReplicaFeeds feeds = replicas.get();
         AckWaiters.Wanted all = new AckWaiters.Wanted(
                 handle.keyspace().end(), false, handle.keyspace().wal() != null, feeds.good(REPLICA_LAG_MILLIS));
         feeds.waiters()
                 .waiter(
                         all,
-                        System.currentTimeMillis() + atMostMillis,
+                        System.currentTimeMillis() + maxMillis,
                         reached -> then.accept(feeds.waiters().suffices(reached, all)))
                 .begin();
     }
 
-    /** The server ends; what is under way is given up by the next start. */
+    /** Stops the import thread. Unfinished imports are aborted at the next startup. */
     @Override
     public void close() {
         ends = true;
         thread.shutdownNow();
         try {
             if (!thread.awaitTermination(10, TimeUnit.SECONDS)) {
-                LOG.warn("an import of slots is still under way at the end");
+                LOG.warn("a slot import is still in progress at shutdown");
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

@@ -10,8 +10,8 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Deletes the keys of slots that are not this node's, some at a time, and logs that in a command that replicas of every make know: one that kept a
- * key would add to it when the slot comes back.
+ * Incrementally deletes the keys of slots that this node does not own. The deletions are propagated as UNLINK, which
+ * replicas of any implementation understand; a replica that kept a key would append to it if the slot returned.
  *
  * <p><i>Confined to one thread at a time.</i>
  */
@@ -19,28 +19,28 @@ public final class KeyDeletion {
     private static final byte[] UNLINK = "UNLINK".getBytes(StandardCharsets.US_ASCII);
     private static final int KEYS_PER_COMMAND = 500;
     private static final int BYTES_PER_COMMAND = 1 << 20;
-    private static final long TURN_NANOS = TimeUnit.MILLISECONDS.toNanos(8);
+    private static final long TIME_SLICE_NANOS = TimeUnit.MILLISECONDS.toNanos(8);
 
     private final EngineContext handle;
     private final CommandBatch batch;
-    private int begun = -1; // the slot of which some keys were deleted
+    private int begun = -1; // The slot whose deletion is in progress.
 
-    /** The last of these: to look for the next ones from the start, among rows that are deleted, would take ever longer. */
+    /** The last key visited. Seeking from the start of the slot each time would scan ever more tombstones. */
     private byte[] reached = new byte[0];
 
-    /** Of the handle's keyspace. */
+    /** Creates a deletion for the engine's keyspace. */
     public KeyDeletion(EngineContext handle) {
         this.handle = handle;
         this.batch = new CommandBatch(handle, true);
-        batch.streaming(true); // their expiry is not this node's to see
+        batch.streaming(true); // This node must not expire these keys.
     }
 
-    /** Deletes for some milliseconds; whether keys are left. */
+    /** Deletes keys for a few milliseconds. Returns whether keys remain. */
     public boolean run(BitSet slots) {
         long since = System.nanoTime();
         for (int slot = slots.nextSetBit(0); slot >= 0; slot = slots.nextSetBit(slot + 1)) {
             while (handle.keyspace().state().keysOf(slot) > 0) {
-                if (System.nanoTime() - since > TURN_NANOS || !deleteSome(slot)) {
+                if (System.nanoTime() - since > TIME_SLICE_NANOS || !deleteSome(slot)) {
                     return true;
                 }
             }
@@ -48,7 +48,7 @@ public final class KeyDeletion {
         return false;
     }
 
-    /** Deletes keys that no other batch holds; false if there was none. */
+    /** Deletes some keys that no other batch has locked. Returns false if there were none. */
     private boolean deleteSome(int slot) {
         handle.keyspace().awaitRows();
         batch.begin(System.currentTimeMillis());

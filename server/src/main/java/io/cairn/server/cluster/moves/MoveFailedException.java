@@ -3,7 +3,7 @@ package io.cairn.server.cluster.moves;
 import java.io.IOException;
 
 /**
- * A move cannot go on; the message is what CLUSTER GETSLOTMIGRATIONS tells of it.
+ * Aborts a slot migration. CLUSTER GETSLOTMIGRATIONS reports the message.
  *
  * <p><i>Immutable.</i>
  */

@@ -7,19 +7,19 @@ import io.cairn.server.config.ClusterDirectives;
 import java.util.function.Supplier;
 
 /**
- * Both sides of moves, put together.
+ * The export and import sides of atomic slot migration.
  *
  * <p><i>Thread-safe.</i>
  *
- * @param moves those that either side knows of
+ * @param moves the migrations of both sides
  */
 public record MoveService(SlotMoves moves, Exports exports, Imports imports) implements AutoCloseable {
     /**
-     * Of a node that begins to work.
+     * Creates the service for a starting node.
      *
-     * @param replicas of this node
-     * @param executor runs commands of streams
-     * @param table the commands of clients
+     * @param replicas this node's replicas
+     * @param executor executes the commands of a replication stream
+     * @param table the client commands
      */
     public static MoveService of(
             MovingNode node, Supplier<ReplicaFeeds> replicas, CommandExecutor executor, Supplier<CommandTable> table) {
@@ -27,7 +27,7 @@ public record MoveService(SlotMoves moves, Exports exports, Imports imports) imp
         return new MoveService(moves, new Exports(moves, node), new Imports(moves, node, replicas, executor, table));
     }
 
-    /** The data is there, and this node has its role. */
+    /** Starts both sides. Called once the data is loaded and the node has its role. */
     public void start() {
         imports.start();
         exports.start();

@@ -8,12 +8,12 @@ import io.cairn.server.peers.SourceAddress;
 import io.cairn.server.tls.Tls;
 
 /**
- * This node, as moves of its slots need it.
+ * The parts of the server that slot migrations use.
  *
  * <p><i>Thread-safe.</i>
  *
- * @param logged the commands that stand in the log, by the names that they have there
- * @param source where connections to other nodes leave from
+ * @param logged the commands that appear in the WAL, by the names that they have there
+ * @param source the source address of outgoing connections
  */
 public record MovingNode(
         Engine engine,

@@ -4,24 +4,25 @@ import io.cairn.engine.entry.StreamId;
 import io.cairn.engine.entry.StreamPart;
 
 /**
- * What is known of the pending entries of a group until its consumers say whose they are: 32 bytes of each, since there may be millions.
+ * Buffers a consumer group's pending entries until they are matched with their consumers. It uses 32 bytes per entry,
+ * because there may be millions.
  *
  * <p><i>Confined to the calling thread.</i>
  */
 final class PendingEntries {
-    private static final int WORDS = 4; // of an entry: its id, when it was delivered, and how often
+    private static final int WORDS = 4; // Longs per entry: the ID (two), the delivery time and the delivery count.
     private static final int PART = 1 << 14;
 
     private long[][] parts = {};
     private int count;
 
-    /** Forgets all, and has room for so many. */
+    /** Clears the buffer and sizes it for the given number of entries. */
     void begin(long entries) {
         parts = new long[(int) ((entries + PART - 1) / PART)][];
         count = 0;
     }
 
-    /** Adds the next one; they come by id, and no more than were announced. */
+    /** Adds an entry. Entries must arrive in ID order and not exceed the announced number. */
     void add(StreamPart.Pending entry) {
         int at = count++ % PART;
         int part = (count - 1) / PART;
@@ -35,7 +36,7 @@ final class PendingEntries {
         words[at * WORDS + 3] = entry.deliveries();
     }
 
-    /** The one with this id. */
+    /** Returns the entry with the given ID. */
     StreamPart.Pending find(StreamId id) {
         int low = 0;
         int high = count - 1;
@@ -49,7 +50,7 @@ final class PendingEntries {
             low = order < 0 ? middle + 1 : low;
             high = order < 0 ? high : middle - 1;
         }
-        throw new IllegalStateException("an entry is pending with a consumer and not with its group");
+        throw new IllegalStateException("a consumer's pending entry is missing from its group");
     }
 
     private StreamPart.Pending at(int index) {

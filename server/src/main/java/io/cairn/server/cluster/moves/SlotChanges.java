@@ -16,13 +16,13 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * What a log says of some slots, command by command: those that change keys there. Where transactions begin and end is left out, since nobody
- * reads these keys at the target yet. The log is kept from here on.
+ * Reads from the WAL the commands that change keys in the given slots, and pins the unread WAL. Transaction boundaries
+ * are omitted, because no client reads these keys on the target yet.
  *
  * <p><i>Confined to the calling thread.</i>
  */
 final class SlotChanges implements Closeable {
-    /** The next command does not concern the slots. */
+    /** Returned for a command that does not affect the slots. */
     static final byte[][] NONE = {};
 
     private static final Set<String> OF_ALL = Set.of("flushall", "flushdb");
@@ -45,9 +45,9 @@ final class SlotChanges implements Closeable {
     }
 
     /**
-     * Begins at a position that is kept until this returns.
+     * Starts reading at a position that the caller retains until this method returns.
      *
-     * @param knowsProducers whether XCFGSET, XIDMPRECORD and XADD .. IDMP are known where the changes go
+     * @param knowsProducers whether the target supports XCFGSET, XIDMPRECORD and XADD with IDMP
      */
     static SlotChanges from(Wal wal, long position, BitSet slots, CommandTable table, boolean knowsProducers)
             throws IOException {
@@ -60,18 +60,18 @@ final class SlotChanges implements Closeable {
         }
     }
 
-    /** Up to where the log was read. */
+    /** Returns the position up to which the WAL has been read. */
     long position() {
         return commands.position();
     }
 
-    /** The next command if it changes keys of the slots, else {@link #NONE}; also at the log's end. */
+    /** Returns the next command, or {@link #NONE} if it does not affect the slots or the end of the WAL is reached. */
     byte[][] next() throws IOException {
         byte[][] args = commands.next();
         return args == null || args.length == 0 ? NONE : ofSlots(args);
     }
 
-    /** Says that what was read will not be read again. */
+    /** Releases the WAL that has been read. */
     void letGo() {
         pin.advance(commands.position());
     }
@@ -108,7 +108,7 @@ final class SlotChanges implements Closeable {
         return inside.toArray(byte[][]::new);
     }
 
-    /** Entries come all the same, with the ids that they have here. */
+    /** Strips idempotent producer state. The entries themselves are still sent, with their local IDs. */
     private static byte[][] withoutProducers(byte[][] args) {
         if (Call.is(args[0], "xcfgset") || Call.is(args[0], "xidmprecord")) {
             return NONE;
@@ -120,7 +120,7 @@ final class SlotChanges implements Closeable {
         while (at < args.length && !Call.is(args[at], "idmp")) {
             int words = wordsOfOption(args, at);
             if (words == 0) {
-                return args; // that is the id
+                return args; // This argument is the entry ID.
             }
             at += words;
         }
@@ -129,7 +129,7 @@ final class SlotChanges implements Closeable {
         return words.toArray(byte[][]::new);
     }
 
-    /** How many words an option of XADD has, but for IDMP; 0 if none begins there. */
+    /** Returns the argument count of the XADD option (other than IDMP) at this index, or 0 if there is none. */
     private static int wordsOfOption(byte[][] args, int at) {
         if (OF_ONE_WORD.stream().anyMatch(option -> Call.is(args[at], option))) {
             return 1;

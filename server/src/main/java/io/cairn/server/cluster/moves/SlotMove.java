@@ -7,18 +7,18 @@ import java.util.Locale;
 import java.util.function.LongSupplier;
 
 /**
- * One move of slots as CLUSTER GETSLOTMIGRATIONS tells of it, on either of its two sides.
+ * The status of one atomic slot migration on either side, as reported by CLUSTER GETSLOTMIGRATIONS.
  *
  * <p><i>Thread-safe.</i>
  */
 public final class SlotMove {
-    /** Which side this node is. */
+    /** This node's side of the migration. */
     public enum Direction {
         IMPORT,
         EXPORT
     }
 
-    /** How far it has come, by the names of Valkey. */
+    /** The states of a migration, named as in Valkey. */
     public enum State {
         CONNECTING,
         SENDING_AUTH_COMMAND,
@@ -30,7 +30,7 @@ public final class SlotMove {
         REPLICATING,
         WAITING_TO_PAUSE,
         FAILOVER_PAUSED,
-        /** Both sides have it. */
+        /** Used by both sides. */
         FAILOVER_GRANTED,
 
         WAITING_FOR_ACK,
@@ -43,7 +43,7 @@ public final class SlotMove {
         FAILED,
         CANCELLED;
 
-        /** Whether nothing follows. */
+        /** Returns whether this is a final state. */
         public boolean isEnd() {
             return compareTo(SUCCESS) >= 0;
         }
@@ -67,11 +67,11 @@ public final class SlotMove {
     private volatile LongSupplier unsentBytes = () -> 0;
 
     /**
-     * A move that begins.
+     * Creates the status of a new migration.
      *
-     * @param name 40 characters, its own
-     * @param source id of the node that has the slots
-     * @param target id of the node that gets them
+     * @param name a unique name of 40 characters
+     * @param source the ID of the node that owns the slots
+     * @param target the ID of the node that receives them
      */
     public SlotMove(
             String name, Direction direction, BitSet slots, String source, String target, State state, long nowMillis) {
@@ -85,47 +85,47 @@ public final class SlotMove {
         this.progress = new Progress(state, "", nowMillis);
     }
 
-    /** Its name. */
+    /** Returns the migration's unique name. */
     public String name() {
         return name;
     }
 
-    /** Which side this node is. */
+    /** Returns this node's side of the migration. */
     public Direction direction() {
         return direction;
     }
 
-    /** What moves; must not be changed. */
+    /** Returns the migrated slots, which must not be modified. */
     public BitSet slots() {
         return slots;
     }
 
-    /** Id of the node that has, or had, the slots. */
+    /** Returns the source node's ID. */
     public String source() {
         return source;
     }
 
-    /** Id of the node that gets them. */
+    /** Returns the target node's ID. */
     public String target() {
         return target;
     }
 
-    /** How far it has come. */
+    /** Returns the current state. */
     public State state() {
         return progress.state();
     }
 
-    /** Why it has failed; empty if it has not. */
+    /** Returns the failure reason, or an empty string. */
     public String message() {
         return progress.message();
     }
 
-    /** Goes on, unless it has ended. */
+    /** Advances to the given state, unless the migration has ended. */
     public void state(State next, long nowMillis) {
         end(next, "", nowMillis);
     }
 
-    /** Ends, or goes on to, a state and says why; whether it had not ended before. */
+    /** Advances to the given state with a message. Returns false and does nothing if the migration has ended. */
     public synchronized boolean end(State next, String message, long nowMillis) {
         if (progress.state().isEnd()) {
             return false;
@@ -134,27 +134,30 @@ public final class SlotMove {
         return true;
     }
 
-    /** When the other side was heard. */
+    /** Returns the time of the peer's last message. */
     public long ackMillis() {
         return ackMillis;
     }
 
-    /** The other side was heard. */
+    /** Records a message from the peer. */
     public void heard(long nowMillis) {
         ackMillis = nowMillis;
     }
 
-    /** Sets the source of the number of WAL bytes that are still to be sent. It is read on demand, since the sender may be blocked. */
+    /**
+     * Sets the source of the number of WAL bytes that are still to be sent. It is read on demand, since the sender may
+     * be blocked.
+     */
     public void unsentBytes(LongSupplier bytes) {
         unsentBytes = bytes;
     }
 
-    /** When it began. */
+    /** Returns the start time. */
     long createdMillis() {
         return createdMillis;
     }
 
-    /** When its state last changed. */
+    /** Returns the time of the last state change. */
     long sinceMillis() {
         return progress.sinceMillis();
     }
@@ -164,7 +167,7 @@ public final class SlotMove {
         return unsentBytes.getAsLong();
     }
 
-    /** Its slots as Valkey writes them: {@code 10-11 13-13}. */
+    /** Formats the slots as Valkey does: {@code 10-11 13-13}. */
     String ranges() {
         StringBuilder ranges = new StringBuilder();
         for (int from = slots.nextSetBit(0); from >= 0; ) {
@@ -175,7 +178,7 @@ public final class SlotMove {
         return ranges.toString();
     }
 
-    /** The same as words: first and last slot of each range. */
+    /** Returns the first and last slot of each range, as command arguments. */
     List<String> bounds() {
         return List.of(ranges().split("[ -]"));
     }

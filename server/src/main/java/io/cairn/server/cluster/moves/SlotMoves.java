@@ -11,21 +11,26 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The moves of this node: those under way, and as many of the ended ones as {@code cluster-slot-migration-log-max-len} says. No slot is in two that
- * are under way.
+ * The registry of this node's atomic slot migrations: those in progress, and up to
+ * {@code cluster-slot-migration-log-max-len} finished ones. A slot is in at most one migration in progress.
  *
  * <p><i>Thread-safe.</i>
  */
 public final class SlotMoves {
-    private final LongSupplier endedMost;
+    private final LongSupplier maxEnded;
     private final Deque<SlotMove> newestFirst = new ArrayDeque<>(); // guarded by this
 
-    /** @param endedMost how many that have ended are kept */
-    public SlotMoves(LongSupplier endedMost) {
-        this.endedMost = endedMost;
+    /**
+     * @param maxEnded the number of finished migrations to keep
+     */
+    public SlotMoves(LongSupplier maxEnded) {
+        this.maxEnded = maxEnded;
     }
 
-    /** Adds one that begins; returns a slot that is in another one, and then adds nothing; -1 if there is none. */
+    /**
+     * Registers a new migration and returns -1. If one of its slots is already migrating, returns that slot instead and
+     * registers nothing.
+     */
     public synchronized int begin(SlotMove move) {
         BitSet moving = slots();
         moving.and(move.slots());
@@ -38,7 +43,7 @@ public final class SlotMoves {
 
     private void forget() {
         long ended = newestFirst.stream().filter(move -> move.state().isEnd()).count();
-        for (Iterator<SlotMove> oldest = newestFirst.descendingIterator(); ended > endedMost.getAsLong(); ) {
+        for (Iterator<SlotMove> oldest = newestFirst.descendingIterator(); ended > maxEnded.getAsLong(); ) {
             if (oldest.next().state().isEnd()) {
                 oldest.remove();
                 ended--;
@@ -46,8 +51,8 @@ public final class SlotMoves {
         }
     }
 
-    /** Those under way in one direction, oldest first. */
-    public synchronized List<SlotMove> underWay(SlotMove.Direction direction) {
+    /** Returns the migrations in progress in one direction, oldest first. */
+    public synchronized List<SlotMove> inProgress(SlotMove.Direction direction) {
         List<SlotMove> found = new ArrayList<>();
         newestFirst.descendingIterator().forEachRemaining(move -> {
             if (move.direction() == direction && !move.state().isEnd()) {
@@ -57,14 +62,14 @@ public final class SlotMoves {
         return found;
     }
 
-    /** Slots of all that are under way. */
+    /** Returns the slots of all migrations in progress. */
     public synchronized BitSet slots() {
         BitSet moving = new BitSet();
         newestFirst.stream().filter(move -> !move.state().isEnd()).forEach(move -> moving.or(move.slots()));
         return moving;
     }
 
-    /** The one of that name, if it is known. */
+    /** Returns the migration with the given name, or null. */
     public synchronized @Nullable SlotMove find(String name) {
         return newestFirst.stream()
                 .filter(move -> move.name().equals(name))
@@ -72,7 +77,7 @@ public final class SlotMoves {
                 .orElse(null);
     }
 
-    /** CLUSTER GETSLOTMIGRATIONS. */
+    /** Returns the reply of CLUSTER GETSLOTMIGRATIONS. */
     public synchronized Reply told() {
         forget();
         List<Reply> all = new ArrayList<>();
@@ -85,7 +90,7 @@ public final class SlotMoves {
         add(fields, "name", Reply.bulk(move.name()));
         add(fields, "operation", Reply.bulk(move.direction().name()));
         add(fields, "slot_ranges", Reply.bulk(move.ranges()));
-        if (!move.target().isEmpty()) { // a replica does not know them
+        if (!move.target().isEmpty()) { // A replica does not know the nodes.
             add(fields, "target_node", Reply.bulk(move.target()));
             add(fields, "source_node", Reply.bulk(move.source()));
         }
@@ -94,7 +99,7 @@ public final class SlotMoves {
         add(fields, "last_ack_time", seconds(move.ackMillis()));
         add(fields, "state", Reply.bulk(move.state().toString()));
         add(fields, "message", Reply.bulk(move.message()));
-        add(fields, "cow_size", Reply.ZERO); // nothing is forked
+        add(fields, "cow_size", Reply.ZERO); // Cairn does not fork.
         add(fields, "remaining_repl_size", Reply.integer(move.unsentBytes()));
         return new Reply.Pairs(fields);
     }

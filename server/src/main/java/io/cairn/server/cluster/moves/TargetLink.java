@@ -12,9 +12,10 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The connection to a node that gets slots. Both sides send {@code CLUSTER SYNCSLOTS} with a word; nobody answers, but the target once, to the first.
+ * The source's connection to a migration target. Both sides send {@code CLUSTER SYNCSLOTS} messages, of which only the
+ * first gets a reply.
  *
- * <p><i>Confined to the move's thread</i>, but for {@link #giveUp}.
+ * <p><i>Confined to the migration's thread</i>, except for {@link #abort}.
  */
 final class TargetLink implements AutoCloseable {
     static final String ACK = "ACK";
@@ -38,12 +39,12 @@ final class TargetLink implements AutoCloseable {
                 PeerConnection.connect(target.ip(), target.port(), node.source(), node.tls(), CONNECT_MILLIS));
     }
 
-    /** How long the target may take nothing. */
+    /** Sets how long the connection may block without progress. */
     void timeout(long millis) {
         connection.timeout(millis);
     }
 
-    /** Logs in as this node does to a primary; returns the error, or null. */
+    /** Authenticates with the credentials used for replication. Returns the error, or null. */
     @Nullable
     String logIn(MovingNode node) throws IOException {
         String user = node.configuration().text(Directives.MASTERUSER);
@@ -58,7 +59,7 @@ final class TargetLink implements AutoCloseable {
         return ask(words);
     }
 
-    /** Sends words that are answered with a line; returns the error, or null. */
+    /** Sends a command that has a status reply. Returns the error, or null. */
     @Nullable
     String ask(List<String> words) throws IOException {
         connection.send(words.stream().map(TargetLink::bytes).toArray(byte[][]::new));
@@ -67,7 +68,7 @@ final class TargetLink implements AutoCloseable {
         return line.startsWith("+") ? null : line;
     }
 
-    /** Whether the target has a command, as far as it tells. */
+    /** Returns whether the target reports that it supports a command. */
     boolean knows(String command) throws IOException {
         try {
             return call("COMMAND", "INFO", command) instanceof List<?> found
@@ -75,13 +76,14 @@ final class TargetLink implements AutoCloseable {
                     && found.get(0) instanceof List<?> described
                     && !described.isEmpty();
         } catch (MoveFailedException e) {
-            return queriesThroughSyncSlots; // the user may not ask, but Cairn has every command that Cairn sends
+            // The user may not run COMMAND, but a Cairn target supports every command that Cairn sends.
+            return queriesThroughSyncSlots;
         }
     }
 
     /**
-     * Runs {@code CLUSTER NODES} or {@code CLUSTER GETSLOTMIGRATIONS}. Valkey does not need either permission for a migration, so Cairn
-     * also answers both as {@code CLUSTER SYNCSLOTS} subcommands.
+     * Runs {@code CLUSTER NODES} or {@code CLUSTER GETSLOTMIGRATIONS}. Valkey does not need either permission for a
+     * migration, so Cairn also answers both as {@code CLUSTER SYNCSLOTS} subcommands.
      *
      * @return null if the user may not run the command and the other node has no such substitute
      */
@@ -105,14 +107,14 @@ final class TargetLink implements AutoCloseable {
         }
     }
 
-    /** Sends a command that is answered at length. */
+    /** Sends a command and returns its parsed reply. */
     private Object call(String... words) throws IOException {
         connection.send(List.of(words).stream().map(TargetLink::bytes).toArray(byte[][]::new));
         connection.flush();
         return reply();
     }
 
-    /** The next reply: a text, or a list. */
+    /** Reads the next reply, as a string or a list. */
     private Object reply() throws IOException {
         String line = connection.line();
         String rest = line.isEmpty() ? "" : line.substring(1);
@@ -133,41 +135,41 @@ final class TargetLink implements AutoCloseable {
         return parts;
     }
 
-    /** Sends a command that is not answered, with others. */
+    /** Buffers a command that has no reply. */
     void send(byte[]... command) throws IOException {
         connection.send(command);
     }
 
-    /** Sends a word at once, with all before it. */
+    /** Sends a SYNCSLOTS message and flushes the buffer. */
     void say(String word) throws IOException {
         connection.send(CLUSTER, SYNCSLOTS, bytes(word));
         connection.flush();
     }
 
-    /** Sends what waits for more. */
+    /** Sends the buffered commands. */
     void flush() throws IOException {
         connection.flush();
     }
 
-    /** The next word of the target; null if none comes in time. */
+    /** Returns the target's next SYNCSLOTS subcommand, or null on timeout. */
     @Nullable
-    String hear(long atMostMillis) throws IOException {
+    String hear(long maxMillis) throws IOException {
         try {
             byte[][] words = decoder.next(connection.received(0));
-            if (words == null && atMostMillis > 0) {
-                words = decoder.next(connection.received(atMostMillis));
+            if (words == null && maxMillis > 0) {
+                words = decoder.next(connection.received(maxMillis));
             }
             return words == null || words.length <= WORD_AT
                     ? null
                     : new String(words[WORD_AT], StandardCharsets.ISO_8859_1);
         } catch (ProtocolException e) {
-            throw new IOException("it says what is no command: " + e.getMessage(), e);
+            throw new IOException("protocol error: " + e.getMessage(), e);
         }
     }
 
-    /** Has the thread that waits here give up; from any thread. */
-    void giveUp() {
-        connection.giveUp();
+    /** Aborts any blocked operation. Callable from any thread. */
+    void abort() {
+        connection.abort();
     }
 
     private static byte[] bytes(String word) {

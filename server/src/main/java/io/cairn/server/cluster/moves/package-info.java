@@ -1,6 +1,6 @@
 /**
- * Slots that move in one piece between this node and another, in the words of Valkey 9: what is there as of a moment, then the log of these
- * slots, a short hold, one change of owner.
+ * Atomic slot migration, using the protocol of Valkey 9: a snapshot of the slots, then their changes from the WAL, a
+ * short write pause, and a single change of ownership.
  */
 @NullMarked
 package io.cairn.server.cluster.moves;

@@ -19,27 +19,27 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A node of a cluster, put together. Whatever happens comes in by a method here; then what has changed is published, and saved, and
- * only then are messages sent.
+ * The state machine of a cluster node. Every event enters through a method of this class. After handling it, the
+ * machine publishes the new topology, persists it, and only then sends messages.
  *
- * <p>A node that could not commit for longer than {@code cluster-node-timeout} neither answers nor asks: so it is replaced. That holds for a
- * node, too, that is still reading its data after a start.
+ * <p>A node that has been unable to commit for longer than {@code cluster-node-timeout} stops sending and answering
+ * messages, so that it is failed over. The same applies to a node that takes that long to load its data at startup.
  *
- * <p>It only decides, so nothing waits for long that has something to tell it: the thread {@code bus}, commands, and threads that have done what it
- * asked for. A caller that looks at its parts holds its lock; only the counts of messages are for all.
+ * <p>The machine performs no I/O itself, so its callers never block for long: the {@code bus} thread, commands, and
+ * threads that report completed work. Access to its components requires its lock, except for the message counters.
  *
  * <p><i>Guarded by itself.</i>
  */
 public final class ClusterMachine {
     private static final Logger LOG = LoggerFactory.getLogger(ClusterMachine.class);
-    private static final int TICKS_A_SECOND = 10;
-    private static final long HANDSHAKE_LEAST_MILLIS = 1_000;
+    private static final int TICKS_PER_SECOND = 10;
+    private static final long MIN_HANDSHAKE_MILLIS = 1_000;
 
     private final Members members;
     private final NodePorts ports;
     private final Consumer<Topology> published;
     private final Messenger messenger;
-    private final Health health;
+    private final FailureDetector detector;
     private final Role role;
     private final SlotClaims claims;
     private final Heartbeats heartbeats;
@@ -58,16 +58,16 @@ public final class ClusterMachine {
         this.ports = ports;
         this.published = published;
         messenger = new Messenger(members, ports);
-        health = new Health(members, ports, messenger);
+        detector = new FailureDetector(members, ports, messenger);
         role = new Role(members, ports, messenger);
         claims = new SlotClaims(members, ports, messenger, role);
-        heartbeats = new Heartbeats(members, ports, messenger, health, claims);
+        heartbeats = new Heartbeats(members, ports, messenger, detector, claims);
         votes = new Votes(members, ports, messenger);
         manualFailover = new ManualFailover(members, ports, messenger);
         election = new Election(members, ports, messenger, role, manualFailover);
         migration = new ReplicaMigration(members, ports, role);
         operator = new Operator(members, ports, messenger, role, claims, manualFailover);
-        describeMyself(); // clients may ask for the address before time has passed
+        describeMyself(); // Clients may ask for the address before the first tick.
     }
 
     Members members() {
@@ -82,21 +82,21 @@ public final class ClusterMachine {
         return Map.copyOf(received);
     }
 
-    /** Has an operator's wish done. */
-    synchronized void run(Consumer<Operator> wish) {
-        noticeStandstill();
+    /** Runs an administrative operation. */
+    synchronized void run(Consumer<Operator> operation) {
+        detectStall();
         try {
-            wish.accept(operator);
+            operation.accept(operator);
         } finally {
             settle(true);
         }
     }
 
-    /** The data is there, which was being read until now. */
+    /** Called when the data has finished loading. */
     synchronized void loaded() {
         boolean wasSilent = isSilent;
         if (wasSilent && !isSilent()) {
-            health.begin(); // the others may have replaced it by now, as if it started only now
+            detector.begin(); // It may have been failed over meanwhile, so treat this as a fresh start.
         }
         run(Operator::adoptKeys);
     }
@@ -106,10 +106,10 @@ public final class ClusterMachine {
         if (member == null) {
             throw new CommandException("ERR Unknown node " + id);
         }
-        return health.reports(member);
+        return detector.reports(member);
     }
 
-    /** Sends something to the subscribers of all nodes, or of those of this shard. */
+    /** Broadcasts a pub/sub message to all nodes, or to the nodes of this shard. */
     synchronized void publish(BusMessage.Type type, ByteBuffer channel, ByteBuffer text) {
         String shard = members.myself().shard();
         messenger.publish(
@@ -124,28 +124,31 @@ public final class ClusterMachine {
         settle(false);
     }
 
-    /** Whatever a port calls back runs in this. */
+    /** Runs a completion callback from {@link NodePorts}. */
     synchronized void resume(Runnable callback) {
-        noticeStandstill();
+        detectStall();
         callback.run();
         settle(false);
     }
 
-    /** The first thing that happens afterwards shows it: this node may have a successor, and must not serve before it has heard the others. */
-    private void noticeStandstill() {
+    /**
+     * Detects, on the first event after it, a process stall longer than the node timeout. This node may have been
+     * failed over, and must not serve clients until it has heard from the other nodes.
+     */
+    private void detectStall() {
         long now = ports.nowMillis();
         if (tickedMillis != 0 && now - tickedMillis > ports.settings().timeoutMillis()) {
-            LOG.warn("this node stood still for {} ms", now - tickedMillis);
+            LOG.warn("this node was stalled for {} ms", now - tickedMillis);
             tickedMillis = now;
-            health.wasAway();
+            detector.wasAway();
         }
     }
 
-    private void settle(boolean judges) {
+    private void settle(boolean reevaluates) {
         boolean isBinding = members.takeBinding();
         boolean isChanged = members.takeChanged();
-        if (isChanged || judges) {
-            health.judge();
+        if (isChanged || reevaluates) {
+            detector.evaluate();
             isChanged |= members.takeChanged();
         }
         if (isChanged) {
@@ -160,15 +163,15 @@ public final class ClusterMachine {
         }
     }
 
-    /** Time has passed: to be called ten times a second. */
+    /** Runs the periodic work. Must be called ten times per second. */
     public synchronized void tick() {
-        boolean isSecond = ++ticks % TICKS_A_SECOND == 0;
+        boolean isSecond = ++ticks % TICKS_PER_SECOND == 0;
         messenger.save(isSecond);
-        noticeStandstill();
+        detectStall();
         long now = ports.nowMillis();
         long timeout = ports.settings().timeoutMillis();
         if (tickedMillis == 0) {
-            health.begin();
+            detector.begin();
         }
         tickedMillis = now;
         if (isSilent()) {
@@ -177,9 +180,8 @@ public final class ClusterMachine {
         }
         describeMyself();
         for (Member member : members.others()) {
-            if (member.is(NodeFlag.HANDSHAKE)
-                    && now - member.createdMillis > Math.max(timeout, HANDSHAKE_LEAST_MILLIS)) {
-                LOG.info("handshake was not answered node={}", member);
+            if (member.is(NodeFlag.HANDSHAKE) && now - member.createdMillis > Math.max(timeout, MIN_HANDSHAKE_MILLIS)) {
+                LOG.info("handshake timed out node={}", member);
                 members.remove(member);
             } else if (member.link == null
                     && !member.is(NodeFlag.NO_ADDRESS)
@@ -187,7 +189,7 @@ public final class ClusterMachine {
                 connect(member, now);
             }
         }
-        health.tick(isSecond);
+        detector.tick(isSecond);
         role.followData();
         manualFailover.tick();
         election.tick();
@@ -197,7 +199,7 @@ public final class ClusterMachine {
         settle(true);
     }
 
-    /** The node ends, in good order: nothing of what it knows is lost. */
+    /** Saves the complete cluster configuration on a clean shutdown. */
     public synchronized void end() {
         messenger.save(true);
     }
@@ -207,13 +209,17 @@ public final class ClusterMachine {
         if (isStuck != isSilent) {
             isSilent = isStuck;
             if (isStuck && ports.isLoading()) {
-                LOG.warn("the data is not there after {} ms: this node falls silent", ports.stuckMillis());
+                LOG.warn(
+                        "still loading data after {} ms: this node stops responding on the cluster bus",
+                        ports.stuckMillis());
             } else if (isStuck) {
-                LOG.error("nothing could be committed for {} ms: this node falls silent", ports.stuckMillis());
+                LOG.error(
+                        "unable to commit for {} ms: this node stops responding on the cluster bus",
+                        ports.stuckMillis());
             } else {
-                LOG.info("this node can commit, and answers again");
+                LOG.info("this node can commit again and resumes responding on the cluster bus");
             }
-            health.isSilent(isStuck);
+            detector.isSilent(isStuck);
         }
         return isSilent;
     }
@@ -231,19 +237,19 @@ public final class ClusterMachine {
         Link link = new Link(true, member, now);
         member.link = link;
         if (member.pingSentMillis == 0) {
-            member.pingSentMillis = now; // a node that cannot be reached does not answer either
+            member.pingSentMillis = now; // A failure to connect counts as an unanswered ping.
         }
         ports.connect(link, member.ip(), member.busPort());
     }
 
-    /** Another node has made a connection. */
+    /** Called when an inbound connection has been accepted. */
     public synchronized Link accepted(Wire wire) {
         Link link = new Link(false, null, ports.nowMillis());
         link.open(wire);
         return link;
     }
 
-    /** A connection that was wanted is there. */
+    /** Called when an outgoing connection has been established. */
     public synchronized void opened(Link link, Wire wire) {
         link.open(wire);
         Member member = link.member;
@@ -256,7 +262,7 @@ public final class ClusterMachine {
         settle(false);
     }
 
-    /** A connection has ended, or could not be made. */
+    /** Called when a connection has closed or could not be established. */
     public synchronized void closed(Link link) {
         link.close();
         Member member = link.member;
@@ -268,14 +274,14 @@ public final class ClusterMachine {
         }
     }
 
-    /** Whether it may publish anything. */
+    /** Returns whether the sender is a known node, and may therefore send pub/sub messages. */
     public synchronized boolean isKnown(String sender) {
         return members.find(sender) != null;
     }
 
-    /** Another node says something. */
+    /** Handles a message from another node. */
     public synchronized void received(Link link, BusMessage message) {
-        noticeStandstill();
+        detectStall();
         if (link.isClosed() || isSilent()) {
             return;
         }
@@ -296,7 +302,7 @@ public final class ClusterMachine {
     private void heard(Link link, Member sender, Header header) {
         if (!link.isOutgoing && link.member != sender) {
             if (link.member != null && link.member.inbound == link) {
-                link.member.inbound = null; // it has another id now
+                link.member.inbound = null; // The peer's node ID has changed.
             }
             Link former = sender.inbound;
             sender.inbound = link;
@@ -322,7 +328,7 @@ public final class ClusterMachine {
         if (message instanceof Fail fail) {
             @Nullable Member failed = members.find(fail.failed());
             if (failed != null) {
-                health.fail(failed);
+                detector.fail(failed);
             }
         } else if (message instanceof Update update) {
             update(update);

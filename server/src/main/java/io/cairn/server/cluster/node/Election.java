@@ -11,13 +11,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * This replica replaces its primary: it waits its turn, asks for votes in a new epoch, and takes the slots with the majority.
+ * The replica's side of a failover election: it waits for a delay, requests votes in a new epoch, and takes over its
+ * primary's slots once a majority has voted for it.
  *
- * <p>Replicas with more data come first, by a second for each that is ahead. Where several primaries have failed at once, their
- * replicas ask one shard after another, since nobody votes twice in an epoch.
+ * <p>The delay grows by one second for each replica with a higher replication offset. If several primaries fail at
+ * once, their shards hold elections one after another, because a node votes only once per epoch.
  *
- * <p>A replica that has much to apply does that first, for the node timeout at most, and for three of them if its primary is back: it could not write
- * before, and the primary goes on meanwhile, where it would else take writes beside its elected successor.
+ * <p>A replica with a large apply lag catches up first, for at most one node timeout, or three if its primary is
+ * reachable again. It could not accept writes earlier anyway, and meanwhile the primary can continue, whereas after an
+ * election it would accept writes alongside its successor.
  *
  * <p><i>Guarded by the node's {@link ClusterMachine}.</i>
  */
@@ -26,7 +28,7 @@ final class Election {
     private static final long DELAY_MILLIS = 500;
     private static final long RANK_MILLIS = 1_000;
     private static final long SHARD_MILLIS = 250;
-    private static final long VOTES_LEAST_MILLIS = 2_000;
+    private static final long MIN_ELECTION_MILLIS = 2_000;
     private static final long LAG_BYTES = 1 << 20;
 
     private final Members members;
@@ -36,12 +38,12 @@ final class Election {
     private final ManualFailover manualFailover;
     private final Set<Member> votes = new HashSet<>();
     private boolean isPlanned;
-    private boolean isByHand;
+    private boolean isManual;
     private long dueMillis;
     private long rank;
     private long askedMillis;
 
-    /** The epoch in which votes were asked for; 0 before that. */
+    /** The epoch in which votes were requested; 0 before the request. */
     private long epoch;
 
     private boolean isWon;
@@ -64,70 +66,75 @@ final class Election {
 
     void tick() {
         Member former = members.myself().primary();
-        boolean byHand = manualFailover.isReady();
+        boolean manual = manualFailover.isReady();
         if (former == null
                 || former.slots.isEmpty()
                 || ports.isLoading()
-                || !byHand && (!former.is(NodeFlag.FAILED) || ports.settings().neverFailsOver())) {
+                || !manual && (!former.is(NodeFlag.FAILED) || ports.settings().neverFailsOver())) {
             end();
             return;
         }
         if (isWon) {
             return;
         }
-        String reason = byHand ? "" : tooOld();
+        String reason = manual ? "" : tooOld();
         if (!reason.equals(obstacle)) {
             obstacle = reason;
-            LOG.info("{}", reason.isEmpty() ? "this replica may replace its primary" : "no election: " + reason);
+            LOG.info(
+                    "{}",
+                    reason.isEmpty()
+                            ? "this replica is eligible for failover"
+                            : "not eligible for failover: " + reason);
         }
         if (!reason.isEmpty()) {
             end();
             return;
         }
         long now = ports.nowMillis();
-        long votesMillis = Math.max(VOTES_LEAST_MILLIS, 2 * ports.settings().timeoutMillis());
-        if (isPlanned && (epoch != 0 && now - askedMillis > votesMillis * 2 || byHand && !isByHand)) {
+        long votesMillis = Math.max(MIN_ELECTION_MILLIS, 2 * ports.settings().timeoutMillis());
+        if (isPlanned && (epoch != 0 && now - askedMillis > votesMillis * 2 || manual && !isManual)) {
             end();
         }
         if (!isPlanned) {
-            plan(former, byHand);
+            plan(former, manual);
         }
         long nextRank = rank(former);
-        if (epoch == 0 && !byHand && nextRank > rank) {
+        if (epoch == 0 && !manual && nextRank > rank) {
             dueMillis += (nextRank - rank) * RANK_MILLIS;
             rank = nextRank;
         }
-        if (epoch == 0 && now >= dueMillis && (byHand || !isBehind(former, now))) {
+        if (epoch == 0 && now >= dueMillis && (manual || !isBehind(former, now))) {
             ask();
         }
     }
 
     private boolean isBehind(Member former, long now) {
-        boolean isBack = former.pongReceivedMillis > former.failedMillis; // the others see it within two of these times
-        long most = (isBack ? 3 : 1) * ports.settings().timeoutMillis();
-        return ports.lagBytes() > LAG_BYTES && now - dueMillis < most;
+        // The other nodes notice its return within two node timeouts.
+        boolean isBack = former.pongReceivedMillis > former.failedMillis;
+        long max = (isBack ? 3 : 1) * ports.settings().timeoutMillis();
+        return ports.lagBytes() > LAG_BYTES && now - dueMillis < max;
     }
 
     private String tooOld() {
         NodeSettings settings = ports.settings();
         long ageMillis = Math.max(0, ports.dataAgeMillis() - settings.timeoutMillis());
-        long mostMillis = settings.primaryPingMillis() + settings.timeoutMillis() * settings.validityFactor();
-        return settings.validityFactor() > 0 && ageMillis > mostMillis
+        long maxMillis = settings.primaryPingMillis() + settings.timeoutMillis() * settings.validityFactor();
+        return settings.validityFactor() > 0 && ageMillis > maxMillis
                 ? "the data is older than cluster-replica-validity-factor allows"
                 : "";
     }
 
-    private void plan(Member former, boolean byHand) {
+    private void plan(Member former, boolean manual) {
         isPlanned = true;
-        isByHand = byHand;
-        rank = byHand ? 0 : rank(former);
+        isManual = manual;
+        rank = manual ? 0 : rank(former);
         dueMillis = ports.nowMillis();
-        if (!byHand) {
+        if (!manual) {
             dueMillis += DELAY_MILLIS
                     + ports.random().nextInt((int) DELAY_MILLIS)
                     + rank * RANK_MILLIS
                     + shardsBefore(former) * SHARD_MILLIS;
-            messenger.tellAll(members.replicasOf(former)); // so that they know this node's offset
+            messenger.broadcastPong(members.replicasOf(former)); // Lets the other replicas rank themselves.
             LOG.info("election in {} ms rank={} offset={}", dueMillis - ports.nowMillis(), rank, ports.offset());
         }
     }
@@ -153,8 +160,8 @@ final class Election {
         epoch = members.currentEpoch();
         askedMillis = ports.nowMillis();
         members.bind();
-        LOG.info("votes are asked for epoch={} needed={} offset={}", epoch, members.majority(), ports.offset());
-        messenger.requestVotes(isByHand);
+        LOG.info("requesting failover votes epoch={} needed={} offset={}", epoch, members.majority(), ports.offset());
+        messenger.requestVotes(isManual);
     }
 
     void voted(Member voter, Header header) {
@@ -168,7 +175,7 @@ final class Election {
             LOG.info("election won epoch={} votes={}", won, votes.size());
             @Nullable Member former = members.myself().primary();
             role.lead(() -> {
-                if (isWon && epoch == won) { // a manual failover may have been given up meanwhile
+                if (isWon && epoch == won) { // A manual failover may have timed out meanwhile.
                     end();
                     role.replace(former, won);
                     manualFailover.end();

@@ -12,36 +12,38 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * PING, PONG and MEET: nodes get to know each other, and learn what has become of the others.
+ * Handles PING, PONG and MEET: the handshake between nodes, and the state and gossip that heartbeats carry.
  *
- * <p>A node that an operator has named has an id by chance until it answers. Its id is known then, and the handshake is over;
- * all others learn of it by gossip.
+ * <p>A node added by CLUSTER MEET has a random ID until its first reply completes the handshake. All other nodes learn
+ * of it through gossip.
  *
  * <p><i>Guarded by the node's {@link ClusterMachine}.</i>
  */
 final class Heartbeats {
     private static final Logger LOG = LoggerFactory.getLogger(Heartbeats.class);
-    private static final long CLOCKS_APART_MILLIS = 500;
-    private static final long FORGOTTEN_MOST_SECONDS = 60;
+    private static final long MAX_CLOCK_SKEW_MILLIS = 500;
+    private static final long MAX_FORGOTTEN_SECONDS = 60;
 
     private final Members members;
     private final NodePorts ports;
     private final Messenger messenger;
-    private final Health health;
+    private final FailureDetector detector;
     private final SlotClaims claims;
 
-    /** Where others have found this node since its start. */
+    /** The local address at which other nodes have reached this node since startup. */
     private String seenIp = "";
 
-    Heartbeats(Members members, NodePorts ports, Messenger messenger, Health health, SlotClaims claims) {
+    Heartbeats(Members members, NodePorts ports, Messenger messenger, FailureDetector detector, SlotClaims claims) {
         this.members = members;
         this.ports = ports;
         this.messenger = messenger;
-        this.health = health;
+        this.detector = detector;
         this.claims = claims;
     }
 
-    /** @param known the sender, if its handshake is over */
+    /**
+     * @param known the sender, or null if it has not completed a handshake
+     */
     void received(Link link, @Nullable Member known, Heartbeat message) {
         Header header = message.header();
         Member sender = known;
@@ -52,7 +54,7 @@ final class Heartbeats {
         if (link.isOutgoing && expected != null) {
             if (expected.is(NodeFlag.HANDSHAKE)) {
                 if (sender != null) {
-                    LOG.info("node is known already node={}", sender);
+                    LOG.info("handshake with an already known node node={}", sender);
                     moved(sender, header, expected.ip());
                     members.remove(expected);
                     return;
@@ -60,7 +62,7 @@ final class Heartbeats {
                 greeted(expected, header);
                 sender = expected;
             } else if (!expected.id().equals(header.sender())) {
-                LOG.warn("another node answers at the address of node={} id={}", expected, header.sender());
+                LOG.warn("node ID mismatch at the address of node={} id={}", expected, header.sender());
                 expected.set(NodeFlag.NO_ADDRESS, true);
                 expected.address("", 0, 0, 0);
                 expected.unlink();
@@ -69,7 +71,7 @@ final class Heartbeats {
             if (message.type() == BusMessage.Type.PONG) {
                 expected.pongReceivedMillis = ports.nowMillis();
                 expected.pingSentMillis = 0;
-                health.answered(expected);
+                detector.answered(expected);
             }
         }
         if (sender != null && sender != members.myself()) {
@@ -77,7 +79,10 @@ final class Heartbeats {
         }
     }
 
-    /** The address that was saved counts only until another node has found this one: it may have moved since. */
+    /**
+     * Updates this node's own address. The saved address is used only until another node connects, because this node
+     * may have moved since it was saved.
+     */
     void describeMyAddress() {
         NodeSettings settings = ports.settings();
         Member myself = members.myself();
@@ -95,13 +100,13 @@ final class Heartbeats {
         if (sender == null && message.type() == BusMessage.Type.MEET && wire != null) {
             Header header = message.header();
             String ip = header.ip().isEmpty() ? wire.remoteIp() : header.ip();
-            boolean isUnderWay = members.all().stream()
+            boolean isInProgress = members.all().stream()
                     .anyMatch(member ->
                             member.is(NodeFlag.HANDSHAKE) && member.isAt(ip, header.port(), header.busPort()));
-            if (!isUnderWay) {
-                Member stranger = members.add(Members.newId(ports.random()), ports.nowMillis());
-                stranger.set(NodeFlag.HANDSHAKE, true);
-                stranger.address(ip, header.port(), header.secondPort(), header.busPort());
+            if (!isInProgress) {
+                Member pending = members.add(Members.newId(ports.random()), ports.nowMillis());
+                pending.set(NodeFlag.HANDSHAKE, true);
+                pending.address(ip, header.port(), header.secondPort(), header.busPort());
             }
         }
         messenger.heartbeat(link, BusMessage.Type.PONG);
@@ -109,10 +114,10 @@ final class Heartbeats {
 
     private void greeted(Member member, Header header) {
         members.rename(member, header.sender());
-        members.pardon(header.sender());
+        members.unban(header.sender());
         member.set(NodeFlag.HANDSHAKE, false);
         member.heardMillis = ports.nowMillis();
-        LOG.info("node has joined node={} id={}", member, member.id());
+        LOG.info("handshake completed node={} id={}", member, member.id());
     }
 
     private void learn(Link link, Member sender, Heartbeat message) {
@@ -122,7 +127,8 @@ final class Heartbeats {
         if (!link.isOutgoing && message.type() == BusMessage.Type.PING && wire != null) {
             moved(sender, header, wire.remoteIp());
         }
-        if (sender.isAt(sender.ip(), header.port(), header.busPort())) { // its second port may be new, or not known yet
+        // Its second port may have changed or still be unknown.
+        if (sender.isAt(sender.ip(), header.port(), header.busPort())) {
             sender.address(sender.ip(), header.port(), header.secondPort(), header.busPort());
         }
         extensions(sender, header, message.extensions());
@@ -131,17 +137,17 @@ final class Heartbeats {
             claims.claimed(sender, header.configEpoch(), header.slots());
         }
         claims.correct(sender, sender.primary(), header.configEpoch(), header.slots());
-        claims.distinguish(sender, header.configEpoch());
+        claims.resolveEpochCollision(sender, header.configEpoch());
         message.gossip().forEach(gossip -> gossip(sender, gossip));
     }
 
-    /** A known node may be somewhere else than before. */
+    /** Updates the address of a known node if it has changed. */
     private void moved(Member sender, Header header, String seenIp) {
         String ip = header.ip().isEmpty() ? seenIp : header.ip();
         if (sender == members.myself() || sender.isAt(ip, header.port(), header.busPort())) {
             return;
         }
-        LOG.info("node has moved node={} to={}:{}", sender, ip, header.port());
+        LOG.info("node address changed node={} to={}:{}", sender, ip, header.port());
         sender.address(ip, header.port(), header.secondPort(), header.busPort());
         sender.set(NodeFlag.NO_ADDRESS, false);
         sender.unlink();
@@ -160,7 +166,10 @@ final class Heartbeats {
         sender.beReplica(primary);
     }
 
-    /** A primary has become a replica. Its message has the slots and the epoch of its primary now, so none need be without an owner. */
+    /**
+     * Transfers the slots of a primary that has become a replica. Its message carries the slots and epoch of its new
+     * primary, so the slots need not become unassigned in between.
+     */
     private void passOn(Member former, @Nullable Member primary, Header header) {
         boolean isKnown = primary != null
                 && (primary != members.myself() || primary.isPrimary())
@@ -172,7 +181,8 @@ final class Heartbeats {
             primary.bePrimary();
             primary.configEpoch(header.configEpoch());
             for (int slot = passed.nextSetBit(0); slot >= 0; slot = passed.nextSetBit(slot + 1)) {
-                boolean isEmptied = claims.isLost(slot) || claims.isDropping(slot); // and what came now would go, too
+                // The deletion would also remove new keys.
+                boolean isEmptied = claims.isLost(slot) || claims.isDropping(slot);
                 if (primary != members.myself() || !isEmptied) {
                     members.own(slot, primary);
                 }
@@ -195,9 +205,9 @@ final class Heartbeats {
                     && member != members.myPrimary()
                     && member != sender
                     && !members.mayTake(member)) {
-                LOG.info("node is forgotten node={} by={}", member, sender);
+                LOG.info("node forgotten through gossip node={} by={}", member, sender);
                 members.remove(member);
-                long seconds = Math.max(1, Math.min(FORGOTTEN_MOST_SECONDS, forgotten.seconds()));
+                long seconds = Math.max(1, Math.min(MAX_FORGOTTEN_SECONDS, forgotten.seconds()));
                 members.ban(forgotten.id(), ports.nowMillis() + seconds * 1000);
             }
         }
@@ -221,19 +231,24 @@ final class Heartbeats {
             return;
         }
         if (sender.isPrimary()) {
-            health.reported(about, sender, hasFailed);
+            detector.reported(about, sender, hasFailed);
         }
         long ponged = gossip.pongReceivedSeconds() * 1000;
         if (!hasFailed
                 && about.pingSentMillis == 0
                 && about.reports.isEmpty()
-                && ponged <= ports.nowMillis() + CLOCKS_APART_MILLIS
+                && ponged <= ports.nowMillis() + MAX_CLOCK_SKEW_MILLIS
                 && ponged > about.pongReceivedMillis) {
             about.pongReceivedMillis = ponged;
         }
         boolean isElsewhere = !about.isAt(gossip.ip(), gossip.port(), gossip.busPort());
-        if ((about.isDoubtful() || about.is(NodeFlag.NO_ADDRESS)) && hasAddress && !hasFailed && isElsewhere) {
-            LOG.info("node is elsewhere node={} to={}:{} by={}", about, gossip.ip(), gossip.port(), sender);
+        if ((about.isFailing() || about.is(NodeFlag.NO_ADDRESS)) && hasAddress && !hasFailed && isElsewhere) {
+            LOG.info(
+                    "node address updated through gossip node={} to={}:{} by={}",
+                    about,
+                    gossip.ip(),
+                    gossip.port(),
+                    sender);
             about.address(gossip.ip(), gossip.port(), gossip.secondPort(), gossip.busPort());
             about.set(NodeFlag.NO_ADDRESS, false);
             about.unlink();
@@ -249,6 +264,6 @@ final class Heartbeats {
             member.bePrimary();
         }
         member.heardMillis = ports.nowMillis();
-        LOG.info("node is learned of node={} by={}", member, by);
+        LOG.info("node discovered through gossip node={} by={}", member, by);
     }
 }

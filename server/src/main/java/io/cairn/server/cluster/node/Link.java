@@ -3,7 +3,7 @@ package io.cairn.server.cluster.node;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A connection on the bus, from the wish to have it until it is closed.
+ * A cluster bus link, from the connection attempt until it is closed.
  *
  * <p><i>Guarded by the node's {@link ClusterMachine}.</i>
  */
@@ -11,7 +11,7 @@ public final class Link {
     final boolean isOutgoing;
     final long createdMillis;
 
-    /** The node at the other end; of a connection that came from outside it is known once that node has said something. */
+    /** The peer. On an inbound link, it is null until the peer has sent a message. */
     @Nullable
     Member member;
 
@@ -24,7 +24,7 @@ public final class Link {
         this.createdMillis = nowMillis;
     }
 
-    /** The connection is there. */
+    /** Attaches the established connection. */
     void open(Wire opened) {
         if (isClosed) {
             opened.close();
@@ -33,7 +33,7 @@ public final class Link {
         }
     }
 
-    /** Null while it is being made, and once it is closed. */
+    /** Returns the connection, or null while connecting and after closing. */
     @Nullable
     Wire wire() {
         return wire;

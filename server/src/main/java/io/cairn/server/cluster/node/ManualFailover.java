@@ -8,26 +8,26 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A failover that an operator wants, in both roles. The primary holds up writes and tells at which offset it stands; the replica
- * asks for votes as soon as it has applied exactly that much. After five seconds both give up.
+ * Both sides of a manual failover. The primary pauses writes and reports its replication offset; the replica requests
+ * votes as soon as it has applied exactly that offset. Both sides abort after five seconds.
  *
  * <p><i>Guarded by the node's {@link ClusterMachine}.</i>
  */
 final class ManualFailover {
     private static final Logger LOG = LoggerFactory.getLogger(ManualFailover.class);
-    private static final long MOST_MILLIS = 5_000;
+    private static final long TIMEOUT_MILLIS = 5_000;
 
     private final Members members;
     private final NodePorts ports;
     private final Messenger messenger;
 
-    /** 0 if none is under way. */
+    /** The deadline, or 0 if no manual failover is in progress. */
     private long untilMillis;
 
-    /** On the primary. */
+    /** On the primary: the replica that requested the failover. */
     private @Nullable Member successor;
 
-    /** On the replica; -1 until the primary has told it. */
+    /** On the replica: the offset at which the primary paused, or -1 until it is reported. */
     private long offset = -1;
 
     private boolean isForced;
@@ -38,27 +38,27 @@ final class ManualFailover {
         this.messenger = messenger;
     }
 
-    /** On the replica: an operator wants it. */
+    /** On the replica: starts the failover. */
     void begin(Member primary, boolean force) {
         end();
-        untilMillis = ports.nowMillis() + MOST_MILLIS;
+        untilMillis = ports.nowMillis() + TIMEOUT_MILLIS;
         isForced = force;
-        LOG.info("manual failover begins primary={} forced={}", primary, force);
+        LOG.info("manual failover started primary={} forced={}", primary, force);
         if (!force) {
             messenger.plain(primary, BusMessage.Type.MFSTART);
         }
     }
 
-    /** On the primary: a replica wants its place. */
+    /** On the primary: handles a replica's MFSTART. */
     void asked(Member by) {
         if (!members.myself().isPrimary() || by.primary() != members.myself()) {
             return;
         }
         end();
-        untilMillis = ports.nowMillis() + MOST_MILLIS;
+        untilMillis = ports.nowMillis() + TIMEOUT_MILLIS;
         successor = by;
         long until = untilMillis;
-        LOG.info("manual failover: writes are held up for replica={}", by);
+        LOG.info("manual failover: pausing writes for replica={}", by);
         ports.pause(() -> {
             if (successor == by && untilMillis == until) {
                 messenger.isPaused = true;
@@ -67,7 +67,7 @@ final class ManualFailover {
         });
     }
 
-    /** On the replica: a message from its primary. */
+    /** On the replica: takes the offset from a message of the paused primary. */
     void heard(Member sender, Header header) {
         if (untilMillis != 0
                 && offset < 0
@@ -75,11 +75,11 @@ final class ManualFailover {
                 && members.myself().primary() == sender
                 && header.marks().contains(Header.Mark.PAUSED)) {
             offset = header.offset();
-            LOG.info("manual failover: the primary stands at offset={} this node at={}", offset, ports.offset());
+            LOG.info("manual failover: primary paused offset={} replicaOffset={}", offset, ports.offset());
         }
     }
 
-    /** Whether this replica may ask for votes though its primary works. */
+    /** Returns whether this replica may request votes although its primary has not failed. */
     boolean isReady() {
         return untilMillis != 0
                 && members.myself().isReplica()
@@ -94,7 +94,7 @@ final class ManualFailover {
         if (replica != null && !members.myself().isPrimary()) {
             end();
         } else if (ports.nowMillis() > untilMillis) {
-            LOG.warn("manual failover given up after {} ms", MOST_MILLIS);
+            LOG.warn("manual failover timed out after {} ms", TIMEOUT_MILLIS);
             end();
         } else if (replica != null && messenger.isPaused && !replica.is(NodeFlag.FAILED)) {
             messenger.heartbeat(replica.link, BusMessage.Type.PING);

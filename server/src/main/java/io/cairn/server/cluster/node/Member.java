@@ -11,8 +11,8 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A node as this one knows it. What others may see of it has setters, which tell {@code changed}; the rest changes with every
- * message.
+ * The mutable local view of a cluster node. State that is part of the topology has setters, which call {@code changed};
+ * the plain fields change with every message.
  *
  * <p><i>Guarded by the node's {@link ClusterMachine}.</i>
  */
@@ -29,17 +29,17 @@ final class Member {
     private @Nullable Member primary;
     private long configEpoch;
 
-    /** The slots that it has; kept by {@link Members}. */
+    /** The slots that it owns; maintained by {@link Members}. */
     final BitSet slots = new BitSet(Topology.SLOTS);
 
-    /** The nodes that say that it has failed, each with the time in milliseconds. */
+    /** The failure reports about this node: the time of each report in milliseconds, by reporter. */
     final Map<Member, Long> reports = new HashMap<>();
 
-    /** This node's connection to it. */
+    /** The outgoing link. */
     @Nullable
     Link link;
 
-    /** Its connection to this node. */
+    /** The inbound link. */
     @Nullable
     Link inbound;
 
@@ -48,23 +48,23 @@ final class Member {
     long pongReceivedMillis;
     long heardMillis;
 
-    /** The greatest epoch that it has heard of, as it said last. */
+    /** The current epoch in its last message. */
     long knownEpoch;
 
     long failedMillis;
     long votedMillis;
     long offset;
 
-    /** The first message to it is a MEET: it does not know this node. */
+    /** Whether the first message to it must be a MEET, because it does not know this node yet. */
     boolean isToMeet;
 
-    /** Whether it was a replica, and so had a primary that may come back as its replica. */
+    /** Whether it was promoted from replica, so that its former primary may return as its replica. */
     boolean wasReplica;
 
-    /** Since when a primary that should have a replica has none that works; 0 if it has one. */
+    /** Since when this primary has been orphaned (has lost all working replicas); 0 if it is not. */
     long orphanedMillis;
 
-    /** Whether it has said that it understands extensions. */
+    /** Whether it has advertised support for extensions. */
     boolean knowsExtensions;
 
     Member(String id, long nowMillis, Runnable changed) {
@@ -106,12 +106,12 @@ final class Member {
         return is(NodeFlag.REPLICA);
     }
 
-    /** Whether others are believed that it does not work, or this node finds so. */
-    boolean isDoubtful() {
+    /** Returns whether it is flagged PFAIL or FAIL. */
+    boolean isFailing() {
         return is(NodeFlag.SUSPECTED) || is(NodeFlag.FAILED);
     }
 
-    /** Whether it has a vote, and counts for the majority. */
+    /** Returns whether it votes in elections and counts toward the majority. */
     boolean isVoter() {
         return isPrimary() && !slots.isEmpty();
     }
@@ -123,7 +123,7 @@ final class Member {
 
     void bePrimary() {
         if (!isPrimary() || primary != null) {
-            shard = shard(); // the shard outlives its primary
+            shard = shard(); // The shard keeps its ID when its primary changes.
             wasReplica |= isReplica();
             flags.remove(NodeFlag.REPLICA);
             flags.add(NodeFlag.PRIMARY);
@@ -132,7 +132,9 @@ final class Member {
         }
     }
 
-    /** @param of null if that one is not known yet */
+    /**
+     * @param of the primary, or null if it is not known yet
+     */
     void beReplica(@Nullable Member of) {
         if (!isReplica() || primary != of) {
             flags.remove(NodeFlag.PRIMARY);
@@ -183,7 +185,10 @@ final class Member {
         }
     }
 
-    /** Names the shard. A replica that says nothing of its shard is in that of its primary, and a primary gives it its own id. */
+    /**
+     * Returns the shard ID. A replica is in its primary's shard, and a primary that has announced no shard ID uses its
+     * node ID.
+     */
     String shard() {
         if (primary != null && primary != this && primary.primary == null) {
             return primary.shard();
@@ -198,7 +203,7 @@ final class Member {
         }
     }
 
-    /** The epoch in which its slots were won; a replica's is that of its primary. */
+    /** Returns the epoch of its slot claim, or its primary's for a replica. */
     long configEpoch() {
         return primary == null ? configEpoch : primary.configEpoch;
     }
@@ -210,7 +215,7 @@ final class Member {
         }
     }
 
-    /** Forgets the connection that is this node's. */
+    /** Closes and discards the outgoing link. */
     void unlink() {
         Link old = link;
         link = null;

@@ -15,14 +15,18 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a node knows of the cluster: nodes, slots, epochs. Each slot has at most one owner, which is a known primary.
+ * A node's mutable cluster state: nodes, slot assignments and epochs. Each slot has at most one owner, which is a known
+ * primary.
  *
  * <p><i>Guarded by the node's {@link ClusterMachine}.</i>
  */
 final class Members {
     private static final int ID_CHARS = 40;
 
-    /** A node may take a slot at any moment; it does so with an epoch above {@code epoch}, which was that of the owner. A start remembers it. */
+    /**
+     * A pending slot handover, which survives a restart. The target may claim the slot at any time, with an epoch
+     * higher than {@code epoch}, the owner's epoch at the handover.
+     */
     record Given(Member to, long epoch) {}
 
     private final Map<String, Member> byId = new LinkedHashMap<>();
@@ -34,28 +38,28 @@ final class Members {
     private boolean isChanged = true;
     private boolean isBinding;
 
-    /** Slots whose owner has stopped claiming them: anybody may have them. */
+    /** Slots that their owner no longer claims, so that any claim to them is accepted. */
     final BitSet doubtful = new BitSet(Topology.SLOTS);
 
-    /** Slots that leave this node, each with its next owner. */
+    /** The migrating slots, each with its target node. */
     final Map<Integer, Member> migrating = new TreeMap<>();
 
-    /** Slots that come to this node, each with its present owner. */
+    /** The importing slots, each with its source node. */
     final Map<Integer, Member> importing = new TreeMap<>();
 
-    /** Slots that another node has taken, and whose keys are still here. */
+    /** Slots that another node has taken over and whose keys have yet to be deleted here. */
     final BitSet lost = new BitSet(Topology.SLOTS);
 
-    /** Slots that this node has given away. */
+    /** Slots that this node is handing over. */
     final Map<Integer, Given> given = new TreeMap<>();
 
-    /** Slots that this node has taken, and not told of yet. */
+    /** Slots that this node has taken over but not yet announced. */
     final BitSet taken = new BitSet(Topology.SLOTS);
 
     /** The last epoch in which this node has voted. */
     long lastVoteEpoch;
 
-    /** A node that is alone. */
+    /** Creates the state of a node that knows no other nodes. */
     Members(String myId, long nowMillis) {
         myself = new Member(myId, nowMillis, this::touch);
         myself.set(NodeFlag.MYSELF, true);
@@ -63,7 +67,7 @@ final class Members {
         byId.put(myId, myself);
     }
 
-    /** A new id, which nobody else will ever have. */
+    /** Generates a random node ID. */
     static String newId(RandomGenerator random) {
         StringBuilder id = new StringBuilder(ID_CHARS);
         while (id.length() < ID_CHARS) {
@@ -72,12 +76,12 @@ final class Members {
         return id.toString();
     }
 
-    /** Something has changed that others may know of. */
+    /** Records a change that must be published. */
     void touch() {
         isChanged = true;
     }
 
-    /** Something has changed that must be on disk before another node hears of anything. */
+    /** Records a binding change: one that must be durable before any further message is sent. */
     void bind() {
         isChanged = true;
         isBinding = true;
@@ -101,7 +105,9 @@ final class Members {
         return myself;
     }
 
-    /** The primary of this node's shard: itself or the one that it follows; null for a replica that does not know it. */
+    /**
+     * Returns the primary of this node's shard, which may be this node; null for a replica whose primary is unknown.
+     */
     @Nullable
     Member myPrimary() {
         return myself.isPrimary() ? myself : myself.primary();
@@ -111,7 +117,7 @@ final class Members {
         return byId.values();
     }
 
-    /** All but this one. */
+    /** Returns all nodes except this one. */
     List<Member> others() {
         List<Member> others = new ArrayList<>(byId.values());
         others.remove(myself);
@@ -157,21 +163,21 @@ final class Members {
         touch();
     }
 
-    /** Whether slots were given to the node, and it is not known yet who has them. */
+    /** Returns whether a handover of slots to the node is pending. */
     boolean mayTake(Member member) {
         return given.values().stream().anyMatch(slot -> slot.to() == member);
     }
 
-    /** Keeps a node from being learned anew. */
+    /** Prevents gossip from adding the node again until the given time. */
     void ban(String id, long untilMillis) {
         bannedUntilMillis.put(id, untilMillis);
     }
 
-    void pardon(String id) {
+    void unban(String id) {
         bannedUntilMillis.remove(id);
     }
 
-    /** The banned nodes, each with the end of that. */
+    /** Returns the banned nodes, each with the time at which its ban expires. */
     Map<String, Long> banned(long nowMillis) {
         bannedUntilMillis.values().removeIf(until -> until <= nowMillis);
         return bannedUntilMillis;
@@ -182,7 +188,7 @@ final class Members {
         return owners[slot];
     }
 
-    /** Gives the slot to a node, or to nobody. */
+    /** Assigns the slot to a node, or unassigns it if {@code next} is null. */
     void own(int slot, @Nullable Member next) {
         Member former = owners[slot];
         doubtful.clear(slot);
@@ -207,7 +213,7 @@ final class Members {
         touch();
     }
 
-    /** Gives all slots of one node to another, or to nobody. */
+    /** Assigns all slots of one node to another, or unassigns them if {@code next} is null. */
     void ownAll(Member former, @Nullable Member next) {
         for (int slot = former.slots.nextSetBit(0); slot >= 0; slot = former.slots.nextSetBit(slot + 1)) {
             own(slot, next);
@@ -220,7 +226,7 @@ final class Members {
                 .toList();
     }
 
-    /** How many votes are the majority. */
+    /** Returns the number of votes that form a majority. */
     int majority() {
         return (int) byId.values().stream().filter(Member::isVoter).count() / 2 + 1;
     }
@@ -259,7 +265,7 @@ final class Members {
         return new Topology(myself.id(), nodes, slots, ids(migrating), ids(importing), held, state, currentEpoch);
     }
 
-    /** Slots that were given away, by the id of the node that may take them. */
+    /** Returns the slots with a pending handover, by target node ID. */
     Map<String, BitSet> givenTo() {
         Map<String, BitSet> slots = new HashMap<>();
         given.forEach((slot, to) ->

@@ -26,24 +26,24 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes and sends this node's messages. What a handler sends waits until the handler has ended, and until everything
- * binding that it decided is on disk: a vote that could be forgotten is never seen by anybody.
+ * Builds and sends this node's bus messages. Messages are queued until the current handler has returned and all binding
+ * changes are durable, so that no node ever sees a vote that a crash could erase.
  *
- * <p><i>Guarded by the node's {@link ClusterMachine}</i>, but for the counts.
+ * <p><i>Guarded by the node's {@link ClusterMachine}</i>, except for the counters.
  */
 final class Messenger {
-    private static final int GOSSIP_LEAST = 3;
+    private static final int MIN_GOSSIP = 3;
     private static final int GOSSIP_SHARE = 10;
-    private static final int FORGOTTEN_MOST = 1000;
-    private static final int WAITING_MOST = 16_384;
+    private static final int MAX_FORGOTTEN = 1000;
+    private static final int MAX_QUEUED = 16_384;
 
-    private record Letter(Link link, BusMessage message) {}
+    private record Outgoing(Link link, BusMessage message) {}
 
     private record Waiting(long save, Runnable callback) {}
 
     private final Members members;
     private final NodePorts ports;
-    private final ArrayDeque<Letter> letters = new ArrayDeque<>();
+    private final ArrayDeque<Outgoing> outbox = new ArrayDeque<>();
     private final ArrayDeque<Waiting> waiting = new ArrayDeque<>();
     private final Map<String, Long> sent = new ConcurrentHashMap<>();
     private long savesBegun;
@@ -52,7 +52,7 @@ final class Messenger {
     private boolean isUnsaved;
     private boolean isHidden;
 
-    /** Whether this primary holds up writes for a replica that replaces it. */
+    /** Whether this primary has paused writes for a manual failover. */
     boolean isPaused;
 
     Messenger(Members members, NodePorts ports) {
@@ -60,7 +60,7 @@ final class Messenger {
         this.ports = ports;
     }
 
-    /** By names as CLUSTER INFO has them. */
+    /** Returns the number of messages sent, by type as named in CLUSTER INFO. */
     Map<String, Long> sent() {
         return Map.copyOf(sent);
     }
@@ -82,8 +82,8 @@ final class Messenger {
     }
 
     /**
-     * The members have changed. They are saved with what else changes until the next tick, for which nobody waits; {@code isBinding}:
-     * at once, before anything else is sent.
+     * Records a change of the cluster state. It is saved asynchronously at the next tick, together with other changes;
+     * a binding change is saved immediately, before any further message is sent.
      */
     void changed(boolean isBinding) {
         isUnsaved = true;
@@ -94,7 +94,7 @@ final class Messenger {
         }
     }
 
-    /** Saves what the members are now, if that has changed; {@code shows}: so that {@code nodes.conf} has it. */
+    /** Saves the cluster state if it has changed. With {@code shows}, {@code nodes.conf} itself is rewritten. */
     void save(boolean shows) {
         if (shows ? !isHidden : !isUnsaved) {
             return;
@@ -110,24 +110,24 @@ final class Messenger {
         });
     }
 
-    /** Calls back when {@code nodes.conf} has everything up to now. */
+    /** Runs the callback once {@code nodes.conf} contains all changes so far. */
     void whenSaved(Runnable callback) {
         save(true);
         whenDone(savesBegun, callback);
     }
 
-    /** Calls back when everything up to now is on disk. */
+    /** Runs the callback once all changes so far are durable. */
     void whenKept(Runnable callback) {
         save(false);
         whenDone(savesBegun, callback);
     }
 
-    /** Calls back when everything binding up to now is on disk. */
+    /** Runs the callback once all binding changes so far are durable. */
     void whenBound(Runnable callback) {
         whenDone(saveNeeded, callback);
     }
 
-    /** Calls back when everything binding up to now is on disk, and another process would find all the rest. */
+    /** Runs the callback once all binding changes so far are durable and all others would survive a process crash. */
     void whenNoted(Runnable callback) {
         if (savesDone >= saveNeeded && isUnsaved) {
             ports.note(NodesText.write(members, ports.settings().isSecure()), callback);
@@ -144,25 +144,25 @@ final class Messenger {
         }
     }
 
-    /** Lets go what need not wait. */
+    /** Sends the queued messages unless a binding change is still being saved. */
     void flush() {
-        while (savesDone >= saveNeeded && !letters.isEmpty()) {
-            Letter letter = letters.remove();
-            Wire wire = letter.link.wire();
+        while (savesDone >= saveNeeded && !outbox.isEmpty()) {
+            Outgoing outgoing = outbox.remove();
+            Wire wire = outgoing.link.wire();
             if (wire != null) {
-                sent.merge(name(letter.message.type()), 1L, Long::sum);
-                wire.send(letter.message);
+                sent.merge(name(outgoing.message.type()), 1L, Long::sum);
+                wire.send(outgoing.message);
             }
         }
     }
 
     private void send(@Nullable Link link, BusMessage message) {
-        if (link != null && link.wire() != null && letters.size() < WAITING_MOST) {
-            letters.add(new Letter(link, message));
+        if (link != null && link.wire() != null && outbox.size() < MAX_QUEUED) {
+            outbox.add(new Outgoing(link, message));
         }
     }
 
-    /** PING, PONG or MEET. */
+    /** Sends a PING, PONG or MEET. */
     void heartbeat(@Nullable Link link, BusMessage.Type type) {
         if (link == null) {
             return;
@@ -174,8 +174,8 @@ final class Messenger {
         send(link, new Heartbeat(type, header(Set.of()), gossip(to), extensions(to)));
     }
 
-    /** A PONG that nobody has asked for, so that others learn at once what has changed. */
-    void tellAll(Collection<Member> to) {
+    /** Sends an unsolicited PONG, so that the nodes learn of a change immediately. */
+    void broadcastPong(Collection<Member> to) {
         to.forEach(member -> heartbeat(member.link, BusMessage.Type.PONG));
     }
 
@@ -190,13 +190,13 @@ final class Messenger {
         send(to.link, new Update(header(Set.of()), owner.configEpoch(), owner.id(), slots));
     }
 
-    /** AUTH_REQUEST to everybody. */
-    void requestVotes(boolean byHand) {
-        Plain message = new Plain(BusMessage.Type.AUTH_REQUEST, header(byHand ? Set.of(Mark.FORCE_ACK) : Set.of()));
+    /** Broadcasts an AUTH_REQUEST. */
+    void requestVotes(boolean manual) {
+        Plain message = new Plain(BusMessage.Type.AUTH_REQUEST, header(manual ? Set.of(Mark.FORCE_ACK) : Set.of()));
         members.others().forEach(member -> send(member.link, message));
     }
 
-    /** AUTH_ACK or MFSTART. */
+    /** Sends an AUTH_ACK or MFSTART. */
     void plain(Member to, BusMessage.Type type) {
         send(to.link, new Plain(type, header(Set.of())));
     }
@@ -218,7 +218,7 @@ final class Messenger {
         BitSet slots = primary == null ? new BitSet() : (BitSet) primary.slots.clone();
         members.given
                 .keySet()
-                .forEach(slots::clear); // or a later epoch of this node would win against the claim of the next owner
+                .forEach(slots::clear); // Otherwise a later epoch of this node would override the new owner's claim.
         return new Header(
                 myself.id(),
                 members.currentEpoch(),
@@ -235,7 +235,7 @@ final class Messenger {
                 marks);
     }
 
-    /** Some nodes by chance, and all that do not answer: that has to get around. */
+    /** Selects some random nodes, plus all suspected nodes so that failure reports spread quickly. */
     private List<Gossip> gossip(@Nullable Member to) {
         Set<Member> chosen = new LinkedHashSet<>();
         List<Member> known = new ArrayList<>();
@@ -249,7 +249,7 @@ final class Messenger {
                 known.add(member);
             }
         }
-        int wanted = Math.min(known.size(), Math.max(GOSSIP_LEAST, members.all().size() / GOSSIP_SHARE));
+        int wanted = Math.min(known.size(), Math.max(MIN_GOSSIP, members.all().size() / GOSSIP_SHARE));
         for (int i = 0; i < wanted; i++) {
             chosen.add(known.remove(ports.random().nextInt(known.size())));
         }
@@ -275,7 +275,7 @@ final class Messenger {
         }
         long now = ports.nowMillis();
         List<Extensions.Forgotten> forgotten = members.banned(now).entrySet().stream()
-                .limit(FORGOTTEN_MOST)
+                .limit(MAX_FORGOTTEN)
                 .map(entry -> new Extensions.Forgotten(entry.getKey(), (entry.getValue() - now + 999) / 1000))
                 .toList();
         return Extensions.of(hostname, members.myself().shard(), forgotten);

@@ -25,7 +25,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tells the node what commands want, and keeps for them what it has published.
+ * Implements {@link ClusterControl}: passes requests to the state machine, and holds the state that the machine last
+ * published for lock-free reads.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -40,14 +41,15 @@ public final class NodeControl implements ClusterControl {
     private volatile Topology topology;
     private volatile Map<String, Liveness> liveness = Map.of();
     private volatile List<BusLink> links = List.of();
-    private volatile boolean remembersMoves = true; // what a start knows is on disk
-    private long moves; // guarded by the machine
+    private volatile boolean remembersMoves = true; // The state loaded at startup is already durable.
+    private long moves; // Guarded by the machine.
 
     /**
-     * Begins where {@code saved} ends, which is the text of {@code nodes.conf}; null for a new node.
+     * Creates the node from its saved configuration.
      *
-     * @param bus has done what nobody waits for
-     * @throws IOException if the text is damaged; its message names the line
+     * @param saved the content of {@code nodes.conf}, or null for a new node
+     * @param bus runs asynchronous work
+     * @throws IOException if the content is corrupt; the message names the line
      */
     public NodeControl(@Nullable String saved, NodePorts ports, Executor bus, LongSupplier overLimit)
             throws IOException {
@@ -57,7 +59,7 @@ public final class NodeControl implements ClusterControl {
         try {
             Members known = saved == null ? null : NodesText.read(saved, ports.nowMillis());
             members = known == null ? new Members(Members.newId(ports.random()), ports.nowMillis()) : known;
-        } catch (NodesText.DamagedException e) {
+        } catch (NodesText.CorruptException e) {
             throw new IOException(e.getMessage(), e);
         }
         machine = new ClusterMachine(members, ports, this::publish);
@@ -69,12 +71,12 @@ public final class NodeControl implements ClusterControl {
         followers.forEach(follower -> follower.accept(next));
     }
 
-    /** The node. */
+    /** Returns the state machine. */
     public ClusterMachine machine() {
         return machine;
     }
 
-    /** Time passes: to be called ten times a second. */
+    /** Runs the periodic work. Must be called ten times per second. */
     public void tick() {
         synchronized (machine) {
             machine.tick();
@@ -107,22 +109,22 @@ public final class NodeControl implements ClusterControl {
         }
     }
 
-    private void run(Consumer<Operator> wish) {
-        run(wish, Messenger::whenSaved);
+    private void run(Consumer<Operator> operation) {
+        run(operation, Messenger::whenSaved);
     }
 
     /**
-     * Has a step of the many that move slots done. It waits for the disk only if it is binding: whatever else is lost in a crash, this node
-     * finds out again from its keys and from the other nodes.
+     * Runs one step of a slot migration, and waits for the disk only if the step is binding. After a crash, the node
+     * recovers any other state from its keys and from the other nodes.
      */
-    private void step(Consumer<Operator> wish) {
-        run(wish, Messenger::whenBound);
+    private void step(Consumer<Operator> operation) {
+        run(operation, Messenger::whenBound);
     }
 
-    private void run(Consumer<Operator> wish, BiConsumer<Messenger, Runnable> when) {
+    private void run(Consumer<Operator> operation, BiConsumer<Messenger, Runnable> when) {
         CountDownLatch saved = new CountDownLatch(1);
         synchronized (machine) {
-            machine.run(wish);
+            machine.run(operation);
             when.accept(machine.messenger(), saved::countDown);
         }
         await(saved);
@@ -131,7 +133,7 @@ public final class NodeControl implements ClusterControl {
     private static void await(CountDownLatch saved) {
         try {
             if (!saved.await(SAVED_WITHIN_SECONDS, TimeUnit.SECONDS)) {
-                throw new CommandException("ERR the change counts, but the file of the cluster cannot be written");
+                throw new CommandException("ERR the change was applied, but the cluster config file cannot be written");
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
@@ -206,7 +208,7 @@ public final class NodeControl implements ClusterControl {
                 try {
                     machine.run(operator -> operator.failover(Failover.FORCE));
                 } catch (CommandException e) {
-                    LOG.warn("this node cannot take over from its primary, which ends reason={}", e.reply());
+                    LOG.warn("cannot take over from the primary that is shutting down reason={}", e.reply());
                 }
             });
         }
@@ -278,12 +280,12 @@ public final class NodeControl implements ClusterControl {
     }
 
     @Override
-    public void giveAway(BitSet slots, String toNodeId) {
-        machine.run(operator -> operator.giveAway(slots, toNodeId));
+    public void beginHandover(BitSet slots, String toNodeId) {
+        machine.run(operator -> operator.beginHandover(slots, toNodeId));
     }
 
     @Override
-    public void rememberGiven() {
+    public void persistHandovers() {
         step(operator -> {});
     }
 
@@ -295,8 +297,8 @@ public final class NodeControl implements ClusterControl {
     }
 
     @Override
-    public void keepSlots(BitSet slots) {
-        step(operator -> operator.keepSlots(slots));
+    public void cancelHandover(BitSet slots) {
+        step(operator -> operator.cancelHandover(slots));
     }
 
     @Override
@@ -306,7 +308,7 @@ public final class NodeControl implements ClusterControl {
             machine.run(operator -> operator.takeOver(slots, fromNodeId, askedMillis));
             machine.messenger()
                     .whenBound(() -> bus.execute(
-                            () -> { // however long the disk takes
+                            () -> { // Runs even if the caller has timed out waiting for the disk.
                                 machine.run(operator -> operator.serve(slots));
                                 served.countDown();
                             }));
@@ -344,12 +346,12 @@ public final class NodeControl implements ClusterControl {
                 ByteBuffer.wrap(message)));
     }
 
-    /** The data is there. */
+    /** Called when the data has finished loading. */
     public void loaded() {
         machine.loaded();
     }
 
-    /** When the node's surroundings have done what took time. */
+    /** Runs the completion callback of an asynchronous {@link NodePorts} operation. */
     public void done(Runnable callback) {
         machine.resume(callback);
     }

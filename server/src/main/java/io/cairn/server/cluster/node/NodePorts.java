@@ -6,73 +6,76 @@ import java.util.BitSet;
 import java.util.random.RandomGenerator;
 
 /**
- * What a node needs from outside. Nothing here waits: what takes time calls back by {@link NodeControl#done}, after the
- * call has returned.
+ * The environment of the state machine: clock, network, storage and replication. No method blocks; slow operations
+ * complete through {@link NodeControl#done}, after the call has returned.
  *
  * <p><i>Guarded by the node's {@link ClusterMachine}.</i>
  */
 public interface NodePorts {
-    /** Unix time. */
+    /** Returns the current Unix time. */
     long nowMillis();
 
-    /** Chance. */
+    /** Returns the source of randomness. */
     RandomGenerator random();
 
-    /** As they are at the moment. */
+    /** Returns the current settings. */
     NodeSettings settings();
 
-    /** Makes a connection; {@link ClusterMachine#opened} or {@link ClusterMachine#closed} tells how that went. */
+    /** Opens a connection and reports the result to {@link ClusterMachine#opened} or {@link ClusterMachine#closed}. */
     void connect(Link link, String ip, int busPort);
 
     /**
-     * Replaces what is kept of the cluster. Texts are written in their order; one that another follows need not be written.
+     * Persists the cluster configuration. Versions are written in order, and a superseded one may be skipped.
      *
-     * @param shows whether {@code nodes.conf} itself has the text by then, for operators; else it is kept where that is quicker, and is found
-     *     there after a crash
-     * @param saved run once this text, or a later one, is on disk
+     * @param shows whether to rewrite {@code nodes.conf} itself, which operators read; otherwise the text may go to
+     *     faster storage that is also read after a crash
+     * @param saved runs once this version or a later one is durable
      */
     void save(String text, boolean shows, Runnable saved);
 
     /**
-     * Keeps a text for the next process on this machine, which takes no sync: it is lost if the power fails before the next {@link #save}.
+     * Writes the cluster configuration without an fsync. It survives a process crash, but not a power failure before
+     * the next {@link #save}.
      *
-     * @param noted run on any thread once that is done, not within the node
+     * @param noted runs after the write, on any thread and without the machine's lock
      */
     void note(String text, Runnable noted);
 
-    /** Whether the data is still being read after a start: until then it looks empty, and changes of it are put off. */
+    /**
+     * Returns whether the data is still loading. Until it is loaded, it appears empty and changes to it are deferred.
+     */
     boolean isLoading();
 
-    /** This node's data, to be looked at. */
+    /** Returns the local keyspace, for reading. */
     SlotData slots();
 
-    /** The replication offset that is applied; it does not move while writes are paused. */
+    /** Returns the applied replication offset, which is constant while writes are paused. */
     long offset();
 
-    /** Bytes that a replica has received and not applied yet. */
+    /** Returns the number of bytes that a replica has received but not yet applied. */
     long lagBytes();
 
-    /** How long ago the data was as new as the primary's, as far as this replica can know. */
+    /** Returns the time since this replica was last known to be in sync with its primary. */
     long dataAgeMillis();
 
-    /** For how long nothing could be committed, which a start counts to; 0 if that works. */
+    /** Returns how long the node has been unable to commit, including while loading; 0 if it can commit. */
     long stuckMillis();
 
-    /** Makes the data a replica's. Of several changes of role the last one counts. */
+    /** Starts replicating from the given primary. Of several pending role changes, the last one wins. */
     void follow(String ip, int port);
 
-    /** Makes the data a primary's, with all that was received. */
+    /** Promotes the local replica to a primary, after applying everything that it has received. */
     void promote(Runnable promoted);
 
-    /** Has the keys of these slots gone. */
+    /** Deletes the keys of these slots. */
     void drop(BitSet slots, Runnable dropped);
 
-    /** Holds up writes until {@link #resume}; {@code paused} is run once the offset stands still. */
+    /** Pauses writes until {@link #resume}; {@code paused} runs once the offset no longer advances. */
     void pause(Runnable paused);
 
-    /** Ends {@link #pause}. */
+    /** Resumes writes after {@link #pause}. */
     void resume();
 
-    /** Hands a message to this node's own subscribers. */
+    /** Delivers a pub/sub message to local subscribers. */
     void deliver(boolean shard, ByteBuffer channel, ByteBuffer text);
 }

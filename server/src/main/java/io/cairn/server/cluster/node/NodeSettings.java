@@ -1,19 +1,19 @@
 package io.cairn.server.cluster.node;
 
 /**
- * What the configuration says to a node, under the names of its directives.
+ * The configuration directives that the state machine uses.
  *
  * <p><i>Immutable.</i>
  *
- * @param timeoutMillis after which a node that does not answer counts as failed
- * @param ip that others are told, empty for the one that they see
- * @param isSecure whether the nodes speak TLS with each other
- * @param port for clients that connect as the nodes do, as others are told; 0 for none
- * @param secondPort for the others: without TLS if {@code port} is with it, and the reverse; 0 for none
- * @param busPort for nodes, as others are told
- * @param validityFactor after how many timeouts a replica's data is too old; 0 for never
- * @param primaryPingMillis how often a primary gives its replicas a sign of life
- * @param followsSecondPort whether replicas connect to their primary otherwise than nodes do to each other
+ * @param timeoutMillis the time after which an unresponsive node is considered to be failing
+ * @param ip the announced address; if empty, peers use the address that they see
+ * @param isSecure whether the cluster bus uses TLS
+ * @param port the announced client port, which uses TLS if the bus does; 0 for none
+ * @param secondPort the plaintext client port if {@code port} uses TLS, and vice versa; 0 for none
+ * @param busPort the announced cluster bus port
+ * @param validityFactor the number of node timeouts after which a replica is too stale to fail over; 0 for no limit
+ * @param primaryPingMillis the interval at which a primary pings its replicas
+ * @param followsSecondPort whether replication and the cluster bus differ in their use of TLS
  */
 public record NodeSettings(
         long timeoutMillis,
@@ -30,7 +30,7 @@ public record NodeSettings(
         boolean replicasMigrate,
         long primaryPingMillis,
         boolean followsSecondPort) {
-    /** Where a replica connects to its primary. */
+    /** Selects the port of a primary to which its replicas connect. */
     public int replicationPort(int ofPrimary, int secondOfPrimary) {
         return followsSecondPort && secondOfPrimary > 0 || ofPrimary == 0 ? secondOfPrimary : ofPrimary;
     }

@@ -14,17 +14,18 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The text of {@code nodes.conf}, which operators read and edit: a line for each node, and one with the epochs.
+ * The format of {@code nodes.conf}, which operators may read and edit: one line per node, and one with the epochs.
  *
  * <pre>
  *     id ip:port@bus[,hostname[,name=value...]] flags primary|- pinged ponged epoch connected|disconnected [slots...]
  *     vars currentEpoch N lastVoteEpoch N
  * </pre>
  *
- * <p>Slots are {@code n}, {@code a-b}, and on this node's line {@code [n->-id]} for one that leaves it and {@code [n-<-id]} for one
- * that comes. Behind the epochs {@code lostSlots} names those whose keys are to be deleted, and {@code givenSlots} those that other nodes may take, as
- * {@code id:epoch:slots}; Redis passes over both. Nodes that are being met are left out. Where epochs are missing, the greatest of the nodes' counts, and as
- * one in which this node has voted.
+ * <p>Slots are {@code n}, {@code a-b}, and on this node's line {@code [n->-id]} for a migrating slot and
+ * {@code [n-<-id]} for an importing one. After the epochs, {@code lostSlots} lists the slots whose keys must be
+ * deleted, and {@code givenSlots} lists pending handovers as {@code id:epoch:slots}; Redis ignores both. Nodes in
+ * handshake are omitted. If the epochs are missing, the highest config epoch is used, and this node is assumed to have
+ * voted in it.
  *
  * <p><i>Immutable.</i>
  */
@@ -34,20 +35,20 @@ final class NodesText {
             Pattern.compile("([^@,\\s]*):(\\d{1,5})(?:@(\\d{1,5}))?(?:,([^,\\s]*)(,.*)?)?");
     private static final Pattern OPEN = Pattern.compile("\\[(\\d{1,5})-([<>])-([0-9a-z]{40})]");
     private static final int FIELDS = 8;
-    private static final int BUS_AHEAD = 10_000;
-    private static final int PORT_MOST = 65_535;
+    private static final int BUS_PORT_OFFSET = 10_000;
+    private static final int MAX_PORT = 65_535;
 
     private NodesText() {}
 
     /**
-     * The text cannot be used.
+     * Signals a corrupt {@code nodes.conf}.
      *
      * <p><i>Immutable.</i>
      */
-    static final class DamagedException extends Exception {
+    static final class CorruptException extends Exception {
         private static final long serialVersionUID = 1;
 
-        DamagedException(int line, String reason) {
+        CorruptException(int line, String reason) {
             super("line " + line + ": " + reason);
         }
     }
@@ -96,7 +97,7 @@ final class NodesText {
         boolean isConnected = member == members.myself() || member.link != null && member.link.wire() != null;
         out.append(isConnected ? " connected" : " disconnected");
         BitSet slots = (BitSet) member.slots.clone();
-        slots.andNot(members.doubtful); // whoever claims one of these after a start is right
+        slots.andNot(members.doubtful); // After a restart, any claim to these slots must be accepted.
         for (int from = slots.nextSetBit(0); from >= 0; ) {
             int to = slots.nextClearBit(from) - 1;
             out.append(' ').append(from);
@@ -120,8 +121,8 @@ final class NodesText {
         out.append('\n');
     }
 
-    /** What a text says; null if it is empty, as that of a new node is. */
-    static @Nullable Members read(String text, long nowMillis) throws DamagedException {
+    /** Parses the file's content. Returns null if it is empty, as it is for a new node. */
+    static @Nullable Members read(String text, long nowMillis) throws CorruptException {
         List<String[]> lines = new ArrayList<>();
         int mine = -1;
         int number = 0;
@@ -130,12 +131,12 @@ final class NodesText {
             String[] fields = line.strip().split("\\s+");
             lines.add(fields);
             if (fields.length < FIELDS && !fields[0].isEmpty() && !fields[0].equals("vars")) {
-                throw new DamagedException(
+                throw new CorruptException(
                         number, "has " + fields.length + " fields, at least " + FIELDS + " are needed");
             }
             if (isNode(fields) && List.of(fields[2].split(",")).contains(NodeFlag.MYSELF.word())) {
                 if (mine >= 0) {
-                    throw new DamagedException(number, "a second node is \"myself\"");
+                    throw new CorruptException(number, "more than one node is flagged \"myself\"");
                 }
                 mine = number - 1;
             }
@@ -145,10 +146,10 @@ final class NodesText {
         }
         boolean isWhole = text.endsWith("\n") || lines.get(lines.size() - 1)[0].equals("vars");
         if (!isWhole) {
-            throw new DamagedException(number, "the end is reached within the line; if it is whole, end it");
+            throw new CorruptException(number, "unexpected end of file; if the line is complete, add a newline");
         }
         if (mine < 0) {
-            throw new DamagedException(number, "the end is reached, and no node is \"myself\"");
+            throw new CorruptException(number, "no node is flagged \"myself\"");
         }
         return new Reader(lines, mine, nowMillis).read();
     }
@@ -157,7 +158,7 @@ final class NodesText {
         return fields.length >= FIELDS && !fields[0].equals("vars");
     }
 
-    /** Reads lines that are whole as far as their number of fields goes. */
+    /** Parses lines whose number of fields has already been checked. */
     private static final class Reader {
         private final List<String[]> lines;
         private final Members members;
@@ -166,14 +167,14 @@ final class NodesText {
         private String[] vars = {};
         private int number;
 
-        Reader(List<String[]> lines, int mine, long nowMillis) throws DamagedException {
+        Reader(List<String[]> lines, int mine, long nowMillis) throws CorruptException {
             this.lines = lines;
             this.nowMillis = nowMillis;
             number = mine + 1;
             members = new Members(id(lines.get(mine)[0]), nowMillis);
         }
 
-        Members read() throws DamagedException {
+        Members read() throws CorruptException {
             for (number = 1; number <= lines.size(); number++) {
                 String[] fields = lines.get(number - 1);
                 if (isNode(fields)) {
@@ -201,78 +202,79 @@ final class NodesText {
             return members;
         }
 
-        /** The parts of a variable; none if it is missing. */
+        /** Returns the semicolon-separated values of a variable, or an empty list if it is missing. */
         private List<String> variable(String name) {
             int at = List.of(vars).indexOf(name);
             return at > 0 && at < vars.length - 1 ? List.of(vars[at + 1].split(";", -1)) : List.of();
         }
 
-        private BitSet ranges(String text) throws DamagedException {
+        private BitSet ranges(String text) throws CorruptException {
             try {
                 return SlotRanges.of(text.replace(',', ' '));
             } catch (IllegalArgumentException e) {
-                throw damaged("\"" + text + "\" are no slots");
+                throw corrupt("\"" + text + "\" is not a list of slots");
             }
         }
 
-        private void given(String text) throws DamagedException {
+        private void given(String text) throws CorruptException {
             String[] parts = text.split(":", -1);
             if (parts.length != 3) {
-                throw damaged("\"" + text + "\" is not id:epoch:slots");
+                throw corrupt("\"" + text + "\" is not id:epoch:slots");
             }
             Members.Given to = new Members.Given(known(parts[0]), number(parts[1], Long.MAX_VALUE / 2));
             BitSet slots = ranges(parts[2]);
             for (int slot = slots.nextSetBit(0); slot >= 0; slot = slots.nextSetBit(slot + 1)) {
-                if (members.owner(slot) == members.myself()) { // or it is known who has it
+                if (members.owner(slot) == members.myself()) { // Otherwise the handover is already resolved.
                     members.given.put(slot, to);
                 }
             }
         }
 
-        private DamagedException damaged(String reason) {
-            return new DamagedException(number, reason);
+        private CorruptException corrupt(String reason) {
+            return new CorruptException(number, reason);
         }
 
-        private String id(String text) throws DamagedException {
+        private String id(String text) throws CorruptException {
             if (!ID.matcher(text).matches()) {
-                throw damaged("\"" + text + "\" is no id of a node");
+                throw corrupt("\"" + text + "\" is not a node ID");
             }
             return text;
         }
 
-        private long number(String text, long most) throws DamagedException {
+        private long number(String text, long max) throws CorruptException {
             try {
                 long value = Long.parseLong(text);
-                if (value >= 0 && value <= most) {
+                if (value >= 0 && value <= max) {
                     return value;
                 }
             } catch (NumberFormatException e) {
-                throw damaged("\"" + text + "\" is no number");
+                throw corrupt("\"" + text + "\" is not a number");
             }
-            throw damaged(text + " is not between 0 and " + most);
+            throw corrupt(text + " is not between 0 and " + max);
         }
 
-        private void identity(String[] fields) throws DamagedException {
+        private void identity(String[] fields) throws CorruptException {
             String id = id(fields[0]);
             Integer before = lineOf.put(id, number);
             if (before != null) {
-                throw damaged("node " + id + " stands in line " + before + ", too");
+                throw corrupt("node " + id + " is already defined in line " + before);
             }
             Member known = members.find(id);
             Member member = known == null ? members.add(id, nowMillis) : known;
             Matcher address = ADDRESS.matcher(fields[1]);
             if (!address.matches()) {
-                throw damaged("\"" + fields[1] + "\" is no address");
+                throw corrupt("\"" + fields[1] + "\" is not an address");
             }
-            int port = (int) number(address.group(2), PORT_MOST);
-            int busPort = address.group(3) == null ? port + BUS_AHEAD : (int) number(address.group(3), PORT_MOST);
+            int port = (int) number(address.group(2), MAX_PORT);
+            int busPort = address.group(3) == null ? port + BUS_PORT_OFFSET : (int) number(address.group(3), MAX_PORT);
             int secondPort = 0;
             String more = address.group(5) == null ? "" : address.group(5);
             for (String pair : more.split(",", -1)) {
                 if (pair.startsWith("shard-id=")) {
                     member.shard(id(pair.substring("shard-id=".length())));
                 } else if (pair.startsWith("tls-port=") || pair.startsWith("tcp-port=")) {
-                    int either = (int) number(pair.substring("tls-port=".length()), PORT_MOST); // Redis writes both
+                    // Redis writes both ports.
+                    int either = (int) number(pair.substring("tls-port=".length()), MAX_PORT);
                     secondPort = either == port ? secondPort : either;
                 }
             }
@@ -283,7 +285,7 @@ final class NodesText {
             }
         }
 
-        private void flag(Member member, String word) throws DamagedException {
+        private void flag(Member member, String word) throws CorruptException {
             if (word.equals("noflags")) {
                 return;
             }
@@ -302,10 +304,10 @@ final class NodesText {
                     return;
                 }
             }
-            throw damaged("\"" + word + "\" is no flag of a node");
+            throw corrupt("\"" + word + "\" is not a node flag");
         }
 
-        private void relations(String[] fields) throws DamagedException {
+        private void relations(String[] fields) throws CorruptException {
             Member member = known(fields[0]);
             if (!fields[3].equals("-")) {
                 member.beReplica(known(fields[3]));
@@ -322,15 +324,15 @@ final class NodesText {
             }
         }
 
-        private Member known(String id) throws DamagedException {
+        private Member known(String id) throws CorruptException {
             Member member = members.find(id);
             if (member == null) {
-                throw damaged("there is no line for node " + id);
+                throw corrupt("there is no line for node " + id);
             }
             return member;
         }
 
-        private void slots(Member member, String text) throws DamagedException {
+        private void slots(Member member, String text) throws CorruptException {
             Matcher open = OPEN.matcher(text);
             if (open.matches()) {
                 int slot = (int) number(open.group(1), Topology.SLOTS - 1);
@@ -341,22 +343,22 @@ final class NodesText {
             int from = (int) number(ends[0], Topology.SLOTS - 1);
             int to = ends.length == 1 ? from : (int) number(ends[1], Topology.SLOTS - 1);
             if (to < from) {
-                throw damaged("slots " + text + " end before they begin");
+                throw corrupt("slots " + text + " are in descending order");
             }
             for (int slot = from; slot <= to; slot++) {
                 Member owner = members.owner(slot);
                 if (owner != null && owner != member) {
-                    throw damaged("slot " + slot + " is that of node " + owner.id() + ", too");
+                    throw corrupt("slot " + slot + " is already assigned to node " + owner.id());
                 }
                 members.own(slot, member);
             }
         }
 
-        private long epoch(String name, long missing) throws DamagedException {
+        private long epoch(String name, long missing) throws CorruptException {
             number = lines.indexOf(vars) + 1;
             int at = List.of(vars).indexOf(name);
             if (at == vars.length - 1 && at > 0) {
-                throw damaged("the number of " + name + " is missing");
+                throw corrupt("the value of " + name + " is missing");
             }
             return at < 0 ? missing : number(vars[at + 1], Long.MAX_VALUE / 2);
         }

@@ -11,14 +11,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What operators want of a node. Each method checks everything before it changes anything.
+ * The administrative operations on a node, mostly CLUSTER subcommands. Each method validates its request completely
+ * before it changes any state.
  *
  * <p><i>Guarded by the node's {@link ClusterMachine}.</i>
  */
 final class Operator {
     private static final Logger LOG = LoggerFactory.getLogger(Operator.class);
     private static final long BANNED_MILLIS = 60_000;
-    private static final long TAKEN_WITHIN_MILLIS = Health.WRITABLE_AFTER_MILLIS * 3 / 4;
+    private static final long TAKEN_WITHIN_MILLIS = FailureDetector.WRITABLE_AFTER_MILLIS * 3 / 4;
 
     private final Members members;
     private final NodePorts ports;
@@ -57,13 +58,13 @@ final class Operator {
     }
 
     void meet(String ip, int port, int busPort) {
-        boolean isUnderWay = members.all().stream()
+        boolean isInProgress = members.all().stream()
                 .anyMatch(member -> member.is(NodeFlag.HANDSHAKE) && member.isAt(ip, port, busPort));
-        if (!isUnderWay) {
-            Member stranger = members.add(Members.newId(ports.random()), ports.nowMillis());
-            stranger.set(NodeFlag.HANDSHAKE, true);
-            stranger.isToMeet = true;
-            stranger.address(ip, port, 0, busPort);
+        if (!isInProgress) {
+            Member pending = members.add(Members.newId(ports.random()), ports.nowMillis());
+            pending.set(NodeFlag.HANDSHAKE, true);
+            pending.isToMeet = true;
+            pending.address(ip, port, 0, busPort);
         }
     }
 
@@ -77,8 +78,8 @@ final class Operator {
         BitSet given = members.givenTo().getOrDefault(id, new BitSet());
         require(
                 given.isEmpty() || member.is(NodeFlag.FAILED) || member.is(NodeFlag.NO_ADDRESS),
-                "The node may be taking slots of this one: try again when that is known");
-        keepSlots(given); // also if it has told others that it took them, and comes back
+                "A slot handover to this node is pending: try again when it has completed");
+        cancelHandover(given); // Our new epoch wins even if the node has announced a takeover and later returns.
         members.remove(member);
         members.ban(id, ports.nowMillis() + BANNED_MILLIS);
         members.others().forEach(other -> messenger.heartbeat(other.link, BusMessage.Type.PING));
@@ -121,7 +122,9 @@ final class Operator {
         }
     }
 
-    /** @param hard this node is another one from then on */
+    /**
+     * @param hard whether the node also gets a new ID and resets its epochs
+     */
     void reset(boolean hard) {
         Member myself = members.myself();
         require(
@@ -146,18 +149,18 @@ final class Operator {
         }
         members.bind();
         if (wasReplica) {
-            leadNothing();
+            promoteAndFlush();
         }
     }
 
-    /** Makes a primary of the data, and deletes it. */
-    private void leadNothing() {
+    /** Promotes the local replica and deletes all its keys. */
+    private void promoteAndFlush() {
         BitSet all = new BitSet(Topology.SLOTS);
         all.set(0, Topology.SLOTS);
         role.lead(() -> claims.drop(all, () -> {}));
     }
 
-    /** Leaves the shard. */
+    /** Leaves the shard and becomes an empty primary. */
     void detach() {
         Member myself = members.myself();
         if (myself.isReplica()) {
@@ -165,7 +168,7 @@ final class Operator {
             myself.bePrimary();
             myself.shard(Members.newId(ports.random()));
             members.bind();
-            leadNothing();
+            promoteAndFlush();
         }
     }
 
@@ -248,38 +251,38 @@ final class Operator {
                 members.bind();
             }
             if (members.importing.remove(slot) != null) {
-                bumpEpoch(); // so that the claim wins against the source's
-                messenger.tellAll(members.others());
+                bumpEpoch(); // This claim must override the source node's.
+                messenger.broadcastPong(members.others());
             }
         } else if (wasMine && myself.slots.isEmpty() && ports.settings().replicasMigrate()) {
             role.follow(next);
         }
     }
 
-    void giveAway(BitSet slots, String to) {
+    void beginHandover(BitSet slots, String to) {
         requirePrimary();
         Member next = target(to, "Unknown node ");
         requireOwner(slots, members.myself());
-        if (next.knownEpoch < members.myself().configEpoch()) { // others would not believe its claim
-            throw new CommandException("TRYAGAIN Node " + to + " has not heard of this node's epoch yet");
+        if (next.knownEpoch < members.myself().configEpoch()) { // Other nodes would reject the target's claim.
+            throw new CommandException("TRYAGAIN Node " + to + " has not received this node's config epoch yet");
         }
         for (int slot = slots.nextSetBit(0); slot >= 0; slot = slots.nextSetBit(slot + 1)) {
             Members.Given before = members.given.get(slot);
-            require(before == null || before.to() == next, "Slot " + slot + " was given to another node");
+            require(before == null || before.to() == next, "Slot " + slot + " is being handed over to another node");
         }
         Members.Given given = new Members.Given(next, members.myself().configEpoch());
         slots.stream().forEach(slot -> members.given.put(slot, given));
-        members.bind(); // a start that forgot it would take writes to slots that the other node has
+        members.bind(); // Otherwise, after a restart, this node could accept writes to slots that the target owns.
     }
 
     private void requireOwner(BitSet slots, Member owner) {
         for (int slot = slots.nextSetBit(0); slot >= 0; slot = slots.nextSetBit(slot + 1)) {
-            require(members.owner(slot) == owner, "Slot " + slot + " has another owner by now");
+            require(members.owner(slot) == owner, "Slot " + slot + " has changed its owner");
         }
     }
 
-    /** The other node may have taken the next epoch without a word. */
-    void keepSlots(BitSet slots) {
+    /** Cancels a handover. Skips one epoch, because the target may have taken it without announcing it. */
+    void cancelHandover(BitSet slots) {
         boolean wereGiven = false;
         for (int slot = slots.nextSetBit(0); slot >= 0; slot = slots.nextSetBit(slot + 1)) {
             wereGiven |= members.given.remove(slot) != null;
@@ -287,19 +290,20 @@ final class Operator {
         if (wereGiven) {
             members.currentEpoch(members.currentEpoch() + 1);
             claims.nextEpoch();
-            messenger.tellAll(members.others());
+            messenger.broadcastPong(members.others());
         }
     }
 
     /**
-     * If this node stood still since it asked, the source may have been told that it has failed, and have kept the slots; or it is a Valkey that was started
-     * again, knows nothing of what it gave, and takes writes.
+     * Claims slots that were handed over, unless the request is old. If this node has stalled since then, the source
+     * may have seen it fail and kept the slots; or the source is a Valkey node that has restarted, forgotten the
+     * handover and resumed writes.
      */
     void takeOver(BitSet slots, String from, long askedMillis) {
         requirePrimary();
         require(
                 ports.nowMillis() - askedMillis < Math.min(ports.settings().timeoutMillis() / 2, TAKEN_WITHIN_MILLIS),
-                "The slots were given to this node too long ago");
+                "The slot handover has timed out");
         requireOwner(slots, known(from, "Unknown node "));
         slots.stream().forEach(this::requireDropped);
         slots.stream().forEach(slot -> {
@@ -308,11 +312,12 @@ final class Operator {
         });
         members.taken.or(slots);
         members.currentEpoch(greatestEpoch());
-        claims.nextEpoch(); // also if this node's is the greatest: others pass over news of an epoch that they know
-        messenger.tellAll(members.others());
+        // Even if ours is already the highest: other nodes ignore updates with an epoch that they know.
+        claims.nextEpoch();
+        messenger.broadcastPong(members.others());
     }
 
-    /** That this node has taken them is on disk, and told. */
+    /** Unblocks writes to the slots, once their takeover is durable and announced. */
     void serve(BitSet slots) {
         members.taken.andNot(slots);
         members.touch();
@@ -344,7 +349,10 @@ final class Operator {
         members.bind();
     }
 
-    /** Keys of slots that nobody has make them this node's; those of another node's slots are on their way here. */
+    /**
+     * Reconciles the slot assignments with the loaded keys: claims unassigned slots that contain keys, and marks other
+     * nodes' slots that contain keys as importing.
+     */
     void adoptKeys() {
         if (!members.myself().isPrimary() || ports.slots().isEmpty()) {
             return;
@@ -359,13 +367,10 @@ final class Operator {
                 continue;
             }
             if (owner == null) {
-                LOG.warn("there are keys of a slot that nobody has, it is this node's now slot={}", slot);
+                LOG.warn("found keys in an unassigned slot, claiming it slot={}", slot);
                 members.own(slot, members.myself());
             } else {
-                LOG.warn(
-                        "there are keys of another node's slot, it is marked as importing slot={} node={}",
-                        slot,
-                        owner);
+                LOG.warn("found keys in another node's slot, marking it as importing slot={} node={}", slot, owner);
                 members.importing.put(slot, owner);
                 members.touch();
             }

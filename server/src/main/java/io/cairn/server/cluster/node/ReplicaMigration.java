@@ -9,15 +9,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A primary whose last replica has failed gets one from the primary that has most. Of all replicas that could go, the one with
- * the smallest id does.
+ * Replica migration: an orphaned primary, whose last replica has failed, gets a replica from the primary that has the
+ * most. Of all candidates, the replica with the smallest node ID migrates.
  *
  * <p><i>Guarded by the node's {@link ClusterMachine}.</i>
  */
 final class ReplicaMigration {
     private static final Logger LOG = LoggerFactory.getLogger(ReplicaMigration.class);
-    private static final long PATIENCE_MILLIS = 5_000;
-    private static final int REPLICAS_LEAST = 2;
+    private static final long DELAY_MILLIS = 5_000;
+    private static final int MIN_REPLICAS = 2;
 
     private final Members members;
     private final NodePorts ports;
@@ -39,30 +39,30 @@ final class ReplicaMigration {
             return;
         }
         int own = working(mine).size();
-        int most = members.all().stream()
+        int max = members.all().stream()
                 .filter(Member::isVoter)
                 .mapToInt(primary -> working(primary).size())
                 .max()
                 .orElse(0);
-        if (own < most || own < REPLICAS_LEAST || own <= ports.settings().migrationBarrier()) {
+        if (own < max || own < MIN_REPLICAS || own <= ports.settings().migrationBarrier()) {
             return;
         }
         Member first = members.all().stream()
                 .filter(Member::isVoter)
                 .map(this::working)
-                .filter(replicas -> replicas.size() == most)
+                .filter(replicas -> replicas.size() == max)
                 .flatMap(List::stream)
                 .min(Comparator.comparing(Member::id))
                 .orElse(null);
         if (first == members.myself()) {
-            LOG.info("this replica goes to a primary that has none from={} to={}", mine, orphan);
+            LOG.info("migrating to an orphaned primary from={} to={}", mine, orphan);
             role.follow(orphan);
         }
     }
 
     private List<Member> working(Member primary) {
         return members.replicasOf(primary).stream()
-                .filter(member -> !member.isDoubtful())
+                .filter(member -> !member.isFailing())
                 .toList();
     }
 
@@ -71,7 +71,7 @@ final class ReplicaMigration {
         Member found = null;
         for (Member member : members.all()) {
             boolean isOrphaned = member.isVoter()
-                    && !member.isDoubtful()
+                    && !member.isFailing()
                     && !member.is(NodeFlag.HANDSHAKE)
                     && (member.wasReplica || !members.replicasOf(member).isEmpty())
                     && working(member).isEmpty();
@@ -79,7 +79,7 @@ final class ReplicaMigration {
                 member.orphanedMillis = 0;
             } else if (member.orphanedMillis == 0) {
                 member.orphanedMillis = now;
-            } else if (found == null && now - member.orphanedMillis > PATIENCE_MILLIS) {
+            } else if (found == null && now - member.orphanedMillis > DELAY_MILLIS) {
                 found = member;
             }
         }

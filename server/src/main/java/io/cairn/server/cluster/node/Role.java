@@ -6,10 +6,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What this node is in its shard, and its data with it.
+ * Changes this node's role, both in the cluster and in replication.
  *
- * <p>A node that becomes a replica is one in the cluster first and follows with its data then: clients are sent away before anything
- * changes. One that becomes a primary is one with its data first, so that it can write when it claims the slots.
+ * <p>On demotion, the cluster role changes first, so that clients are redirected before the data changes. On promotion,
+ * the replication role changes first, so that the node can write as soon as it claims the slots.
  *
  * <p><i>Guarded by the node's {@link ClusterMachine}.</i>
  */
@@ -29,7 +29,7 @@ final class Role {
         this.messenger = messenger;
     }
 
-    /** This node becomes a replica of that one, or of another than before. */
+    /** Makes this node a replica of the given primary. */
     void follow(Member primary) {
         Member myself = members.myself();
         LOG.info("this node becomes a replica primary={} slots={}", primary, myself.slots.cardinality());
@@ -46,7 +46,10 @@ final class Role {
         followAddress();
     }
 
-    /** Has the data come from where the primary is now; one step a call, since for a while several may take each other for the primary. */
+    /**
+     * Points replication at the current primary's address. Follows a chain of replicas by only one step per call,
+     * because nodes may temporarily regard each other as the primary.
+     */
     void followData() {
         Member myself = members.myself();
         Member primary = myself.primary();
@@ -73,8 +76,8 @@ final class Role {
     }
 
     /**
-     * Makes a primary of the data and then runs {@code ready}, unless the role changes meanwhile. If that leaves this node a
-     * replica, its data follows again.
+     * Promotes the local replica and then runs {@code ready}, unless the role has changed meanwhile. If the node is
+     * still a replica in the cluster afterwards, replication resumes.
      */
     void lead(Runnable ready) {
         long change = ++changes;
@@ -88,7 +91,7 @@ final class Role {
         });
     }
 
-    /** Takes the place of its primary, whose data this node has; null: of nobody. */
+    /** Becomes a primary in the cluster and takes over the slots of the former primary, if there is one. */
     void replace(@Nullable Member former, long epoch) {
         Member myself = members.myself();
         myself.bePrimary();
@@ -98,6 +101,6 @@ final class Role {
         myself.configEpoch(epoch);
         members.bind();
         LOG.info("this node is the primary now epoch={} slots={} before={}", epoch, myself.slots.cardinality(), former);
-        messenger.tellAll(members.others());
+        messenger.broadcastPong(members.others());
     }
 }

@@ -8,7 +8,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The owners of slots: of two nodes that claim one, the one with the greater epoch. So each primary has an epoch of its own.
+ * Resolves slot ownership: of two claims to a slot, the one with the higher config epoch wins. Each primary therefore
+ * needs a unique epoch.
  *
  * <p><i>Guarded by the node's {@link ClusterMachine}.</i>
  */
@@ -28,7 +29,7 @@ final class SlotClaims {
         this.role = role;
     }
 
-    /** Another primary says which slots it has. */
+    /** Applies another primary's claim to slots. */
     void claimed(Member by, long epoch, BitSet slots) {
         if (by == members.myself() || slots.equals(by.slots) && !members.doubtful.intersects(slots)) {
             return;
@@ -53,7 +54,7 @@ final class SlotClaims {
                 members.own(slot, by);
             }
         }
-        if (epoch >= by.configEpoch()) { // an older claim came late on its other connection
+        if (epoch >= by.configEpoch()) { // An older claim may arrive late on the node's other link.
             BitSet left = (BitSet) by.slots.clone();
             left.andNot(slots);
             members.doubtful.or(left);
@@ -63,18 +64,22 @@ final class SlotClaims {
         }
     }
 
-    /** Whether this node has given the slot away before, and may have taken another epoch since. Its next owner may have passed it on. */
+    /**
+     * Returns whether the claim completes a handover by this node, whose own epoch may have increased since. The
+     * claimant need not be the target, which may have passed the slot on.
+     */
     private boolean isGiven(int slot, long epoch) {
         Members.Given given = members.given.get(slot);
         return given != null && given.epoch() < epoch;
     }
 
-    /** Slots of this node's shard are another's now. */
+    /** Handles the loss of slots from this node's shard to another node. */
     private void taken(Member myPrimary, Member by, BitSet slots, BitSet taken) {
         if (myPrimary.slots.isEmpty() || taken.cardinality() > 1) {
-            LOG.info("slots of this shard are taken count={} by={}", taken.cardinality(), by);
+            LOG.info("slots of this shard taken over count={} by={}", taken.cardinality(), by);
         } else {
-            LOG.debug("a slot of this shard is taken slot={} by={}", taken.nextSetBit(0), by); // one of many that move
+            // Typically one of many during resharding.
+            LOG.debug("slot of this shard taken over slot={} by={}", taken.nextSetBit(0), by);
         }
         boolean isReplaced = slots.equals(taken);
         if (myPrimary.slots.isEmpty() && (isReplaced || ports.settings().replicasMigrate())) {
@@ -85,13 +90,14 @@ final class SlotClaims {
     }
 
     /**
-     * Deletes the keys of slots that were lost; called when the topology that says so is published, and the data is there. A crash before that is done
-     * leaves these slots noted in {@code nodes.conf}, or their keys would look as if they were on their way here.
+     * Deletes the keys of lost slots. Called after the new topology is published and the data is loaded. The slots stay
+     * recorded in {@code nodes.conf} until the deletion completes; otherwise, after a crash, their keys would be
+     * mistaken for an import.
      */
     void dropLost() {
         BitSet now = (BitSet) members.lost.clone();
         if (members.myself().isPrimary()) {
-            now.or(ports.slots().lost()); // a former primary may have begun
+            now.or(ports.slots().lost()); // A former primary may have started the deletion.
         }
         now.andNot(dropping);
         if (now.isEmpty()) {
@@ -111,14 +117,14 @@ final class SlotClaims {
         }
     }
 
-    /** Whether keys of the slot are about to be deleted. */
+    /** Returns whether the slot's keys are scheduled for deletion. */
     boolean isLost(int slot) {
         return members.lost.get(slot);
     }
 
-    /** Has the keys of these slots gone; until then the slots cannot come back. */
+    /** Deletes the keys of these slots. The slots cannot be assigned to this node until that completes. */
     void drop(BitSet slots, Runnable dropped) {
-        LOG.info("keys of slots that are no longer this node's are deleted slots={}", slots.cardinality());
+        LOG.info("deleting the keys of slots that this node no longer owns slots={}", slots.cardinality());
         dropping.or(slots);
         ports.drop(slots, () -> {
             dropping.andNot(slots);
@@ -126,14 +132,15 @@ final class SlotClaims {
         });
     }
 
-    /** Whether keys from before would be deleted after the slot has come. */
+    /** Returns whether the slot's old keys are still being deleted. */
     boolean isDropping(int slot) {
         return dropping.get(slot) || ports.slots().lost().get(slot);
     }
 
     /**
-     * Tells a node that claims a slot with too small an epoch which node owns it. A replica hears from its own primary what that has; once it has failed, from
-     * others: else it would take its place without the slots that came last.
+     * Sends an UPDATE to a node that claims a slot with a stale epoch. A replica normally learns its primary's slots
+     * from the primary. Once that has failed, other nodes correct it, so that it does not take over without the most
+     * recently added slots.
      */
     void correct(Member sender, @Nullable Member primary, long epoch, BitSet slots) {
         if (slots.equals(primary == null ? sender.slots : primary.slots)) {
@@ -151,19 +158,19 @@ final class SlotClaims {
         }
     }
 
-    /** Two primaries have one epoch: the one with the smaller id takes another. */
-    void distinguish(Member sender, long epoch) {
+    /** Resolves a config epoch collision between two primaries: the one with the smaller ID takes a new epoch. */
+    void resolveEpochCollision(Member sender, long epoch) {
         Member myself = members.myself();
         if (sender.isPrimary()
                 && myself.isPrimary()
                 && epoch == myself.configEpoch()
                 && myself.id().compareTo(sender.id()) < 0) {
             nextEpoch();
-            LOG.info("another primary has this node's epoch, so it takes another epoch={}", myself.configEpoch());
+            LOG.info("config epoch collision resolved epoch={}", myself.configEpoch());
         }
     }
 
-    /** Takes an epoch greater than all that are known, without a vote. */
+    /** Takes a config epoch higher than all known epochs, without an election. */
     void nextEpoch() {
         members.currentEpoch(members.currentEpoch() + 1);
         members.myself().configEpoch(members.currentEpoch());

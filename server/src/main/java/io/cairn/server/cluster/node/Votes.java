@@ -8,7 +8,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * This node votes for the successor of a primary: once in an epoch, and its vote is on disk before it is sent.
+ * The voter's side of a failover election. A node votes at most once per epoch, and its vote is durable before it is
+ * sent.
  *
  * <p><i>Guarded by the node's {@link ClusterMachine}.</i>
  */
@@ -32,7 +33,8 @@ final class Votes {
         }
         String refusal = refuses(candidate, request);
         if (refusal != null) {
-            LOG.info("no vote candidate={} epoch={} reason={}", candidate, request.currentEpoch(), refusal);
+            LOG.info(
+                    "failover vote denied candidate={} epoch={} reason={}", candidate, request.currentEpoch(), refusal);
             return;
         }
         Member former = candidate.primary();
@@ -42,22 +44,22 @@ final class Votes {
         members.lastVoteEpoch = members.currentEpoch();
         members.bind();
         messenger.plain(candidate, BusMessage.Type.AUTH_ACK);
-        LOG.info("vote candidate={} epoch={}", candidate, members.currentEpoch());
+        LOG.info("failover vote granted candidate={} epoch={}", candidate, members.currentEpoch());
     }
 
     private @Nullable String refuses(Member candidate, Header request) {
         Member former = candidate.primary();
         if (request.currentEpoch() < members.currentEpoch()) {
-            return "the epoch is over, it is " + members.currentEpoch();
+            return "stale epoch, the current epoch is " + members.currentEpoch();
         }
         if (members.lastVoteEpoch == members.currentEpoch()) {
-            return "voted in this epoch";
+            return "already voted in this epoch";
         }
         if (candidate.isPrimary() || former == null) {
             return "not the replica of a known primary";
         }
         if (!former.is(NodeFlag.FAILED) && !request.marks().contains(Header.Mark.FORCE_ACK)) {
-            return "its primary works";
+            return "its primary has not failed";
         }
         long sinceMillis = ports.nowMillis() - former.votedMillis;
         if (sinceMillis < PAUSE_TIMEOUTS * ports.settings().timeoutMillis()) {

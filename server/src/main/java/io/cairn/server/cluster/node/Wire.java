@@ -3,23 +3,23 @@ package io.cairn.server.cluster.node;
 import io.cairn.server.cluster.bus.BusMessage;
 
 /**
- * An open connection to another node. What is sent may be lost, but not without the connection.
+ * An open connection to another node. Messages are lost only if the connection is lost too.
  *
  * <p><i>Guarded by the node's {@link ClusterMachine}.</i>
  */
 public interface Wire {
-    /** Sends a message, as soon as the connection takes it. */
+    /** Queues a message for sending. */
     void send(BusMessage message);
 
-    /** Ends the connection; {@link ClusterMachine#closed} is called for it some time after this returns, or not at all. */
+    /** Closes the connection. {@link ClusterMachine#closed} is called after this method returns, or not at all. */
     void close();
 
-    /** Where the other end is. */
+    /** Returns the peer's address. */
     String remoteIp();
 
-    /** Under which address the other end sees this node. */
+    /** Returns the address at which the peer reaches this node. */
     String localIp();
 
-    /** Bytes that wait to be sent. */
+    /** Returns the number of bytes queued for sending. */
     long waitingBytes();
 }

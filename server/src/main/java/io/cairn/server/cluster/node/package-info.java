@@ -1,8 +1,9 @@
 /**
- * What a node of a cluster does when time passes, when another node says something, and when an operator wants something.
+ * The state machine of a cluster node, driven by timer ticks, bus messages and administrative commands.
  *
- * <p>{@link io.cairn.server.cluster.node.ClusterMachine} puts the parts together and runs on one thread. Clock, chance, connections,
- * the saving of {@code nodes.conf} and this node's data are ports, so that a whole cluster can be simulated on one thread.
+ * <p>{@link io.cairn.server.cluster.node.ClusterMachine} combines the components and handles one event at a time. The
+ * clock, randomness, connections, {@code nodes.conf} and the local data are accessed through interfaces, so that a
+ * whole cluster can be simulated on one thread.
  */
 @NullMarked
 package io.cairn.server.cluster.node;

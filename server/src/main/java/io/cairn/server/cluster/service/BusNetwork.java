@@ -51,55 +51,57 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The sockets of the bus, all on the one thread {@code bus}: nothing on it waits for a disk or for clients.
+ * The sockets of the cluster bus. All run on the {@code bus} thread, which never blocks on the disk or on clients.
  *
- * <p>A connection is let in, and is a stranger until a message names a node that is known. Strangers have little of the heap, a time within
- * which they must say something, and give way to newer ones: so they keep no node out.
+ * <p>An accepted connection is unidentified until it carries a message from a known node. Unidentified connections get
+ * a small heap allowance and an idle timeout, and the oldest is evicted when there are too many, so they cannot lock
+ * out real nodes.
  *
  * <p><i>Thread-safe.</i>
  */
 final class BusNetwork implements Executor, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(BusNetwork.class);
     private static final int CONNECT_TIMEOUT_MILLIS = 5_000;
-    private static final int PUBLICATION_MOST_BYTES = 1 << 30;
+    private static final int MAX_PUBLISH_BYTES = 1 << 30;
     private static final long SILENCE_MILLIS = 10_000;
-    private static final long LOOK_MILLIS = 1_000;
+    private static final long POLL_MILLIS = 1_000;
     private static final int NAMES_AT_ONCE = 4;
-    private static final int HANDSHAKES_MOST = 32;
+    private static final int MAX_HANDSHAKES = 32;
 
     private final EventLoopGroup group =
             new MultiThreadIoEventLoopGroup(1, BusNetwork::thread, NioIoHandler.newFactory());
     private final ThreadPoolExecutor names = new ThreadPoolExecutor(
             NAMES_AT_ONCE, NAMES_AT_ONCE, 10, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), BusNetwork::namesThread);
-    private final LongSupplier waitingMostBytes;
+    private final LongSupplier maxQueuedBytes;
     private final SourceAddress source;
     private final HeapBudget heapBudget;
-    private final int strangersMost;
+    private final int maxUnidentified;
     private final Tls tls;
-    private final Handshakes handshakes; // on the bus
-    private final Set<Input> accepted = new LinkedHashSet<>(); // those that were heard last at the end; on the bus
+    private final Handshakes handshakes; // Confined to the bus thread.
+    // Least recently active first; confined to the bus thread.
+    private final Set<Input> accepted = new LinkedHashSet<>();
     private final AtomicLong overLimit = new AtomicLong();
     private final List<Channel> listeners = new ArrayList<>();
     private @Nullable ClusterMachine machine;
-    private int strangers;
+    private int unidentified;
 
     /**
-     * No sockets yet.
+     * Creates the network without opening any socket.
      *
-     * @param waitingMostBytes of what may wait to be sent on one connection; 0 for any number
-     * @param source where connections to other nodes leave from
-     * @param heapBudget what clients have of the heap, and other nodes with them
-     * @param strangersMost connections of which nothing is known
-     * @param tls what the nodes speak if the cluster is configured so
+     * @param maxQueuedBytes the send buffer limit per connection; 0 for no limit
+     * @param source the source address of outgoing connections
+     * @param heapBudget the heap budget that bus connections share with clients
+     * @param maxUnidentified the maximum number of unidentified connections
+     * @param tls used if the cluster bus is configured for TLS
      */
-    BusNetwork(LongSupplier waitingMostBytes, SourceAddress source, HeapBudget heapBudget, int strangersMost, Tls tls) {
+    BusNetwork(LongSupplier maxQueuedBytes, SourceAddress source, HeapBudget heapBudget, int maxUnidentified, Tls tls) {
         this.tls = tls;
-        handshakes = new Handshakes(tls, HANDSHAKES_MOST, true, strangersMost, more -> {});
+        handshakes = new Handshakes(tls, MAX_HANDSHAKES, true, maxUnidentified, more -> {});
         this.source = source;
-        this.waitingMostBytes = waitingMostBytes;
+        this.maxQueuedBytes = maxQueuedBytes;
         this.heapBudget = heapBudget;
-        this.strangersMost = strangersMost;
-        every(LOOK_MILLIS, this::look);
+        this.maxUnidentified = maxUnidentified;
+        every(POLL_MILLIS, this::look);
         names.allowCoreThreadTimeOut(true);
     }
 
@@ -115,7 +117,7 @@ final class BusNetwork implements Executor, AutoCloseable {
         return thread;
     }
 
-    /** Says for which node the sockets are, before any is opened. */
+    /** Sets the state machine that receives events. Must be called before any socket is opened. */
     void serve(ClusterMachine served) {
         machine = served;
     }
@@ -123,12 +125,12 @@ final class BusNetwork implements Executor, AutoCloseable {
     private ClusterMachine machine() {
         ClusterMachine served = machine;
         if (served == null) {
-            throw new IllegalStateException("the sockets serve nobody yet");
+            throw new IllegalStateException("the cluster bus has no state machine yet");
         }
         return served;
     }
 
-    /** Connections that were closed because too much waited to be sent. */
+    /** Returns the number of connections closed for exceeding the send buffer limit. */
     long overLimit() {
         return overLimit.get();
     }
@@ -155,7 +157,7 @@ final class BusNetwork implements Executor, AutoCloseable {
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new IOException("interrupted while binding the bus", e);
-        } catch (Exception e) { // Netty throws what the system call threw, unchecked
+        } catch (Exception e) { // Netty rethrows the system call's checked exception without declaring it.
             throw new IOException(
                     "could not listen for other nodes on " + address.getHostAddress() + ":" + port + ": "
                             + e.getMessage() + "; free it, or choose another cluster-port",
@@ -173,7 +175,7 @@ final class BusNetwork implements Executor, AutoCloseable {
         }
     }
 
-    /** Connects to a node; a name is looked up elsewhere, since that may take seconds. */
+    /** Connects to a node. A hostname is resolved on another thread, because that may take seconds. */
     void connect(Link link, String address, int port) {
         if (NetUtil.isValidIpV4Address(address) || NetUtil.isValidIpV6Address(address)) {
             connect(link, new InetSocketAddress(address, port));
@@ -204,7 +206,7 @@ final class BusNetwork implements Executor, AutoCloseable {
                 .connect(address, source.towards(address))
                 .addListener(connected -> {
                     if (!connected.isSuccess()) {
-                        LOG.debug("no connection on the bus address={}", address, connected.cause());
+                        LOG.debug("cluster bus connection failed address={}", address, connected.cause());
                         execute(() -> machine().closed(link));
                     }
                 });
@@ -215,16 +217,16 @@ final class BusNetwork implements Executor, AutoCloseable {
         try {
             group.execute(() -> run(task));
         } catch (RejectedExecutionException e) {
-            LOG.debug("the bus has ended, task dropped", e);
+            LOG.debug("cluster bus is shut down, task dropped", e);
         }
     }
 
-    /** Runs a task again and again on the bus. */
+    /** Runs a task periodically on the bus thread. */
     void every(long periodMillis, Runnable task) {
         group.scheduleAtFixedRate(() -> run(task), periodMillis, periodMillis, TimeUnit.MILLISECONDS);
     }
 
-    /** Ends connections that are in the way of others. */
+    /** Closes stalled and idle unidentified connections. */
     private void look() {
         long now = System.currentTimeMillis();
         handshakes.look(now);
@@ -235,16 +237,16 @@ final class BusNetwork implements Executor, AutoCloseable {
         }
     }
 
-    /** Runs what must not end the thread that it runs on. */
+    /** Runs a task and logs any failure, so that the calling thread survives. */
     static void run(Runnable task) {
         try {
             task.run();
         } catch (RuntimeException | Error e) {
-            LOG.error("a task of the cluster's node failed", e);
+            LOG.error("cluster task failed", e);
         }
     }
 
-    /** One connection: what arrives becomes messages, what is sent becomes bytes. */
+    /** The handler of one connection, which decodes and encodes its messages. */
     private final class Input extends ChannelInboundHandlerAdapter
             implements MessageReader.Receiver, Wire, HeapShare.Owner {
         private final MessageReader reader = new MessageReader(this);
@@ -266,7 +268,7 @@ final class BusNetwork implements Executor, AutoCloseable {
                 machine().opened(wanted, this);
             } else {
                 isStranger = true;
-                if (++strangers > strangersMost) {
+                if (++unidentified > maxUnidentified) {
                     accepted.stream().filter(Input::isStranger).findFirst().ifPresent(Input::close);
                 }
                 accepted.add(this);
@@ -274,7 +276,9 @@ final class BusNetwork implements Executor, AutoCloseable {
             }
         }
 
-        /** Whether it holds what others need, or says nothing although nobody knows it. */
+        /**
+         * Returns whether the connection is stalled while holding heap that others need, or is unidentified and idle.
+         */
         boolean isInTheWay(long nowMillis) {
             return share.isStuck(nowMillis, false, reader.isWithinMessage())
                     || isStranger && nowMillis - heardMillis > SILENCE_MILLIS;
@@ -292,7 +296,7 @@ final class BusNetwork implements Executor, AutoCloseable {
 
         @Override
         public void dismiss() {
-            LOG.warn("a message on the bus takes too much of the heap, the connection is closed from={}", remoteIp());
+            LOG.warn("closing cluster bus connection: message exceeds the heap budget from={}", remoteIp());
             channel.close();
         }
 
@@ -302,9 +306,10 @@ final class BusNetwork implements Executor, AutoCloseable {
             try {
                 share.moved(in.readableBytes());
                 reader.receive(in.nioBuffer());
-                share.holds(reader.gatheredBytes());
+                share.holds(reader.bufferedBytes());
             } catch (NoBusException e) {
-                LOG.warn("not a node of a cluster from={} reason={}", remoteIp(), e.getMessage());
+                LOG.warn(
+                        "closing cluster bus connection: protocol error from={} reason={}", remoteIp(), e.getMessage());
                 ctx.close();
             } finally {
                 in.release();
@@ -325,14 +330,14 @@ final class BusNetwork implements Executor, AutoCloseable {
         private void known() {
             if (isStranger) {
                 isStranger = false;
-                strangers--;
+                unidentified--;
             }
         }
 
         @Override
         public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
             if (!(cause instanceof IOException)) {
-                LOG.error("a connection on the bus failed", cause);
+                LOG.error("cluster bus connection failed", cause);
             }
             ctx.close();
         }
@@ -354,22 +359,23 @@ final class BusNetwork implements Executor, AutoCloseable {
 
         @Override
         public void dropped(String reason) {
-            LOG.debug("message on the bus dropped from={} reason={}", remoteIp(), reason);
+            LOG.debug("cluster bus message dropped from={} reason={}", remoteIp(), reason);
         }
 
         @Override
-        public int publicationMostBytes(String sender) {
-            return machine().isKnown(sender) ? PUBLICATION_MOST_BYTES : 0;
+        public int maxPublishBytes(String sender) {
+            return machine().isKnown(sender) ? MAX_PUBLISH_BYTES : 0;
         }
 
         @Override
         public void send(BusMessage message) {
             ByteBuf bytes = Unpooled.wrappedBuffer(MessageWriter.write(message));
-            BusNetwork.this.execute(() -> channel.writeAndFlush(bytes)); // the bus would else overtake other threads
-            long most = waitingMostBytes.getAsLong();
-            if (most > 0 && waitingBytes() > most) {
+            // Always queued, or writes from the bus thread would overtake those from other threads.
+            BusNetwork.this.execute(() -> channel.writeAndFlush(bytes));
+            long max = maxQueuedBytes.getAsLong();
+            if (max > 0 && waitingBytes() > max) {
                 LOG.warn(
-                        "too much waits to be sent, the connection is closed to={} bytes={}",
+                        "closing cluster bus connection: send buffer limit exceeded to={} bytes={}",
                         remoteIp(),
                         waitingBytes());
                 overLimit.incrementAndGet();
@@ -413,6 +419,6 @@ final class BusNetwork implements Executor, AutoCloseable {
         }
         listeners.forEach(listener -> listener.close().awaitUninterruptibly(1, TimeUnit.SECONDS));
         group.shutdownGracefully(0, 5, TimeUnit.SECONDS).awaitUninterruptibly(5, TimeUnit.SECONDS);
-        names.shutdownNow(); // last: the bus has looked names up until now
+        names.shutdownNow(); // Last, because the bus thread resolves hostnames until it stops.
     }
 }

@@ -9,8 +9,8 @@ import io.cairn.server.cluster.ClusterNode;
 import io.cairn.server.cluster.SlotData;
 import io.cairn.server.cluster.Topology;
 import io.cairn.server.cluster.client.KeyspaceSlots;
-import io.cairn.server.cluster.node.Link;
 import io.cairn.server.cluster.node.NodeControl;
+import io.cairn.server.cluster.node.Link;
 import io.cairn.server.cluster.node.NodePorts;
 import io.cairn.server.cluster.node.NodeSettings;
 import io.cairn.server.config.ClusterDirectives;
@@ -45,13 +45,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * This server as a node of a cluster.
+ * Runs this server as a cluster node.
  *
- * <p>The node only decides, on the thread {@code bus} and where commands ask it. What its decisions do to the data, which waits for clients' batches, is done one after
- * the other on the thread {@code cluster-role}.
+ * <p>The state machine only makes decisions, on the {@code bus} thread and on the threads of commands. The resulting
+ * changes to the data must wait for client batches, so they run sequentially on the {@code cluster-role} thread.
  *
- * <p>Life: constructed before replication, whose role it sets; {@link #start} before the data is read, so that the others know this node is
- * back; {@link #loaded} once it is there, and replication runs; {@link #close} before the engine is closed.
+ * <p>Life cycle: construct it before replication, whose role it sets. Call {@link #start} before loading the data, so
+ * that other nodes know that this one is back; {@link #loaded} once the data is loaded and replication is running; and
+ * {@link #close} before closing the engine.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -60,8 +61,8 @@ public final class ClusterService implements NodePorts, AutoCloseable {
     private static final long TICK_MILLIS = 100;
     private static final long DROP_PAUSE_MILLIS = 4;
     private static final long DROP_RETRY_MILLIS = 1_000;
-    private static final int BUS_AHEAD = 10_000;
-    private static final int PORT_MOST = 65_535;
+    private static final int BUS_PORT_OFFSET = 10_000;
+    private static final int MAX_PORT = 65_535;
     private static final long NEVER_MILLIS = Long.MAX_VALUE / 4;
 
     private final Configuration configuration;
@@ -81,12 +82,12 @@ public final class ClusterService implements NodePorts, AutoCloseable {
             new ScheduledThreadPoolExecutor(1, task -> new Thread(task, "cluster-role"));
 
     /**
-     * Reads {@code nodes.conf}, and sets the directive {@code replicaof} to what it says.
+     * Reads {@code nodes.conf} and sets the {@code replicaof} directive accordingly.
      *
-     * @param heapBudget what clients have of the heap, and other nodes with them
-     * @param strangersMost connections on the bus of which nothing is known
-     * @param tls for the bus
-     * @throws IOException if it is damaged or in use
+     * @param heapBudget the heap budget that bus connections share with clients
+     * @param maxUnidentified the maximum number of unidentified bus connections
+     * @param tls used if the cluster bus is configured for TLS
+     * @throws IOException if the file is corrupt or in use
      */
     public ClusterService(
             Configuration configuration,
@@ -95,7 +96,7 @@ public final class ClusterService implements NodePorts, AutoCloseable {
             Broker broker,
             Pause pause,
             HeapBudget heapBudget,
-            int strangersMost,
+            int maxUnidentified,
             Tls tls)
             throws IOException {
         this.configuration = configuration;
@@ -112,20 +113,19 @@ public final class ClusterService implements NodePorts, AutoCloseable {
                     "replicaof directive not allowed in cluster mode: leave it out, have the node join the"
                             + " cluster, and send it CLUSTER REPLICATE");
         }
-        configuration.note(Directives.REPLICAOF, ""); // former versions wrote it into the file of a replica
+        configuration.note(Directives.REPLICAOF, ""); // Earlier versions wrote it to a replica's config file.
         file = new NodesFile(path);
         network = new BusNetwork(
                 () -> configuration.number(ClusterDirectives.LINK_LIMIT),
                 new SourceAddress(() -> configuration.text(Directives.SOURCE_ADDRESS)),
                 heapBudget,
-                strangersMost,
+                maxUnidentified,
                 tls);
         try {
             control = new NodeControl(file.read(), this, network, network::overLimit);
         } catch (IOException e) {
             close();
-            throw new IOException(
-                    path + " is damaged, " + e.getMessage() + "; mend it, or take the file of a backup", e);
+            throw new IOException(path + " is corrupt, " + e.getMessage() + "; fix it or restore it from a backup", e);
         }
         network.serve(control.machine());
         Topology saved = control.topology();
@@ -137,12 +137,12 @@ public final class ClusterService implements NodePorts, AutoCloseable {
         }
     }
 
-    /** What commands ask of the cluster. */
+    /** Returns the interface for cluster commands. */
     public ClusterControl control() {
         return control;
     }
 
-    /** Listens to other nodes, and speaks to those that are known. */
+    /** Starts listening on the cluster bus and connecting to known nodes. */
     public void start() throws IOException {
         startedMillis = nowMillis();
         String[] addresses = configuration.text(Directives.BIND).split(" ");
@@ -152,7 +152,7 @@ public final class ClusterService implements NodePorts, AutoCloseable {
             String name = isOptional ? word.substring(1) : word;
             boolean isAny = List.of(addresses).contains("*");
             if (isAny && name.equals("::*")) {
-                continue; // the socket for all IPv4 addresses takes these, too
+                continue; // The wildcard IPv4 socket also accepts IPv6 connections.
             }
             try {
                 InetAddress address =
@@ -163,16 +163,16 @@ public final class ClusterService implements NodePorts, AutoCloseable {
                 if (!isOptional) {
                     throw e;
                 }
-                LOG.debug("address left out for the bus address={} reason={}", name, e.toString());
+                LOG.debug("skipping optional cluster bus address address={} reason={}", name, e.toString());
             }
         }
         if (listening == 0) {
-            throw new IOException("the bus can listen nowhere: see bind");
+            throw new IOException("the cluster bus cannot listen on any address: check the bind directive");
         }
         run(this::awaitData);
         network.every(TICK_MILLIS, control::tick);
         LOG.info(
-                "node of a cluster id={} busPort={}",
+                "cluster node started id={} busPort={}",
                 control.topology().myself().id(),
                 busPort());
     }
@@ -185,7 +185,7 @@ public final class ClusterService implements NodePorts, AutoCloseable {
         }
     }
 
-    /** The data is there, and replication has taken the configured role. */
+    /** Called once the data is loaded and replication has assumed the configured role. */
     public void loaded() {
         loading.countDown();
         network.execute(control::loaded);
@@ -193,10 +193,10 @@ public final class ClusterService implements NodePorts, AutoCloseable {
 
     private int busPort() throws IOException {
         long configured = configuration.number(ClusterDirectives.PORT);
-        long port = configured > 0 ? configured : firstPort() + BUS_AHEAD;
-        if (port > PORT_MOST) {
+        long port = configured > 0 ? configured : firstPort() + BUS_PORT_OFFSET;
+        if (port > MAX_PORT) {
             throw new IOException("port " + firstPort()
-                    + " leaves no room for the bus, 10000 above it: choose a smaller one, or cluster-port");
+                    + " is too high for a cluster bus port 10000 above it: choose a lower port, or set cluster-port");
         }
         return (int) port;
     }
@@ -212,13 +212,13 @@ public final class ClusterService implements NodePorts, AutoCloseable {
                         try {
                             work.run();
                         } catch (RuntimeException | Error e) {
-                            LOG.error("a change that the cluster asks for failed", e);
+                            LOG.error("cluster role or slot change failed", e);
                         }
                     },
                     inMillis,
                     TimeUnit.MILLISECONDS);
         } catch (RejectedExecutionException e) {
-            LOG.debug("the server ends, a change of role is left out", e);
+            LOG.debug("server is shutting down, role change skipped", e);
         }
     }
 
@@ -252,7 +252,7 @@ public final class ClusterService implements NodePorts, AutoCloseable {
                 isSecure ? plain : secure,
                 (int) announced(
                         configuration.number(ClusterDirectives.ANNOUNCE_BUS_PORT),
-                        bus > 0 ? bus : firstPort() + BUS_AHEAD),
+                        bus > 0 ? bus : firstPort() + BUS_PORT_OFFSET),
                 configuration.text(ClusterDirectives.ANNOUNCE_HOSTNAME),
                 configuration.isYes(ClusterDirectives.FULL_COVERAGE),
                 configuration.number(ClusterDirectives.VALIDITY_FACTOR),
@@ -263,7 +263,7 @@ public final class ClusterService implements NodePorts, AutoCloseable {
                 isSecure != configuration.isYes(TlsDirectives.REPLICATION));
     }
 
-    /** Where clients connect as the nodes do. */
+    /** Returns the TLS client port if the cluster bus uses TLS, otherwise the plaintext client port. */
     private long firstPort() {
         return configuration.number(configuration.isYes(TlsDirectives.CLUSTER) ? TlsDirectives.PORT : Directives.PORT);
     }
@@ -279,7 +279,8 @@ public final class ClusterService implements NodePorts, AutoCloseable {
 
     @Override
     public void save(String text, boolean shows, Runnable saved) {
-        file.save(text, shows, () -> BusNetwork.run(() -> control.done(saved))); // at once: somebody waits
+        // Runs directly, because a caller is waiting.
+        file.save(text, shows, () -> BusNetwork.run(() -> control.done(saved)));
     }
 
     @Override
@@ -314,7 +315,7 @@ public final class ClusterService implements NodePorts, AutoCloseable {
             return 0;
         }
         if (link.partials() + link.fulls() == 0) {
-            return NEVER_MILLIS; // never in step since the start
+            return NEVER_MILLIS; // It has not synchronized since startup.
         }
         return nowMillis() - (link.state() == LinkState.CONNECTED ? link.heardMillis() : link.downSinceMillis());
     }
@@ -345,7 +346,7 @@ public final class ClusterService implements NodePorts, AutoCloseable {
         });
     }
 
-    /** In turns, between which the role may change and others have the processor. */
+    /** Deletes in short steps, between which role changes can run and other threads get CPU time. */
     @Override
     public void drop(BitSet gone, Runnable dropped) {
         drop(0, gone, dropped);
@@ -395,18 +396,18 @@ public final class ClusterService implements NodePorts, AutoCloseable {
     public void close() {
         network.close();
         if (isLoading()) {
-            role.shutdownNow(); // what it was to do needs the data
+            role.shutdownNow(); // The queued tasks need the data.
         }
         role.shutdown();
         try {
             if (!role.awaitTermination(10, TimeUnit.SECONDS)) {
-                LOG.warn("a change of role is still under way at the end");
+                LOG.warn("a role change is still in progress at shutdown");
             }
             file.close();
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         } catch (IOException e) {
-            LOG.warn("the file of the cluster could not be closed", e);
+            LOG.warn("could not close the cluster config file", e);
         }
     }
 }

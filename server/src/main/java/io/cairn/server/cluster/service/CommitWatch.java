@@ -5,7 +5,8 @@ import io.cairn.wal.SyncPolicy;
 import io.cairn.wal.Wal;
 
 /**
- * Since when this node could not commit anything: its store has failed, or the disk does not take what waits and nothing moves.
+ * Measures how long this node has been unable to commit: either the store has failed, or writes are pending and the
+ * disk makes no progress.
  *
  * <p><i>Guarded by the node's machine.</i>
  */
@@ -19,7 +20,7 @@ final class CommitWatch {
         this.engine = engine;
     }
 
-    /** For how long nothing could be committed; 0 if that works. To be asked often. */
+    /** Returns how long commits have been stalled, or 0 if they are not. Must be polled frequently. */
     long stuckMillis(long nowMillis) {
         Wal wal = engine.wal();
         long nextOffset = engine.offset();

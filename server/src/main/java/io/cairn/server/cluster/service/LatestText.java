@@ -10,16 +10,17 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The latest text of a file that is too slow to replace each time; kept beside it. A text goes over an older one, so making it durable is one
- * write to the disk and no change of a folder.
+ * A sidecar file with the latest content of a main file that is too slow to replace on every change. It is overwritten
+ * in place, so a durable update takes one disk write and no directory change.
  *
  * <pre>
- *     file  = place place                            ; of one size; they take turns, so a torn write leaves the last durable text
- *     place = crc32c:u32 number:u64 base:u32 length:u32 text
+ *     file = half half     ; equal in size and written alternately, so a torn write leaves the last durable text
+ *     half = crc32c:u32 number:u64 base:u32 length:u32 text
  * </pre>
  *
- * <p>The checksum is that of what follows it; the text with the greatest number is the latest. {@code base} is the checksum of the other file
- * as it was. If that is another one now, it is newer, or somebody has edited it: then it counts, and nothing here does.
+ * <p>The checksum covers the bytes after it, and the text with the highest number is the latest. {@code base} is the
+ * checksum of the main file at the time of writing. If the main file no longer matches, it is newer or has been edited,
+ * and takes precedence.
  *
  * <p><i>Confined to one thread at a time.</i>
  */
@@ -37,7 +38,7 @@ final class LatestText implements AutoCloseable {
     private String text = "";
     private boolean hasBase;
 
-    /** Opens the file, or makes it. */
+    /** Opens or creates the file. */
     LatestText(Path path) throws IOException {
         file = FileChannel.open(path, StandardOpenOption.CREATE, StandardOpenOption.READ, StandardOpenOption.WRITE);
         placeBytes = (int) Math.min(file.size() / 2, Integer.MAX_VALUE / 2);
@@ -59,23 +60,24 @@ final class LatestText implements AutoCloseable {
         }
     }
 
-    /** What is behind the end counts as zeros. */
+    /** Reads a range of the file. Bytes past its end read as zeros. */
     private ByteBuffer read(long at, int length) throws IOException {
         ByteBuffer in = ByteBuffer.allocate(length);
         while (in.hasRemaining() && file.read(in, at + in.position()) > 0) {}
         return in;
     }
 
-    /** The text that is newer than the other file, which has these bytes; null if none is. */
+    /** Returns the stored text if it supersedes a main file with the given content, otherwise null. */
     @Nullable
     String after(byte[] other) {
         return number > 0 && base == checksum(other, 0) ? text : null;
     }
 
     /**
-     * Keeps a text; false if there is no room for it, or no file that it follows: then that has to be replaced.
+     * Stores a text. Returns false if it does not fit or there is no main file to base it on; the caller must then
+     * replace the main file.
      *
-     * @param syncs whether it is durable then; else it goes where the next one will, and outlives this process only
+     * @param syncs whether to fsync; if not, the text survives only a process crash, and the next write overwrites it
      */
     boolean write(String next, boolean syncs) throws IOException {
         byte[] bytes = next.getBytes(StandardCharsets.UTF_8);
@@ -88,30 +90,32 @@ final class LatestText implements AutoCloseable {
         write(out, (number + 1) % 2 * placeBytes);
         if (syncs) {
             file.force(false);
-            number++; // a write that failed is tried again in the same place: the other has the last durable text
+            // Only now, so that a failed write is retried in the same half and the last durable text stays intact.
+            number++;
         }
         text = next;
         return true;
     }
 
-    /** The other file is about to change: nothing is written here until it {@linkplain #follow has}. */
+    /** Suspends writes until {@link #follow} is called, because the main file is about to change. */
     void leave() {
         hasBase = false;
     }
 
-    /** The other file has this text now, durably. */
+    /** Records that the main file now durably contains this text. */
     void follow(String whole) throws IOException {
         byte[] bytes = whole.getBytes(StandardCharsets.UTF_8);
         if (HEADER_BYTES + bytes.length > placeBytes) {
-            int pages = 2 * (HEADER_BYTES + bytes.length) / PAGE_BYTES + 1; // it may grow
-            placeBytes = 0; // if this fails, it is done again
-            write(ByteBuffer.allocate(2 * pages * PAGE_BYTES), 0); // so that a sync need not note where the text is
+            int pages = 2 * (HEADER_BYTES + bytes.length) / PAGE_BYTES + 1; // Leaves space for growth.
+            placeBytes = 0; // If the resize fails, the next call repeats it.
+            // Preallocated, so that later syncs need no metadata update.
+            write(ByteBuffer.allocate(2 * pages * PAGE_BYTES), 0);
             file.force(true);
             placeBytes = pages * PAGE_BYTES;
         }
         base = checksum(bytes, 0);
         hasBase = true;
-        write(whole, true); // else an older one could seem to follow, if the file was the same once
+        write(whole, true); // Otherwise a stale text could apply if the main file once had the same content.
     }
 
     private void write(ByteBuffer bytes, long at) throws IOException {

@@ -17,10 +17,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The file in which a node keeps what it knows of the cluster, {@code nodes.conf}: synced, and of one process at a time. Its thread
- * {@code nodes-file} writes the latest text; one that could not be written is tried again.
+ * The cluster config file, {@code nodes.conf}, which is fsynced and locked by one process. The {@code nodes-file}
+ * thread writes the latest version and retries failed writes.
  *
- * <p>To replace a file takes several syncs. Where somebody waits, the text only goes to {@link LatestText}, and the file may lag behind.
+ * <p>Replacing a file takes several syncs. Latency-sensitive saves therefore go only to {@link LatestText}, and the
+ * file itself may lag behind.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -31,21 +32,21 @@ final class NodesFile implements AutoCloseable {
     private final Path path;
     private final FileChannel lock;
     private final Thread writer = new Thread(this::write, "nodes-file");
-    private final LatestText latest; // the writer's, once that has begun
-    private @Nullable String next; // this and the rest: guarded by this
+    private final LatestText latest; // Confined to the writer thread once that has started.
+    private @Nullable String next; // This field and the following ones are guarded by this.
     private boolean isToSync;
     private boolean isToShow;
     private List<Runnable> saved = new ArrayList<>();
     private boolean isClosed;
 
-    /** Takes the file for this process. */
+    /** Locks the file for this process. */
     NodesFile(Path path) throws IOException {
         this.path = path;
-        Path folder = path.toAbsolutePath().getParent();
-        if (folder != null) {
-            Files.createDirectories(folder);
+        Path directory = path.toAbsolutePath().getParent();
+        if (directory != null) {
+            Files.createDirectories(directory);
         }
-        // A lock of its own: that on a file that is replaced would stay with the old one.
+        // Uses a separate lock file, because a lock on a file that is replaced would stay with the old inode.
         lock = FileChannel.open(
                 path.resolveSibling(path.getFileName() + ".lock"), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
         boolean isMine;
@@ -64,7 +65,7 @@ final class NodesFile implements AutoCloseable {
         writer.start();
     }
 
-    /** What was saved last, by this class or by an editor; null if nothing was. */
+    /** Returns the latest content, whether saved by this class or edited by an operator; null if there is none. */
     @Nullable
     String read() throws IOException {
         if (!Files.exists(path)) {
@@ -81,16 +82,19 @@ final class NodesFile implements AutoCloseable {
     }
 
     /**
-     * Has a text written.
+     * Queues a durable write.
      *
-     * @param shows whether the file itself has it by then; else it may lag behind
-     * @param done run on the writer's thread once the text, or a later one, is on disk
+     * @param shows whether to rewrite the file itself; otherwise it may lag behind
+     * @param done runs on the writer thread once this text or a later one is durable
      */
     void save(String text, boolean shows, Runnable done) {
         add(text, true, shows, done);
     }
 
-    /** Has a text written so that the next process finds it; a machine without power may lose it, and has one that was saved before. */
+    /**
+     * Queues a write without an fsync. It survives a process crash; after a power failure, an earlier saved version may
+     * be found instead.
+     */
     void note(String text, Runnable done) {
         add(text, false, false, done);
     }
@@ -144,8 +148,8 @@ final class NodesFile implements AutoCloseable {
                 }
                 if (!hasFailed) {
                     LOG.error(
-                            "the file of the cluster cannot be written{} path={}",
-                            isKept ? "" : ", votes and changes wait",
+                            "cannot write the cluster config file{} path={}",
+                            isKept ? "" : ", votes and configuration changes are blocked",
                             path,
                             e);
                 }
@@ -157,12 +161,12 @@ final class NodesFile implements AutoCloseable {
         }
     }
 
-    /** Whether a text that could not go into the file is on disk all the same. */
+    /** Falls back to {@link LatestText} after a failed write, and returns whether the text is durable there. */
     private boolean isKept(String text) {
         try {
             return latest.write(text, true);
         } catch (IOException e) {
-            return false; // the log has the cause
+            return false; // The caller logs the original failure.
         }
     }
 
@@ -196,15 +200,15 @@ final class NodesFile implements AutoCloseable {
         }
         latest.leave();
         Files.move(unfinished, path, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
-        Path folder = path.toAbsolutePath().getParent();
-        if (folder != null) {
-            try (FileChannel entries = FileChannel.open(folder)) {
+        Path directory = path.toAbsolutePath().getParent();
+        if (directory != null) {
+            try (FileChannel entries = FileChannel.open(directory)) {
                 entries.force(true);
             }
         }
     }
 
-    /** Writes what waits, and leaves the file to others. */
+    /** Completes pending writes and releases the lock. */
     @Override
     public void close() throws IOException {
         synchronized (this) {

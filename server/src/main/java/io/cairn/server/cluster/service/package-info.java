@@ -1,6 +1,6 @@
 /**
- * A node of a cluster in a running server: {@link io.cairn.server.cluster.service.ClusterService} gives the state machine of {@code
- * cluster.node} its sockets, its file and this server's data.
+ * Runs a cluster node inside a server: {@link io.cairn.server.cluster.service.ClusterService} connects the state
+ * machine of {@code cluster.node} to sockets, the cluster config file and the local data.
  */
 @NullMarked
 package io.cairn.server.cluster.service;

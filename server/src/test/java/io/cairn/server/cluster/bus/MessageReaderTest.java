@@ -55,7 +55,7 @@ class MessageReaderTest {
         }
 
         @Override
-        public int publicationMostBytes(String sender) {
+        public int maxPublishBytes(String sender) {
             return isAnyKnown || sender.equals(FIRST) ? PUBLICATION_MOST : 0;
         }
     }

@@ -1,4 +1,4 @@
-/** Tests of the bus protocol, some with what nodes of Redis and Valkey sent each other. */
+/** Tests of the cluster bus wire format, some using messages captured from Redis and Valkey. */
 @NullMarked
 package io.cairn.server.cluster.bus;
 

@@ -22,8 +22,8 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
 /**
- * Requests to a node of a cluster are answered as a real one answers them. The real node is in a cluster with another; ours is told that it
- * is in its place.
+ * Checks that a cluster node routes requests exactly as Redis does. The Redis node is part of a two-node cluster, and
+ * the Cairn node is given the same topology.
  */
 final class RoutingIT {
     private static final int HALF = 8192;

@@ -23,7 +23,7 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Commands on slots that came after Redis 7.0. */
+/** Tests the slot commands that were added after Redis 7.0. */
 final class SlotCommandsIT {
     private static final String KEYS = """
             set a 1

@@ -11,7 +11,7 @@ import io.netty.channel.DefaultChannelConfig;
 import io.netty.channel.embedded.EmbeddedChannel;
 import org.junit.jupiter.api.Test;
 
-/** The connection on which slots come. */
+/** Tests the target's connection from a migration source. */
 class ImportLinkTest {
     private static final int MUCH = 5 << 20;
 

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** What a node does with slots that come to it, word by word: the test is their source. */
+/** Tests the target side of atomic slot migration message by message, with the test acting as the source. */
 class PlayedSourceIT {
     private static final String SOURCE = "b".repeat(40);
     private static final String SLOT = "3300"; // of b
@@ -158,11 +158,11 @@ class PlayedSourceIT {
 
     @Test
     void whatIsNoWriteOfTheseSlotsEndsTheMove() throws IOException {
-        refuses("slot 0 does not move", "SET", "{06S}own", "there");
-        refuses("is no write of one slot", "GET", "b");
-        refuses("is no write of one slot", "FLUSHALL");
-        refuses("is no write of one slot", "EVAL", "return redis.call('flushall')", 0);
-        refuses("is no write of one slot", "NOSUCHCOMMAND");
+        refuses("slot 0 is not part of the migration", "SET", "{06S}own", "there");
+        refuses("is not a single-slot write command", "GET", "b");
+        refuses("is not a single-slot write command", "FLUSHALL");
+        refuses("is not a single-slot write command", "EVAL", "return redis.call('flushall')", 0);
+        refuses("is not a single-slot write command", "NOSUCHCOMMAND");
         refuses("DB index is out of range", "SELECT", 1);
         refuses("WRONGTYPE", "RPUSH", "b", 1);
         refuses("Unexpected state machine transition", "CLUSTER", "SYNCSLOTS", "PAUSED");

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** What a node says and does while slots leave it, word by word: the test is their target. */
+/** Tests the source side of atomic slot migration message by message, with the test acting as the target. */
 class PlayedTargetIT {
     private static final String TARGET = "b".repeat(40);
 
@@ -216,7 +216,7 @@ class PlayedTargetIT {
             assertEquals("CLUSTER SYNCSLOTS FAILOVER-GRANTED", link.next());
             cluster.lose(TARGET);
             link.cut();
-            awaitEnd("failed", "The target has failed before it took the slots");
+            awaitEnd("failed", "The target failed before it took the slots");
         }
     }
 
@@ -244,7 +244,7 @@ class PlayedTargetIT {
         before.know(TARGET, listening.getLocalPort());
         BitSet slots = new BitSet();
         slots.set(3300);
-        before.giveAway(slots, TARGET);
+        before.beginHandover(slots, TARGET);
         try (RunningServer again = RunningServer.inCluster(data -> before);
                 RespClient writer = new RespClient(again.port())) {
             writer.succeed("SET", "c", "north");
@@ -394,7 +394,7 @@ class PlayedTargetIT {
                     link.next();
                 }
             });
-            awaitEnd("failed", "kept more log than repl-log-bytes-max");
+            awaitEnd("failed", "the WAL retained for it exceeds repl-log-bytes-max");
         }
     }
 

@@ -13,7 +13,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
-/** Slots move between two nodes in one piece: what they hold is the same there, and clients that use it at that moment are sent after it. */
+/** Tests atomic slot migration between two nodes: the data arrives unchanged, and active clients are redirected. */
 class SlotMovesIT {
     private static final int MANY = 100_000;
     private static final long FAR_MILLIS = 4_000_000_000_000L;

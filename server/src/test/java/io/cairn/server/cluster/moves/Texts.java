@@ -4,7 +4,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Replies as text. */
+/** Formats replies as text. */
 final class Texts {
     private Texts() {}
 

@@ -10,7 +10,7 @@ import java.io.IOException;
 import java.util.BitSet;
 
 /**
- * A cluster of two nodes in this process: {@code source} has the slots up to 8191, {@code target} has the others.
+ * An in-process cluster of two nodes: {@code source} owns the slots up to 8191, and {@code target} the rest.
  *
  * <p><i>Confined to the test's thread.</i>
  */

@@ -1,4 +1,4 @@
-/** Tests of slots that move in one piece, against a second node or a peer that the test plays. */
+/** Tests of atomic slot migration, against a second node or a peer that the test simulates. */
 @NullMarked
 package io.cairn.server.cluster.moves;
 

@@ -17,10 +17,11 @@ import java.util.Objects;
 import java.util.Random;
 
 /**
- * Up to twelve nodes; networks that part, crashes, lost ends of logs, disks that are slow or stuck, processes that stand still,
- * failovers by hand, and slots that move. After each step: votes and epochs were on disk before they were sent (the nodes see to
- * that themselves), nobody has voted twice in an epoch, and a primary apart from the majority takes no writes. At the end, when peace
- * returns, so does the cluster: everybody agrees on the owner of each slot, and it alone takes writes.
+ * Simulates up to twelve nodes with network partitions, crashes, lost WAL tails, slow or stuck disks, process stalls,
+ * manual failovers and slot migrations. After each step it checks that votes and epochs were durable before they were
+ * sent (the simulated nodes assert this), that no node voted twice in an epoch, and that a primary in a minority
+ * partition accepts no writes. Once the faults stop, the cluster must recover: all nodes agree on the owner of each
+ * slot, and only that owner accepts writes.
  */
 class ClusterSimulationTest {
     private static final int STEPS = 25;
@@ -252,7 +253,7 @@ class ClusterSimulationTest {
         BitSet slots = new BitSet();
         slots.set(0, 1_000);
         world.sides[replica.number] = 1;
-        assertNull(SimulatedWorld.run(source, operator -> operator.giveAway(slots, target.id())));
+        assertNull(SimulatedWorld.run(source, operator -> operator.beginHandover(slots, target.id())));
         assertNull(SimulatedWorld.run(target, operator -> operator.takeOver(slots, source.id(), world.nowMillis())));
         world.run(500, () -> {}); // the others have heard of it
         target.crash();
@@ -277,9 +278,9 @@ class ClusterSimulationTest {
         SimulatedNode target = world.nodes.get(1);
         BitSet slots = new BitSet();
         slots.set(0, 10);
-        assertNull(SimulatedWorld.run(source, operator -> operator.giveAway(slots, target.id())));
+        assertNull(SimulatedWorld.run(source, operator -> operator.beginHandover(slots, target.id())));
         String refusal = SimulatedWorld.run(source, operator -> operator.forget(target.id()));
-        assertTrue(String.valueOf(refusal).contains("may be taking slots"), refusal);
+        assertTrue(String.valueOf(refusal).contains("handover to this node is pending"), refusal);
         target.crash();
         world.run(10_000, () -> {});
         assertTrue(source.topology().isHeld(0));
@@ -295,7 +296,7 @@ class ClusterSimulationTest {
         SimulatedNode target = world.nodes.get(1);
         BitSet slots = new BitSet();
         slots.set(0, 10);
-        assertNull(SimulatedWorld.run(source, operator -> operator.giveAway(slots, target.id())));
+        assertNull(SimulatedWorld.run(source, operator -> operator.beginHandover(slots, target.id())));
         world.sides[source.number] = 1;
         assertNull(SimulatedWorld.run(target, operator -> operator.takeOver(slots, source.id(), world.nowMillis())));
         world.run(500, () -> {});
@@ -325,7 +326,7 @@ class ClusterSimulationTest {
         String former = target.id();
         BitSet slots = new BitSet();
         slots.set(0, 10);
-        assertNull(SimulatedWorld.run(source, operator -> operator.giveAway(slots, former)));
+        assertNull(SimulatedWorld.run(source, operator -> operator.beginHandover(slots, former)));
         assertNull(SimulatedWorld.run(target, operator -> operator.reset(true)));
         world.run(10_000, () -> {});
         assertTrue(source.topology().isHeld(0));
@@ -355,8 +356,8 @@ class ClusterSimulationTest {
         long ticks = (world.nowMillis() - startedMillis) / SimulatedWorld.TICK_MILLIS + 2;
         for (SimulatedNode node : world.nodes) {
             long saves = node.saves() - before[node.number];
-            long most = ticks + 1; // one epoch is new
-            assertTrue(saves <= most, () -> "saves of node " + node.number + ": " + saves + ", at most " + most);
+            long max = ticks + 1; // one epoch is new
+            assertTrue(saves <= max, () -> "saves of node " + node.number + ": " + saves + ", at most " + max);
         }
         world.run(1_000, () -> {}); // messages may be slow
         world.requireWell();

@@ -7,7 +7,7 @@ import java.io.IOException;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 
-/** What a node says of itself. */
+/** Tests what a node reports about itself. */
 class NodeControlTest {
     /** A node that meets another one right after its start takes the ports from here. */
     @Test

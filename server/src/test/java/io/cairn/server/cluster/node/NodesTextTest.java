@@ -23,12 +23,12 @@ class NodesTextTest {
                     + "3333333333333333333333333333333333333333 10.0.0.3:6379@16379 slave " + TWO + " 0 5 4 connected\n"
                     + "vars currentEpoch 7 lastVoteEpoch 6\n";
 
-    private static Members read(String text) throws NodesText.DamagedException {
+    private static Members read(String text) throws NodesText.CorruptException {
         return Objects.requireNonNull(NodesText.read(text, 1));
     }
 
     @Test
-    void readsWhatRedisWrites() throws NodesText.DamagedException {
+    void readsWhatRedisWrites() throws NodesText.CorruptException {
         Members members = read(REDIS);
         Member second = Objects.requireNonNull(members.find(TWO));
         assertEquals(ONE, members.myself().id());
@@ -44,7 +44,7 @@ class NodesTextTest {
     }
 
     @Test
-    void readsWhatItWrites() throws NodesText.DamagedException {
+    void readsWhatItWrites() throws NodesText.CorruptException {
         Members members = read(REDIS);
         Member second = Objects.requireNonNull(members.find(TWO));
         members.lost.set(8000, 8002);
@@ -62,9 +62,9 @@ class NodesTextTest {
         assertEquals(TWO, Objects.requireNonNull(again.given.get(7000)).to().id());
     }
 
-    /** Whoever edits the file may leave them behind. */
+    /** An operator who edits the file may leave such entries in it. */
     @Test
-    void passesOverSlotsThatWereGivenAndAreNotThisNodesAnyMore() throws NodesText.DamagedException {
+    void passesOverSlotsThatWereGivenAndAreNotThisNodesAnyMore() throws NodesText.CorruptException {
         assertEquals(
                 Set.of(5),
                 read(REDIS.strip() + " givenSlots " + TWO + ":3:5,8000-8010\n")
@@ -74,7 +74,7 @@ class NodesTextTest {
 
     /** A node that does not know whether it has voted in the latest epoch does not vote in it. */
     @Test
-    void findsMissingEpochsWithTheNodes() throws NodesText.DamagedException {
+    void findsMissingEpochsWithTheNodes() throws NodesText.CorruptException {
         String vars = "vars currentEpoch 7 lastVoteEpoch 6\n";
         Members members = read(REDIS.replace(vars, ""));
         assertEquals(4, members.currentEpoch());
@@ -85,28 +85,28 @@ class NodesTextTest {
     }
 
     @Test
-    void takesAnEmptyTextForThatOfANewNode() throws NodesText.DamagedException {
+    void takesAnEmptyTextForThatOfANewNode() throws NodesText.CorruptException {
         assertNull(NodesText.read("\n", 1));
     }
 
     @ParameterizedTest
     @CsvSource({
         "10.0.0.2:6379@16379, nowhere, line 2: \"nowhere",
-        "myself, , line 5: the end is reached",
-        "'master,fail', 'master,tired', 'line 2: \"tired\" is no flag of a node'",
-        "8000-16383, 5000-16383, line 2: slot 5000 is that of node 1111",
+        "myself, , line 5: no node is flagged",
+        "'master,fail', 'master,tired', 'line 2: \"tired\" is not a node flag'",
+        "8000-16383, 5000-16383, line 2: slot 5000 is already assigned to node 1111",
         "8000-16383, 8000-16384, line 2: 16384 is not between 0 and 16383",
         "' disconnected 8000-16383', '', line 2: has 7 fields",
         "vars, , line 4: has",
-        "' 6', '', line 4: the number of lastVoteEpoch is missing",
-        "' 6', ' 6 lostSlots 5-', 'line 4: \"5-\" are no slots'",
+        "' 6', '', line 4: the value of lastVoteEpoch is missing",
+        "' 6', ' 6 lostSlots 5-', 'line 4: \"5-\" is not a list of slots'",
         "' 6', ' 6 givenSlots x', 'line 4: \"x\" is not id:epoch:slots'",
         "' 6', ' 6 givenSlots x:1:5', line 4: there is no line for node x",
-        "'connected\nvars currentEpoch 7 lastVoteEpoch 6\n', connected, line 3: the end is reached within the line",
+        "'connected\nvars currentEpoch 7 lastVoteEpoch 6\n', connected, line 3: unexpected end of file",
     })
     void namesTheLineThatIsDamaged(String found, String replacement, String message) {
         String text = REDIS.replace(found, replacement == null ? "" : replacement);
-        String told = assertThrows(NodesText.DamagedException.class, () -> NodesText.read(text, 1))
+        String told = assertThrows(NodesText.CorruptException.class, () -> NodesText.read(text, 1))
                 .getMessage();
         assertTrue(String.valueOf(told).startsWith(message), told);
     }

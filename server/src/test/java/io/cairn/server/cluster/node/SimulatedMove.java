@@ -8,8 +8,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Slots that move in one piece: the source has writes wait and sends all, the target takes over. The source hears of that, or asks what became
- * of it, also after it was started again. The word that the target may take over can be lost.
+ * A simulated atomic slot migration: the source pauses writes and sends the data, and the target takes over. The source
+ * learns the outcome from the cluster or by asking, also after a restart. The message that grants the takeover may be
+ * lost.
  *
  * <p><i>Confined to the test's thread.</i>
  */
@@ -47,7 +48,7 @@ final class SimulatedMove {
      *
      * @param mayBeLast whether a primary may lose its last slot, with which it becomes a replica
      */
-    static void begin(SimulatedWorld world, int most, boolean mayBeLast) {
+    static void begin(SimulatedWorld world, int max, boolean mayBeLast) {
         SimulatedNode source = world.any();
         SimulatedNode target = world.any();
         if (source == target || !isThere(source) || !isThere(target) || !world.reach(source, target)) {
@@ -55,7 +56,7 @@ final class SimulatedMove {
         }
         BitSet slots = new BitSet();
         int first = world.random.nextInt(Topology.SLOTS);
-        for (int slot = first; slot < Math.min(Topology.SLOTS, first + most); slot++) {
+        for (int slot = first; slot < Math.min(Topology.SLOTS, first + max); slot++) {
             ClusterNode owner = target.topology().owner(slot);
             if (source.topology().isPlain(slot) && owner != null && owner.id().equals(source.id())) {
                 slots.set(slot);
@@ -73,7 +74,7 @@ final class SimulatedMove {
     }
 
     private void give() {
-        if (SimulatedWorld.run(source, operator -> operator.giveAway(slots, targetId)) == null) {
+        if (SimulatedWorld.run(source, operator -> operator.beginHandover(slots, targetId)) == null) {
             sent = source.log().stream()
                     .filter(write -> slots.get(write.slot()))
                     .toList();
@@ -132,7 +133,7 @@ final class SimulatedMove {
                 && (isDecided || !isSent && source.life() != sourceLife || target.life() != targetLife)
                 && !isTakenFor(target); // it may also have passed them on
         if (isGone || isRefused) {
-            SimulatedWorld.run(source, operator -> operator.keepSlots(slots));
+            SimulatedWorld.run(source, operator -> operator.cancelHandover(slots));
         }
     }
 

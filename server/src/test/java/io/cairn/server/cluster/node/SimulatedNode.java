@@ -14,7 +14,7 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A node with a disk that may be slow, and with data that is a list of writes, which a replica takes from its primary.
+ * A simulated node with a possibly slow disk. Its data is a list of writes, which a replica copies from its primary.
  *
  * <p><i>Confined to the test's thread.</i>
  */
@@ -82,7 +82,7 @@ final class SimulatedNode implements NodePorts {
         try {
             Members known = NodesText.read(saved, world.nowMillis());
             members = known == null ? new Members(Members.newId(world.random), world.nowMillis()) : known;
-        } catch (NodesText.DamagedException e) {
+        } catch (NodesText.CorruptException e) {
             throw new AssertionError(saved, e);
         }
         isReplica = members.myself().isReplica();

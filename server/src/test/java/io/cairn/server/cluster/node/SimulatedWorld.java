@@ -17,7 +17,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Time, and a network between simulated nodes: connections that delay, break, and fall silent where the network is parted.
+ * The simulated clock and network. Connections delay messages, break, and go silent across a partition.
  *
  * <p><i>Confined to the test's thread.</i>
  */
@@ -116,12 +116,12 @@ final class SimulatedWorld {
     }
 
     /** Returns why it was refused, if it was. */
-    static @Nullable String run(SimulatedNode node, Consumer<Operator> wish) {
+    static @Nullable String run(SimulatedNode node, Consumer<Operator> operation) {
         if (node.isLoading()) {
             return "LOADING";
         }
         try {
-            node.machine().run(wish);
+            node.machine().run(operation);
             return null;
         } catch (CommandException e) {
             return e.reply();

@@ -10,8 +10,9 @@ import java.util.Objects;
 import java.util.Random;
 
 /**
- * Ranges of slots move between primaries that are killed and stand still at any moment, two at a time at most: at the end each slot has one owner, and
- * that has every write that any node has acknowledged. {@link ClusterSimulationTest} has such moves beside partitions and failovers, in which writes may be lost.
+ * Migrates slot ranges between primaries that are killed or stalled at arbitrary times, at most two at once. At the
+ * end, each slot must have one owner, which has every write that any node acknowledged. {@link ClusterSimulationTest}
+ * combines migrations with partitions and failovers, in which writes may be lost.
  */
 class SlotMovesSimulationTest {
     private static final int STEPS = 40;

@@ -1,4 +1,4 @@
-/** Tests of the bus protocol, some with what nodes of Redis and Valkey sent each other. */
+/** Unit tests and deterministic simulations of the cluster state machine. */
 @NullMarked
 package io.cairn.server.cluster.node;
 

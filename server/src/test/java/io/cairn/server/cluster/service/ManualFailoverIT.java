@@ -18,7 +18,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.Test;
 
-/** A replica takes over from its primary while a client writes, and nothing that was acknowledged is lost. */
+/** Checks that a manual failover under write load loses no acknowledged write. */
 class ManualFailoverIT {
     private static final int WRITES = 200;
 

@@ -15,7 +15,7 @@ import java.util.BitSet;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** What is published on one node reaches subscribers on both, once, although one node is the other's replica. */
+/** Checks that a published message reaches subscribers on a primary and on its replica exactly once. */
 class MessagesIT {
     private static final int MESSAGES = 20;
 

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** What a node makes of its folder and its configuration at a start. */
+/** Tests how a node starts from its data directory and configuration. */
 class NodeStartIT {
     @TempDir
     private Path folder;

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** One node of ours among real ones: it joins them, is elected by them, and its vote elects one of them. */
+/** Tests a Cairn node in a Redis or Valkey cluster: it joins, wins an election, and casts a deciding vote. */
 class RealNodesIT {
     private static final String TIMEOUT = "4000";
 

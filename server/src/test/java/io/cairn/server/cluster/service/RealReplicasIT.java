@@ -20,7 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Real replicas of our node hold what it holds, also of slots that it gave away and has again. */
+/** Checks that real replicas of a Cairn node match its data, including slots that it lost and regained. */
 class RealReplicasIT {
     private static final int SLOT = 0;
     private static final String TAG = "{06S}";

@@ -16,7 +16,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** A connection to the bus from an unknown node takes little of this one, and keeps no other node out. */
+/** Checks that bus connections from unknown peers use few resources and cannot lock out other nodes. */
 class StrangersIT {
     private static final int HEADER_BYTES = 2256;
     private static final int GOSSIP_BYTES = 104;

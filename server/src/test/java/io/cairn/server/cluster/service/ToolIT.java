@@ -26,10 +26,10 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * {@code redis-cli --cluster} makes a cluster of our nodes, moves slots between them, mends it, and has nodes join and leave. All keys
- * stay.
+ * Uses {@code redis-cli --cluster} to create a Cairn cluster, reshard it, fix it, and add and remove nodes, without
+ * losing keys.
  *
- * <p>What the tool refuses while the nodes have not yet told each other everything is asked for again.
+ * <p>Operations that the tool rejects while the topology is still propagating are retried.
  */
 class ToolIT {
     private static final int KEYS = 500;

@@ -1,6 +1,4 @@
-/**
- * Tests of nodes that are servers: {@code RealNodesIT} among those of Redis and Valkey, the others among their own.
- */
+/** Tests of running cluster nodes: {@code RealNodesIT} with Redis and Valkey nodes, the others with Cairn nodes. */
 @NullMarked
 package io.cairn.server.cluster.service;
 

@@ -12,32 +12,32 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Commands as somebody types them into redis-cli, one a line, quoted as there. Empty lines and those that begin with {@code #} are
- * passed over.
+ * Reads inline commands, one per line and quoted as in redis-cli. Skips empty lines and lines that start with
+ * {@code #}.
  *
  * <p><i>Confined to the loading thread.</i>
  */
-final class TypedCommands implements CommandReader {
+final class InlineCommands implements CommandReader {
     private static final int FIRST_BYTES = 1 << 18;
-    private static final int MOST_BYTES = Integer.MAX_VALUE - 16;
+    private static final int MAX_BYTES = Integer.MAX_VALUE - 16;
 
     private final Path file;
     private final long start;
     private final FileInput input;
     private final Charset charset;
-    private final int unit; // bytes of a line feed
-    private final long opened; // at this position
-    private long lines; // read since
+    private final int unit; // The size of a line feed in bytes.
+    private final long opened; // The position at which reading started.
+    private long lines; // The number of lines read since then.
     private byte[] buffer = new byte[FIRST_BYTES];
     private int at;
     private int limit;
 
     /**
-     * @param start where the first line begins
-     * @param position where the first line begins that is read
-     * @param charset UTF-16 in either order; anything else is taken byte by byte
+     * @param start the position of the file's first line
+     * @param position the position of the first line to read
+     * @param charset UTF-16 in either byte order; any other charset is read as raw bytes
      */
-    TypedCommands(Path file, long start, long position, Charset charset) throws IOException {
+    InlineCommands(Path file, long start, long position, Charset charset) throws IOException {
         this.file = file;
         this.start = start;
         this.input = new FileInput(file, position);
@@ -65,7 +65,7 @@ final class TypedCommands implements CommandReader {
             lines++;
             List<byte[]> words = words(at, end);
             if (words == null) {
-                throw new ProtocolException("a quote is not closed, or a word goes on behind its closing quote");
+                throw new ProtocolException("unbalanced quotes, or no space after a closing quote");
             }
             at = Math.min(limit, end + unit);
             if (!words.isEmpty() && !isComment(words.get(0))) {
@@ -86,7 +86,7 @@ final class TypedCommands implements CommandReader {
         return Words.split(line, 0, line.length);
     }
 
-    /** Where the line ends that begins at {@link #at}: at its line feed, or at the end of the file. */
+    /** Returns the end of the line that starts at {@link #at}: its line feed, or the end of the file. */
     private int lineEnd() throws IOException {
         int looked = 0;
         while (true) {
@@ -116,10 +116,10 @@ final class TypedCommands implements CommandReader {
             limit -= at;
             at = 0;
         } else if (limit == buffer.length) {
-            if (limit == MOST_BYTES) {
+            if (limit == MAX_BYTES) {
                 throw new ProtocolException("the line is too long");
             }
-            buffer = Arrays.copyOf(buffer, (int) Math.min(MOST_BYTES, 2L * limit));
+            buffer = Arrays.copyOf(buffer, (int) Math.min(MAX_BYTES, 2L * limit));
         }
         int read = input.read(ByteBuffer.wrap(buffer, limit, buffer.length - limit));
         limit += read;
@@ -129,7 +129,7 @@ final class TypedCommands implements CommandReader {
     @Override
     public String place(long position) throws IOException {
         long before = 0;
-        try (TypedCommands skipped = new TypedCommands(file, start, start, charset)) {
+        try (InlineCommands skipped = new InlineCommands(file, start, start, charset)) {
             while (skipped.position() < opened) {
                 int end = skipped.lineEnd();
                 skipped.at = Math.min(skipped.limit, end + unit);

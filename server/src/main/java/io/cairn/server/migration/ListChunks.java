@@ -8,17 +8,18 @@ import java.util.Collections;
 import java.util.List;
 
 /**
- * A list on its way. Items keep their positions while others come and go at the ends, so the copy is what stands between two of them: it first loses
- * what is gone at its ends, then items that were written are set, and new ones pushed.
+ * Transfers a list in chunks. Items keep their positions when others are pushed or popped, so the copy is a range of
+ * positions. Each chunk first pops the removed items from both ends, then sets the modified items, then pushes the new
+ * ones.
  *
  * <p><i>Confined to the batch's thread.</i>
  */
-final class ListPieces extends Pieces {
-    private long head; // the copy has the items from here
-    private long end; // to here
-    private long over; // items in front of these that are gone: the key would be, too, if they went before others came
+final class ListChunks extends ValueChunks {
+    private long head; // The first position in the copy.
+    private long end; // The end of the copy, exclusive.
+    private long over; // Removed items before the head. They are popped only after a push, or the key would be deleted.
 
-    ListPieces(byte[] name, byte[] row) {
+    ListChunks(byte[] name, byte[] row) {
         super(name, Lists.size(row));
         head = Lists.head(row);
         end = head;
@@ -45,7 +46,7 @@ final class ListPieces extends Pieces {
     }
 
     @Override
-    boolean again(CommandBatch batch, byte[] row, byte[] rowKey) {
+    boolean resend(CommandBatch batch, byte[] row, byte[] rowKey) {
         Lists.visitRow(batch, row, rowKey, head, end, (position, item) -> {
             add("LSET", List.of(Numbers.bytes(position - head), item));
             readAgain(item.length);

@@ -13,24 +13,25 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Writes keys as the commands that make them, as an append-only file has them: of a large value some elements each, so that it is never in memory as
- * a whole, neither here nor where the commands are run.
+ * Serializes keys as the commands that recreate them, like an AOF rewrite. A large value is split across commands, so
+ * that neither side holds all of it in memory.
  *
- * <p>What streams remember of their producers is sent to targets that have commands for it, but for messages whose entries may be deleted.
+ * <p>A stream's idempotent producer state is sent to targets that support it, except for messages whose entries may
+ * have been deleted.
  *
  * <p><i>Confined to the calling thread.</i>
  */
-final class KeyCommands implements EntrySink {
-    /** Takes commands. */
+final class KeyCommandWriter implements EntrySink {
+    /** Receives the commands. */
     @FunctionalInterface
     interface Output {
-        /** The next one. */
+        /** Receives the next command. */
         void command(byte[]... words) throws IOException;
     }
 
     private static final int ELEMENTS = 64;
     private static final int BYTES = 64 << 10;
-    private static final int STRING_BYTES = 1 << 20; // of a long one
+    private static final int STRING_BYTES = 1 << 20; // The chunk size for long strings.
     private static final StreamId FIRST = new StreamId(0, 1);
 
     private static final byte[] SET = word("SET");
@@ -49,21 +50,23 @@ final class KeyCommands implements EntrySink {
 
     private final Output output;
     private final boolean knowsProducers;
-    private final List<byte[]> words = new ArrayList<>(); // of the command that gets more elements
+    private final List<byte[]> words = new ArrayList<>(); // The command that is being filled with elements.
     private byte[] key = {};
     private long expireAtMillis;
     private ValueType type = ValueType.STRING;
     private int elements;
     private long bytes;
 
-    private final PendingEntries pending = new PendingEntries(); // of the group
+    private final PendingEntries pending = new PendingEntries(); // The pending entries of the current group.
     private byte[] group = {};
     private byte[] consumer = {};
     private byte[] producer = {};
-    private StreamId keptFrom = StreamId.ZERO; // entries from here on are surely there
+    private StreamId keptFrom = StreamId.ZERO; // No entry from this ID on has been deleted.
 
-    /** @param knowsProducers whether XCFGSET and XIDMPRECORD are known there */
-    KeyCommands(Output output, boolean knowsProducers) {
+    /**
+     * @param knowsProducers whether the target supports XCFGSET and XIDMPRECORD
+     */
+    KeyCommandWriter(Output output, boolean knowsProducers) {
         this.output = output;
         this.knowsProducers = knowsProducers;
     }
@@ -112,7 +115,7 @@ final class KeyCommands implements EntrySink {
         if (dueMillis < 0) {
             add(field, value);
         } else {
-            sendElements(); // fields keep their order
+            sendElements(); // Preserves the order of the fields.
             output.command(HSETEX, key, PXAT, Numbers.bytes(dueMillis), FIELDS, ONE, field, value);
         }
     }

@@ -9,75 +9,75 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Which nodes work, and whether the cluster does.
+ * Detects node failures and computes the cluster state.
  *
- * <p>A node that does not answer is suspected; once the majority of the primaries with slots suspects it, it has failed, and
- * everybody is told.
+ * <p>A node that does not respond is suspected (PFAIL). Once the majority of primaries with slots suspects it, it is
+ * marked as failed (FAIL), and this is broadcast.
  *
  * <p><i>Guarded by the node's {@link ClusterMachine}.</i>
  */
-final class Health {
-    private static final Logger LOG = LoggerFactory.getLogger(Health.class);
+final class FailureDetector {
+    private static final Logger LOG = LoggerFactory.getLogger(FailureDetector.class);
 
-    /** After a start: an old primary has to hear of its successor first. */
+    /** The delay after startup, in which a former primary can learn of its successor before it accepts writes. */
     static final long WRITABLE_AFTER_MILLIS = 2_000;
 
-    private static final long REJOIN_LEAST_MILLIS = 500;
-    private static final long REJOIN_MOST_MILLIS = 5_000;
+    private static final long MIN_REJOIN_MILLIS = 500;
+    private static final long MAX_REJOIN_MILLIS = 5_000;
     private static final int REPORT_TIMEOUTS = 2;
 
     private final Members members;
     private final NodePorts ports;
     private final Messenger messenger;
     private long startedMillis;
-    private long apartMillis;
+    private long partitionedMillis;
     private long awayMillis;
     private boolean isToTell;
     private boolean isSilent;
 
-    Health(Members members, NodePorts ports, Messenger messenger) {
+    FailureDetector(Members members, NodePorts ports, Messenger messenger) {
         this.members = members;
         this.ports = ports;
         this.messenger = messenger;
         begin();
     }
 
-    /** The node begins to speak to others. */
+    /** Called when the node starts to communicate with other nodes. */
     void begin() {
         startedMillis = ports.nowMillis();
-        apartMillis = startedMillis - REJOIN_MOST_MILLIS;
+        partitionedMillis = startedMillis - MAX_REJOIN_MILLIS;
     }
 
-    /** Whether this node answers nobody. */
+    /** Records whether this node has stopped responding on the bus. */
     void isSilent(boolean now) {
         isSilent = now;
         wasAway();
     }
 
-    /** The node was away for so long that it may have a successor. */
+    /** Records that this node was unresponsive for long enough to have been failed over. */
     void wasAway() {
-        apartMillis = ports.nowMillis();
-        awayMillis = apartMillis; // a node that was not heard since does not count for the majority
+        partitionedMillis = ports.nowMillis();
+        awayMillis = partitionedMillis; // Only nodes heard from after this count toward the majority.
         members.state(State.JOINING);
-        members.others().forEach(member -> member.heardMillis = apartMillis);
+        members.others().forEach(member -> member.heardMillis = partitionedMillis);
     }
 
     void suspect(Member member) {
-        if (!member.isDoubtful()) {
-            LOG.info("node does not answer node={}", member);
+        if (!member.isFailing()) {
+            LOG.info("node is not responding, marked as PFAIL node={}", member);
             member.set(NodeFlag.SUSPECTED, true);
             isToTell = true;
-            judge(member);
+            evaluate(member);
         }
     }
 
-    /** What another primary says of a node. */
+    /** Adds or removes another primary's failure report about a node. */
     void reported(Member about, Member by, boolean hasFailed) {
         if (hasFailed) {
             if (about.reports.put(by, ports.nowMillis()) == null) {
-                LOG.debug("node {} says that node {} does not answer", by, about);
+                LOG.debug("node {} reports node {} as unreachable", by, about);
             }
-            judge(about);
+            evaluate(about);
         } else {
             about.reports.remove(by);
         }
@@ -89,7 +89,7 @@ final class Health {
         return (int) about.reports.keySet().stream().filter(Member::isVoter).count();
     }
 
-    private void judge(Member member) {
+    private void evaluate(Member member) {
         if (!member.is(NodeFlag.SUSPECTED)) {
             return;
         }
@@ -100,7 +100,7 @@ final class Health {
         }
     }
 
-    /** It has failed: the majority says so. */
+    /** Marks a node as failed, after the majority has agreed. */
     void fail(Member member) {
         if (member != members.myself() && !member.is(NodeFlag.FAILED)) {
             LOG.warn("node has failed node={} slots={}", member, member.slots.cardinality());
@@ -110,20 +110,23 @@ final class Health {
         }
     }
 
-    /** It answers again. A primary that still has slots stays failed for a while: its replicas may be about to replace it. */
+    /**
+     * Handles a pong. A primary that still owns slots keeps its FAIL flag for a while, because its replicas may be
+     * about to replace it.
+     */
     void answered(Member member) {
         member.set(NodeFlag.SUSPECTED, false);
         if (member.is(NodeFlag.FAILED)) {
             long sinceMillis = ports.nowMillis() - member.failedMillis;
             if (!member.isVoter()
                     || sinceMillis > REPORT_TIMEOUTS * ports.settings().timeoutMillis()) {
-                LOG.info("node answers again node={}", member);
+                LOG.info("node is reachable again, FAIL cleared node={}", member);
                 member.set(NodeFlag.FAILED, false);
             }
         }
     }
 
-    /** Pings nodes that were not heard for long, and suspects those that do not answer. */
+    /** Pings nodes that have not been heard from recently, and suspects those that do not respond. */
     void tick(boolean isSecond) {
         long now = ports.nowMillis();
         long timeout = ports.settings().timeoutMillis();
@@ -142,7 +145,7 @@ final class Health {
                     && now - link.createdMillis > timeout
                     && now - member.pingSentMillis > timeout / 2
                     && silentMillis > timeout / 2) {
-                member.unlink(); // perhaps only the connection is dead
+                member.unlink(); // Reconnect, in case only the connection is broken.
             } else if (link != null
                     && link.wire() != null
                     && !isWaited
@@ -154,9 +157,10 @@ final class Health {
             }
         }
         if (isToTell) {
-            isToTell = false; // the others count reports, and should not wait for a ping that comes by chance
+            // Send the failure report now, so that the other primaries need not wait for a random ping.
+            isToTell = false;
             members.others().stream()
-                    .filter(member -> member.isVoter() && !member.isDoubtful())
+                    .filter(member -> member.isVoter() && !member.isFailing())
                     .forEach(member -> messenger.heartbeat(member.link, BusMessage.Type.PONG));
         }
     }
@@ -176,8 +180,8 @@ final class Health {
         }
     }
 
-    /** Whether clients are served from now on. */
-    void judge() {
+    /** Recomputes the cluster state, which determines whether clients are served. */
+    void evaluate() {
         State next = state();
         if (next != members.state()) {
             LOG.info("cluster state={} before={}", next, members.state());
@@ -193,25 +197,25 @@ final class Health {
             if (member.isVoter()) {
                 voters++;
                 boolean isHeard = member == members.myself() || member.heardMillis > awayMillis;
-                reachable += member.isDoubtful() || !isHeard ? 0 : 1;
+                reachable += member.isFailing() || !isHeard ? 0 : 1;
                 covered += member.is(NodeFlag.FAILED) ? 0 : member.slots.cardinality();
             }
         }
         long now = ports.nowMillis();
         if (isSilent || voters > 0 && reachable < voters / 2 + 1) {
-            apartMillis = now;
+            partitionedMillis = now;
             return State.MINORITY;
         }
         if (voters == 0 || covered < Topology.SLOTS && ports.settings().needsFullCoverage()) {
             return State.NOT_COVERED;
         }
-        boolean isJustStarted = apartMillis - startedMillis < WRITABLE_AFTER_MILLIS;
+        boolean isJustStarted = partitionedMillis - startedMillis < WRITABLE_AFTER_MILLIS;
         long rejoinMillis = isJustStarted
-                ? REJOIN_LEAST_MILLIS // it has not lost the others, it was only finding them
+                ? MIN_REJOIN_MILLIS // There was no partition: the node was still connecting after startup.
                 : Math.max(
-                        REJOIN_LEAST_MILLIS,
-                        Math.min(REJOIN_MOST_MILLIS, ports.settings().timeoutMillis()));
-        boolean isTooEarly = now - startedMillis < WRITABLE_AFTER_MILLIS || now - apartMillis < rejoinMillis;
+                        MIN_REJOIN_MILLIS,
+                        Math.min(MAX_REJOIN_MILLIS, ports.settings().timeoutMillis()));
+        boolean isTooEarly = now - startedMillis < WRITABLE_AFTER_MILLIS || now - partitionedMillis < rejoinMillis;
         return members.state() != State.OK && members.myself().isPrimary() && isTooEarly ? State.JOINING : State.OK;
     }
 }

@@ -19,75 +19,75 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Connections to targets that are kept for the next keys that go there, a while.
+ * A cache of idle connections to MIGRATE targets.
  *
  * <p><i>Thread-safe.</i>
  */
-final class Targets implements AutoCloseable {
-    private static final Logger LOG = LoggerFactory.getLogger(Targets.class);
+final class MigrateTargets implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(MigrateTargets.class);
 
-    /** How long a connection is kept that is of no use. */
+    /** How long an idle connection is cached. */
     static final long KEPT_MILLIS = 10_000;
 
     private static final int MAX = 64;
 
-    private final Map<String, Deque<Target>> idle = new HashMap<>();
-    private final Set<Target> used = new HashSet<>();
+    private final Map<String, Deque<MigrateTarget>> idle = new HashMap<>();
+    private final Set<MigrateTarget> used = new HashSet<>();
     private final SourceAddress source;
     private final Tls tls;
     private int count;
     private boolean closed;
 
-    /** None yet; they will leave from that address. */
-    Targets(SourceAddress source, Tls tls) {
+    /** Creates an empty cache whose connections originate from the given address. */
+    MigrateTargets(SourceAddress source, Tls tls) {
         this.tls = tls;
         this.source = source;
     }
 
-    /** Makes a new connection, as {@link PeerConnection#connect}. */
-    Target connect(String host, int port, long timeoutMillis) throws IOException {
-        return new Target(PeerConnection.connect(host, port, source, tls, timeoutMillis));
+    /** Opens a new connection with {@link PeerConnection#connect}. */
+    MigrateTarget connect(String host, int port, long timeoutMillis) throws IOException {
+        return new MigrateTarget(PeerConnection.connect(host, port, source, tls, timeoutMillis));
     }
 
-    /** Whether the server is being closed. */
+    /** Returns whether the server is shutting down. */
     synchronized boolean isClosed() {
         return closed;
     }
 
-    /** Connections that are kept. */
+    /** Returns the number of cached connections. */
     synchronized int count() {
         return count;
     }
 
-    /** Takes a connection that is kept, or null. */
-    synchronized @Nullable Target take(String address) {
-        Deque<Target> known = idle.get(address);
-        Target target = known == null ? null : known.pollLast();
+    /** Removes and returns a cached connection, or returns null. */
+    synchronized @Nullable MigrateTarget take(String address) {
+        Deque<MigrateTarget> known = idle.get(address);
+        MigrateTarget target = known == null ? null : known.pollLast();
         if (target != null) {
             count--;
         }
         return target;
     }
 
-    /** Notes a connection that somebody waits on, so that {@link #close} ends that. */
-    void inUse(Target target) {
+    /** Registers a connection in use, so that {@link #close} can abort a thread that is blocked on it. */
+    void inUse(MigrateTarget target) {
         boolean late;
         synchronized (this) {
             late = closed;
             used.add(target);
         }
         if (late) {
-            target.connection().giveUp();
+            target.connection().abort();
         }
     }
 
-    /** Ends an {@link #inUse}. */
-    synchronized void outOfUse(Target target) {
+    /** Reverses {@link #inUse}. */
+    synchronized void outOfUse(MigrateTarget target) {
         used.remove(target);
     }
 
-    /** Keeps a connection. */
-    void keep(String address, Target target) {
+    /** Returns a connection to the cache. */
+    void keep(String address, MigrateTarget target) {
         target.idleSinceNanos(System.nanoTime());
         synchronized (this) {
             if (!closed && count < MAX) {
@@ -99,13 +99,13 @@ final class Targets implements AutoCloseable {
         close(target);
     }
 
-    /** Ends the connections that were kept long enough. */
+    /** Closes the connections that have been idle for too long. */
     void expire() {
-        List<Target> old = new ArrayList<>();
+        List<MigrateTarget> old = new ArrayList<>();
         long bound = System.nanoTime() - TimeUnit.MILLISECONDS.toNanos(KEPT_MILLIS);
         synchronized (this) {
-            for (Iterator<Deque<Target>> all = idle.values().iterator(); all.hasNext(); ) {
-                Deque<Target> known = all.next();
+            for (Iterator<Deque<MigrateTarget>> all = idle.values().iterator(); all.hasNext(); ) {
+                Deque<MigrateTarget> known = all.next();
                 while (!known.isEmpty() && known.getFirst().idleSinceNanos() - bound <= 0) {
                     old.add(known.removeFirst());
                     count--;
@@ -115,28 +115,28 @@ final class Targets implements AutoCloseable {
                 }
             }
         }
-        old.forEach(Targets::close);
+        old.forEach(MigrateTargets::close);
     }
 
-    /** Ends a connection. */
-    static void close(Target target) {
+    /** Closes a connection. */
+    static void close(MigrateTarget target) {
         try {
             target.connection().close();
         } catch (IOException e) {
-            LOG.debug("connection to a target ended badly", e);
+            LOG.debug("could not close the connection to a MIGRATE target", e);
         }
     }
 
     @Override
     public void close() {
-        List<Target> all = new ArrayList<>();
+        List<MigrateTarget> all = new ArrayList<>();
         synchronized (this) {
             closed = true;
-            used.forEach(target -> target.connection().giveUp());
+            used.forEach(target -> target.connection().abort());
             idle.values().forEach(all::addAll);
             idle.clear();
             count = 0;
         }
-        all.forEach(Targets::close);
+        all.forEach(MigrateTargets::close);
     }
 }

@@ -6,19 +6,19 @@ import io.cairn.server.command.Numbers;
 import java.util.List;
 
 /**
- * A string on its way: APPEND, and SETRANGE for chunks that were written.
+ * Transfers a string in chunks, using APPEND for new data and SETRANGE for modified ranges.
  *
  * <p><i>Confined to the batch's thread.</i>
  */
-final class StringPieces extends Pieces {
+final class StringChunks extends ValueChunks {
     private long position;
 
-    StringPieces(byte[] name, byte[] row) {
+    StringChunks(byte[] name, byte[] row) {
         super(name, Strings.length(row));
     }
 
     @Override
-    boolean again(CommandBatch batch, byte[] row, byte[] rowKey) {
+    boolean resend(CommandBatch batch, byte[] row, byte[] rowKey) {
         long from = Strings.offset(rowKey);
         int count = (int) (Math.min(position, from + Strings.CHUNK_BYTES) - from);
         if (count > 0) {
@@ -29,14 +29,14 @@ final class StringPieces extends Pieces {
     }
 
     @Override
-    boolean standsAlone() {
+    boolean hasIndependentRows() {
         return true;
     }
 
     @Override
     boolean more(CommandBatch batch, byte[] row) {
         long length = Strings.length(row);
-        int count = (int) Math.min(PIECE_BYTES, length - position);
+        int count = (int) Math.min(CHUNK_BYTES, length - position);
         if (count > 0) {
             add("APPEND", List.of(Strings.readRange(batch, row, position, count)));
         }

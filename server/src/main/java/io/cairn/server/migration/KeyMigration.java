@@ -27,43 +27,44 @@ import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One MIGRATE.
+ * One execution of MIGRATE.
  *
- * <p>Outside of a cluster nothing is held while keys are on their way. They are watched; those that somebody modifies meanwhile are sent again,
- * over what was sent before, and at the end, under all their stripes, those that were taken and not modified since are
- * deleted, as one unit. A key that is modified faster than it is sent would go on like this for ever: after {@value
- * #LOOSE_ROUNDS} rounds it is held, as Redis holds everything, while it is sent once more. So are all keys in a transaction, which is
- * one batch from its begin to its end.
+ * <p>Outside a cluster, keys are watched instead of locked while they are sent. Keys that are modified meanwhile are
+ * sent again, replacing the earlier copy. Finally all keys are locked, and those that the target accepted and that are
+ * still unmodified are deleted atomically. A key that changes faster than it can be sent would never finish, so after
+ * {@value #LOOSE_ROUNDS} rounds it stays locked while it is sent, as in Redis. Inside a transaction, which is a single
+ * batch, all keys stay locked.
  *
- * <p>In a cluster a large value goes to another Cairn node in {@link Pieces}, each read by itself, so that nobody waits for long on either
- * side. They arrive under a name that no client knows, and get the key's when all are there ({@link Arrival}): nobody ever reads a part of a
- * value. Until then they have a time to live, so what is left of a transfer that ends half way goes by itself. Rows that clients write meanwhile are
- * sent again, and the key changes hands under its stripe; it is begun again only if it gets another value.
+ * <p>In a cluster, a large value is sent to another Cairn node in chunks ({@link ValueChunks}), each read separately,
+ * so that neither side blocks clients for long. The chunks are assembled under a temporary name and renamed when
+ * complete ({@link RenameAsking}), so a partial value is never visible. The temporary key has a TTL, which cleans up
+ * after an aborted transfer. Rows that clients modify meanwhile are resent, and the final switch happens under the
+ * key's lock. The transfer restarts only if the value is replaced.
  *
  * <p><i>Confined to the batch's thread.</i>
  */
-final class Migration {
+final class KeyMigration {
     private static final int LOOSE_ROUNDS = 8;
     private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
     private static final long LARGE_BYTES = 512 << 10;
 
-    /** So many elements go in pieces anyway: clients would wait while their bytes are counted. */
+    /** Larger collections are chunked without being measured, because measuring them would block clients. */
     private static final long LARGE_COUNT = 20_000;
 
     private static final String AGAIN = "";
     private static final String UNKNOWN_FORM = "DUMP payload version";
-    private static final String LOST = "ERR the key was lost on its way";
+    private static final String LOST = "ERR the partially transferred key was lost on the target";
     private static final byte[] DEL = ascii("DEL");
 
-    /** A key on its way. */
+    /** A key that is being migrated. */
     private static final class Item implements Watches.Watcher {
         private final byte[] key;
-        private boolean again; // the target has an older value of it from us
+        private boolean again; // The target has an older copy from this command.
         private boolean sent;
         private boolean isLarge;
-        private boolean isTimed; // a hash of which fields expire
-        private boolean isUnfinished; // modified before all of it had gone
-        private @Nullable Writes writes; // of a value in rows of which all must be known
+        private boolean isTimed; // A hash with expiring fields.
+        private boolean isUnfinished; // Modified before it was sent completely.
+        private @Nullable ModifiedRows writes; // The modified rows, if they are tracked.
         private volatile boolean modified;
 
         private Item(byte[] key) {
@@ -81,7 +82,7 @@ final class Migration {
     }
 
     private final EngineContext handle;
-    private final Targets targets;
+    private final MigrateTargets targets;
     private final Call call;
     private final CommandBatch batch;
     private final MigrateRequest request;
@@ -89,11 +90,13 @@ final class Migration {
     private final boolean inCluster;
     private final List<Item> items = new ArrayList<>();
     private final List<Item> taken = new ArrayList<>();
-    private int arrivals; // replies that said so
+    private int arrivals; // The number of keys that the target has acknowledged.
     private String doing = "";
 
-    /** @param within whether it runs inside of a transaction */
-    Migration(EngineContext handle, Targets targets, Call call, MigrateRequest request, boolean within) {
+    /**
+     * @param within whether the command runs inside a transaction
+     */
+    KeyMigration(EngineContext handle, MigrateTargets targets, Call call, MigrateRequest request, boolean within) {
         this.handle = handle;
         this.targets = targets;
         this.call = call;
@@ -103,12 +106,12 @@ final class Migration {
         this.inCluster = batch.handle().keyspace().state().hasSlots();
     }
 
-    /** Does it; the keys' stripes are held when it begins. */
+    /** Runs the command. The keys are locked on entry. */
     Reply run() {
         long givenBytes = batch.wants().givenBytes();
         long heldBytes = batch.wants().heldBytes();
-        batch.wants().giveHeap(Long.MAX_VALUE); // once keys are on their way it cannot be begun again
-        batch.quiet(true); // what is sent is hardly read again
+        batch.wants().giveHeap(Long.MAX_VALUE); // The command cannot be retried once keys have been sent.
+        batch.quiet(true); // Migrated keys are unlikely to be read again.
         try {
             return moveAll();
         } finally {
@@ -134,22 +137,22 @@ final class Migration {
             items.forEach(this::unfollow);
             if (inCluster) {
                 items.forEach(
-                        item -> handle.changedAside(call.db(), item.key)); // each was deleted in a commit of its own
+                        item -> handle.changedAside(call.db(), item.key)); // Each key was deleted in a separate commit.
             }
         }
     }
 
-    /** Notes which rows of a value are written from now on; its stripe is held. */
-    private Writes follow(Item item, byte[] row) {
+    /** Starts tracking the modified rows of a value. The key must be locked. */
+    private ModifiedRows follow(Item item, byte[] row) {
         unfollow(item);
-        Writes writes = new Writes(row);
+        ModifiedRows writes = new ModifiedRows(row);
         item.writes = writes;
         handle.watches().listen(writes);
         return writes;
     }
 
     private void unfollow(Item item) {
-        Writes writes = item.writes;
+        ModifiedRows writes = item.writes;
         if (writes != null) {
             handle.watches().ignore(writes);
             item.writes = null;
@@ -179,7 +182,10 @@ final class Migration {
         }
     }
 
-    /** Clients may have been paused since, and the client that did so waits until replicas have all: deletions come after the pause. */
+    /**
+     * Locks the keys once writes are not paused. Whoever paused them may be waiting for replicas to catch up, so
+     * deletions must wait until the pause ends.
+     */
     private void lockOnceWritesGoOn(List<Item> which) {
         lock(which);
         while (handle.isHeldStill() && !targets.isClosed()) {
@@ -194,7 +200,7 @@ final class Migration {
                 which.stream().map(item -> new DbKey(call.db(), item.key)).toList();
         batch.begin(System.currentTimeMillis());
         for (Obstacle obstacle = batch.tryLockAll(keys); obstacle != null; obstacle = batch.tryLockAll(keys)) {
-            batch.commit(); // a batch that wants to run alone must not wait for this batch, too
+            batch.commit(); // An exclusive batch must not have to wait for this batch as well.
             obstacle.awaitEnd();
             batch.begin(System.currentTimeMillis());
         }
@@ -217,18 +223,19 @@ final class Migration {
         }
     }
 
-    // ---- on the way
+    // ---- sending
 
-    /** Sends keys, and adds to {@link #taken} those that the target took; the error for the client, or null. */
+    /** Sends keys and adds those that the target accepted to {@link #taken}. Returns the error reply, or null. */
     private @Nullable String send(List<Item> pending, boolean holding) {
-        Target target = targets.take(request.address());
+        MigrateTarget target = targets.take(request.address());
         for (boolean retries = true; ; retries = false) {
             int arrivalsBefore = arrivals;
             if (target == null) {
                 try {
                     target = targets.connect(request.host(), request.port(), request.timeoutMillis());
                 } catch (ConnectException | NoRouteToHostException e) {
-                    return "IOERR error or timeout writing to target instance"; // where Redis comes to know of it
+                    // Redis notices a refused connection only when it writes.
+                    return "IOERR error or timeout writing to target instance";
                 } catch (IOException e) {
                     return "IOERR error or timeout connecting to the client";
                 }
@@ -242,7 +249,7 @@ final class Migration {
                 if (!retries || arrivals > arrivalsBefore) {
                     return broken(target);
                 }
-                Targets.close(target);
+                MigrateTargets.close(target);
             } finally {
                 targets.outOfUse(target);
             }
@@ -250,7 +257,7 @@ final class Migration {
         }
     }
 
-    private @Nullable String exchange(Target target, List<Item> pending, boolean holding) throws IOException {
+    private @Nullable String exchange(MigrateTarget target, List<Item> pending, boolean holding) throws IOException {
         doing = "writing";
         KeyTransfer transfer = new KeyTransfer(target, request, inCluster);
         String error = sendWhole(target, transfer, pending, holding, false);
@@ -262,15 +269,15 @@ final class Migration {
         if (error == null) {
             transfer.done();
         } else {
-            target.db(Target.NO_DB);
+            target.db(MigrateTarget.NO_DB);
         }
         targets.keep(request.address(), target);
         return error == null ? null : "ERR Target instance replied with error: " + error;
     }
 
-    /** As {@link #sendOnce}; hashes of which fields expire, if the target refuses them, once more in the form that Valkey has for them. */
+    /** Like {@link #sendOnce}, but retries rejected hashes with expiring fields in Valkey's format. */
     private @Nullable String sendWhole(
-            Target target, KeyTransfer transfer, List<Item> which, boolean holding, boolean anySize)
+            MigrateTarget target, KeyTransfer transfer, List<Item> which, boolean holding, boolean anySize)
             throws IOException {
         List<Item> refused = new ArrayList<>();
         String error = sendOnce(target, transfer, which, refused, holding, anySize);
@@ -283,14 +290,21 @@ final class Migration {
     }
 
     /**
-     * Sends values in one piece each. In a cluster nobody writes to these keys from before they are read until they are deleted here: a client
-     * that has deleted its key is sent to the target, where it must not find the old value, nor lose what it writes.
+     * Sends each value with a single RESTORE. In a cluster, the keys stay locked from before they are read until they
+     * are deleted here: a client that deletes such a key is redirected to the target, where it must neither find the
+     * old value nor have its own writes overwritten.
      *
-     * @param refused gets hashes whose form the target does not know, if another one may do
-     * @param anySize whether large ones go, too: these are read twice, to know their length and to send them, so they are held anywhere
+     * @param refused receives the hashes whose format the target rejected, if another format may work
+     * @param anySize whether to send large values too; they are read twice, to measure and to send them, so they stay
+     *     locked outside a cluster as well
      */
     private @Nullable String sendOnce(
-            Target target, KeyTransfer transfer, List<Item> which, List<Item> refused, boolean holding, boolean anySize)
+            MigrateTarget target,
+            KeyTransfer transfer,
+            List<Item> which,
+            List<Item> refused,
+            boolean holding,
+            boolean anySize)
             throws IOException {
         boolean holds = (inCluster || anySize) && !holding;
         List<Item> arrived = new ArrayList<>();
@@ -328,12 +342,15 @@ final class Migration {
         }
     }
 
-    private String broken(Target target) {
-        Targets.close(target);
+    private String broken(MigrateTarget target) {
+        MigrateTargets.close(target);
         return "IOERR error or timeout " + doing + " to target instance";
     }
 
-    /** Reads the value and sends it, or that it is gone if the target has it; false if there is nothing to send. */
+    /**
+     * Sends the key's value, or a DEL if it no longer exists but the target has a copy. Returns false if nothing was
+     * sent.
+     */
     private boolean restore(KeyTransfer transfer, Item item, boolean holding, boolean anySize) throws IOException {
         Payload payload;
         long ttlMillis;
@@ -353,7 +370,7 @@ final class Migration {
                 return item.again;
             }
             if (!holding && MetaRow.type(row) == ValueType.STREAM) {
-                follow(item, row); // a client that watches a key does not hear what consumers do
+                follow(item, row); // Consumer group changes do not trigger a key watch.
             }
             item.isTimed = Payload.isTimed(row);
             long due = MetaRow.expireAtMillis(row);
@@ -377,40 +394,40 @@ final class Migration {
         return true;
     }
 
-    /** Sends a value in pieces if the target takes them, or whatever the key has by now. */
-    private @Nullable String sendLarge(Target target, KeyTransfer transfer, Item item, boolean holding)
+    /** Sends a value in chunks if the target supports that, otherwise sends the key's current value in one command. */
+    private @Nullable String sendLarge(MigrateTarget target, KeyTransfer transfer, Item item, boolean holding)
             throws IOException {
-        if (transfer.takesPieces()) {
+        if (transfer.acceptsChunks()) {
             return new LargeTransfer(target, transfer, item, holding).run();
         }
         return sendWhole(target, transfer, List.of(item), holding, true);
     }
 
     /**
-     * One value in pieces. Clients go on writing to it, and are held only while the last piece is sent and the key gets its name there and
-     * is deleted here.
+     * The chunked transfer of one value. Clients can keep writing to it, and block only while the last chunk is sent
+     * and the key is renamed on the target and deleted here.
      */
     private final class LargeTransfer {
-        private final Target target;
+        private final MigrateTarget target;
         private final KeyTransfer transfer;
         private final Item item;
         private final boolean holding;
         private final byte[] unfinishedMillis =
-                Numbers.bytes(Math.max(Pieces.UNFINISHED_LEAST_MILLIS, 2 * request.timeoutMillis()));
+                Numbers.bytes(Math.max(ValueChunks.MIN_UNFINISHED_MILLIS, 2 * request.timeoutMillis()));
         private final byte[] name;
-        private @Nullable Pieces pieces;
+        private @Nullable ValueChunks chunks;
         private boolean isFirst = true;
-        private int underWay; // replies to come: the target stores a piece while the next one is read here
+        private int pendingReplies; // Pending replies: the target stores one chunk while the next is read here.
 
-        LargeTransfer(Target target, KeyTransfer transfer, Item item, boolean holding) {
+        LargeTransfer(MigrateTarget target, KeyTransfer transfer, Item item, boolean holding) {
             this.target = target;
             this.transfer = transfer;
             this.item = item;
             this.holding = holding;
-            this.name = Arrival.nameFor(item.key);
+            this.name = RenameAsking.nameFor(item.key);
         }
 
-        /** The target's error, or null: also if the value has to be sent again from the start. */
+        /** Returns the target's error, or null on success or if the transfer must restart. */
         @Nullable
         String run() throws IOException {
             boolean replaces = request.replace() || item.again;
@@ -418,10 +435,10 @@ final class Migration {
                 transfer.send(ascii("EXISTS"), item.key);
                 target.connection().flush();
                 if (transfer.line().equals(":1")) {
-                    return Arrival.BUSY;
+                    return RenameAsking.BUSY;
                 }
             }
-            String error = sendMost();
+            String error = sendBulk();
             if (error == null) {
                 error = sendRest(replaces);
             }
@@ -430,7 +447,7 @@ final class Migration {
             }
             transfer.delete(name);
             target.connection().flush();
-            ofPiece(underWay);
+            readChunkReplies(pendingReplies);
             transfer.reply();
             if (!error.equals(AGAIN) && (!error.equals(LOST) || holding)) {
                 return error;
@@ -440,29 +457,29 @@ final class Migration {
             return null;
         }
 
-        private @Nullable String sendMost() throws IOException {
+        private @Nullable String sendBulk() throws IOException {
             String error = null;
             for (boolean more = true; more && error == null; ) {
-                List<byte[][]> piece;
+                List<byte[][]> chunk;
                 if (!holding) {
                     lock(List.of(item));
                 }
                 try {
-                    piece = next(holding ? () -> {} : this::letGo);
+                    chunk = next(holding ? () -> {} : this::unlock);
                 } finally {
                     if (!holding) {
                         batch.commit();
                     }
                 }
-                if (piece == null) {
+                if (chunk == null) {
                     error = AGAIN;
                 } else {
-                    error = send(piece);
-                    more = !isAtEnd() && !Objects.requireNonNull(pieces).isBehind();
+                    error = send(chunk);
+                    more = !isAtEnd() && !Objects.requireNonNull(chunks).isBehind();
                 }
             }
-            String last = ofPiece(underWay);
-            underWay = 0;
+            String last = readChunkReplies(pendingReplies);
+            pendingReplies = 0;
             return error == null ? last : error;
         }
 
@@ -473,15 +490,15 @@ final class Migration {
             try {
                 String error = null;
                 do {
-                    List<byte[][]> piece = next(() -> {});
-                    if (piece == null) {
+                    List<byte[][]> chunk = next(() -> {});
+                    if (chunk == null) {
                         return error == null ? AGAIN : error;
                     }
-                    String before = send(piece);
+                    String before = send(chunk);
                     error = error == null ? before : error;
                 } while (!isAtEnd());
-                String last = ofPiece(underWay);
-                underWay = 0;
+                String last = readChunkReplies(pendingReplies);
+                pendingReplies = 0;
                 error = error == null ? last : error;
                 return error == null ? finish(replaces) : error;
             } finally {
@@ -491,45 +508,45 @@ final class Migration {
             }
         }
 
-        private void letGo() {
+        private void unlock() {
             batch.commit();
             batch.begin(System.currentTimeMillis());
         }
 
         private boolean isAtEnd() {
-            return Objects.requireNonNull(pieces).isAtEnd();
+            return Objects.requireNonNull(chunks).isAtEnd();
         }
 
-        private Pieces pieces(byte[] row) {
+        private ValueChunks chunks(byte[] row) {
             return switch (MetaRow.type(row)) {
-                case STRING -> new StringPieces(name, row);
-                case LIST -> new ListPieces(name, row);
-                case STREAM -> new StreamPieces(batch, name, row);
-                case SET, ZSET, HASH -> new MemberPieces(name, row);
+                case STRING -> new StringChunks(name, row);
+                case LIST -> new ListChunks(name, row);
+                case STREAM -> new StreamChunks(batch, name, row);
+                case SET, ZSET, HASH -> new MemberChunks(name, row);
             };
         }
 
-        /** The next piece; null if the key has another value by now, or too much of it was written. */
-        private @Nullable List<byte[][]> next(Runnable letGo) {
+        /** Returns the next chunk, or null if the value has been replaced or modified too much. */
+        private @Nullable List<byte[][]> next(Runnable unlock) {
             byte[] row = batch.read(call.db(), item.key);
             if (row == null || !MetaRow.inRows(row)) {
                 return null;
             }
-            Pieces all = pieces;
-            Writes writes = item.writes;
+            ValueChunks all = chunks;
+            ModifiedRows writes = item.writes;
             if (all == null || writes == null) {
                 follow(item, row);
-                all = pieces(row);
-                pieces = all;
-                return all.next(batch, row, Set.of(), letGo);
+                all = chunks(row);
+                chunks = all;
+                return all.next(batch, row, Set.of(), unlock);
             }
             Set<ByteBuffer> written = writes.take();
-            return written == null || !writes.areOf(row) ? null : all.next(batch, row, written, letGo);
+            return written == null || !writes.areOf(row) ? null : all.next(batch, row, written, unlock);
         }
 
-        /** Sends a piece, and reads the replies to the one before. */
-        private @Nullable String send(List<byte[][]> piece) throws IOException {
-            for (byte[][] command : piece) {
+        /** Sends a chunk and reads the replies to the previous one. */
+        private @Nullable String send(List<byte[][]> chunk) throws IOException {
+            for (byte[][] command : chunk) {
                 transfer.send(command);
             }
             if (isFirst) {
@@ -539,13 +556,16 @@ final class Migration {
             }
             isFirst = false;
             target.connection().flush();
-            String error = ofPiece(underWay);
-            underWay = piece.size() + 1;
+            String error = readChunkReplies(pendingReplies);
+            pendingReplies = chunk.size() + 1;
             return error;
         }
 
-        /** The last reply tells whether the key was there before: it may have expired while a process stood still. */
-        private @Nullable String ofPiece(int replies) throws IOException {
+        /**
+         * Reads the replies to a chunk. The last one shows whether the temporary key still existed: it may have expired
+         * while either process was stalled.
+         */
+        private @Nullable String readChunkReplies(int replies) throws IOException {
             String error = null;
             for (int i = 0; i < replies; i++) {
                 String line = transfer.line();
@@ -558,21 +578,21 @@ final class Migration {
             return error;
         }
 
-        /** Has the target name the key, and deletes it here. */
+        /** Renames the temporary key on the target and deletes the key here. */
         private @Nullable String finish(boolean replaces) throws IOException {
             byte[] row = Objects.requireNonNull(batch.read(call.db(), item.key));
-            List<byte[][]> last = Objects.requireNonNull(pieces).last();
+            List<byte[][]> last = Objects.requireNonNull(chunks).last();
             for (byte[][] command : last) {
                 transfer.send(command);
             }
-            transfer.send(Arrival.words(
+            transfer.send(RenameAsking.words(
                     name,
                     item.key,
                     MetaRow.expireAtMillis(row),
                     replaces,
-                    Objects.requireNonNull(pieces).untold()));
+                    Objects.requireNonNull(chunks).extraState()));
             boolean hadIt = item.again;
-            item.again = true; // if no reply comes it may have it
+            item.again = true; // If no reply arrives, the target may have the key.
             target.connection().flush();
             String error = null;
             for (int i = 0; i <= last.size(); i++) {

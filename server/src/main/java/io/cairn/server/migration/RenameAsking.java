@@ -25,21 +25,21 @@ import java.util.Objects;
 import java.util.UUID;
 
 /**
- * The end of a large value's way: RENAME-ASKING gives what has arrived in pieces the name and the time to live of its key, at once. Cairn
- * nodes send it each other; replicas are told the same in commands that any server knows.
+ * RENAME-ASKING, the last step of a chunked transfer: atomically gives the assembled value its key name and expiry
+ * time. Only Cairn nodes send it; replicas receive equivalent standard commands.
  *
  * <p><i>Immutable.</i>
  */
-final class Arrival {
+final class RenameAsking {
     static final byte[] NAME = "RENAME-ASKING".getBytes(StandardCharsets.US_ASCII);
     static final String BUSY = "BUSYKEY Target key name already exists.";
 
-    private static final int COUNTS = 2; // words for producers
-    private static final int TIMES = 4; // words for each consumer
+    private static final int COUNTS = 2; // Arguments for the producer counters.
+    private static final int TIMES = 4; // Arguments per consumer.
 
-    private Arrival() {}
+    private RenameAsking() {}
 
-    /** A name in the key's slot that nothing else has, nor what is left of an earlier transfer. */
+    /** Returns a unique temporary name in the key's slot, distinct from leftovers of earlier transfers too. */
     static byte[] nameFor(byte[] key) {
         int slot = KeySlot.of(key);
         int tag = 0;
@@ -53,21 +53,21 @@ final class Arrival {
                 .array();
     }
 
-    /** The command as it is sent. */
-    static byte[][] words(byte[] name, byte[] key, long due, boolean replaces, List<byte[]> untold) {
+    /** Builds the command's arguments. */
+    static byte[][] words(byte[] name, byte[] key, long due, boolean replaces, List<byte[]> extraState) {
         List<byte[]> words = new ArrayList<>(List.of(NAME, name, key, Numbers.bytes(due)));
         if (replaces) {
             words.add(ascii("REPLACE"));
         }
-        if (!untold.isEmpty()) {
+        if (!extraState.isEmpty()) {
             words.add(ascii("STREAM"));
-            words.addAll(untold);
+            words.addAll(extraState);
         }
         return words.toArray(byte[][]::new);
     }
 
     static Command command() {
-        return Command.of("rename-asking", -4, Arrival::arrive)
+        return Command.of("rename-asking", -4, RenameAsking::arrive)
                 .logs("RENAME key newkey", "PEXPIREAT key unix-time-milliseconds", "PERSIST key")
                 .flags(Flag.WRITE, Flag.ASKING, Flag.FAST)
                 .keys(KeySpec.one(1, Access.RW, Access.ACCESS, Access.DELETE), KeySpec.one(2, Access.OW, Access.UPDATE))
@@ -101,7 +101,7 @@ final class Arrival {
             row = told(call, row, at + 1);
         }
         batch.set(call.db(), name, null);
-        batch.set(call.db(), key, null); // it is a new key, also if there was one before
+        batch.set(call.db(), key, null); // Makes it a new key, even if it replaces one.
         batch.set(call.db(), key, MetaRow.withExpiry(row, due));
         call.notify(Event.GENERIC, "restore", key);
         call.propagate(ascii("RENAME"), name, key);
@@ -113,7 +113,7 @@ final class Arrival {
         return Reply.OK;
     }
 
-    /** Counts messages of producers, and says when consumers were seen. Replicas never learn that. */
+    /** Restores a stream's producer counters and consumer activity times. These are not replicated. */
     private static byte[] told(Call call, byte[] row, int from) {
         Call.require(row, ValueType.STREAM);
         StoredStream stream = StoredStream.of(call.batch(), row);

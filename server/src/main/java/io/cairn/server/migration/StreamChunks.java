@@ -27,14 +27,15 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A stream on its way: first groups, consumers and producers, then entries in the order of their ids, each with the groups that it is pending in.
+ * Transfers a stream in chunks: first its groups, consumers and producers, then its entries in ID order, each with its
+ * pending state in the groups.
  *
- * <p>An entry may be pending, or known as a producer's message, that is deleted. No command says that of one that is not there, so another one takes its
- * place and is deleted behind it.
+ * <p>A deleted entry may still be pending or recorded as a producer's message. No command can create that state for a
+ * missing entry, so a placeholder entry is added and deleted afterwards.
  *
  * <p><i>Confined to the batch's thread.</i>
  */
-final class StreamPieces extends Pieces {
+final class StreamChunks extends ValueChunks {
     private static final List<byte[]> STAND_IN = List.of(new byte[0], new byte[0]);
 
     private record Delivery(Consumer consumer, long millis, long deliveries) {}
@@ -45,17 +46,18 @@ final class StreamPieces extends Pieces {
         }
     }
 
-    private final Set<ByteBuffer> groups = new HashSet<>(); // that the copy has
-    private final Set<Consumer> seen = new HashSet<>(); // consumers of which the copy does not say when they were seen
+    private final Set<ByteBuffer> groups = new HashSet<>(); // The groups that exist in the copy.
+    private final Set<Consumer> seen = new HashSet<>(); // Consumers whose activity times are wrong in the copy.
     private final Map<Delivery, List<byte[]>> claims = new LinkedHashMap<>();
     private final List<byte[]> deleted = new ArrayList<>();
-    private final NavigableMap<StreamId, StreamProducers.Message> messages = new TreeMap<>(); // of entries to come
+    // The producer messages of entries that have not been sent yet.
+    private final NavigableMap<StreamId, StreamProducers.Message> messages = new TreeMap<>();
     private final ProducerState producers;
     private StoredStream stream;
-    private StreamId sent = StreamId.ZERO; // the copy has all up to here
+    private StreamId sent = StreamId.ZERO; // The copy is complete up to this ID.
     private boolean isBegun;
 
-    StreamPieces(CommandBatch batch, byte[] name, byte[] row) {
+    StreamChunks(CommandBatch batch, byte[] name, byte[] row) {
         super(name, StoredStream.length(row));
         stream = StoredStream.of(batch, row);
         producers = stream.producers();
@@ -72,25 +74,26 @@ final class StreamPieces extends Pieces {
             add(
                     "RESTORE",
                     List.of(
-                            Numbers.bytes(UNFINISHED_LEAST_MILLIS),
+                            Numbers.bytes(MIN_UNFINISHED_MILLIS),
                             Payload.ofGroups(batch, row).toArray()));
             for (StreamGroup group : stream.groups()) {
                 groups.add(ByteBuffer.wrap(group.name()));
                 group.consumers().stream()
-                        .filter(consumer -> consumer.activeMillis() != consumer.seenMillis()) // payloads have one time
+                        // A payload stores only one of the two times.
+                        .filter(consumer -> consumer.activeMillis() != consumer.seenMillis())
                         .forEach(consumer -> seen.add(Consumer.of(group, consumer.name())));
             }
             isBegun = true;
         }
     }
 
-    // ---- what was written
+    // ---- modified rows
 
     @Override
-    boolean again(CommandBatch batch, byte[] row, byte[] rowKey) {
+    boolean resend(CommandBatch batch, byte[] row, byte[] rowKey) {
         if (stream.producers().durationSeconds() != producers.durationSeconds()
                 || stream.producers().most() != producers.most()) {
-            return false; // all messages are forgotten
+            return false; // Changing these settings clears all producer messages.
         }
         StreamRow written = StreamRow.of(rowKey);
         StreamGroup group = written.kind() == StreamRow.Kind.ENTRY ? null : stream.group(written.group());
@@ -98,7 +101,7 @@ final class StreamPieces extends Pieces {
         switch (written.kind()) {
             case ENTRY -> {
                 if (isSent && stream.contains(written.id())) {
-                    return false; // another one has its id
+                    return false; // A different entry has reused the ID.
                 }
                 if (isSent && isInside(written.id())) {
                     deleted.add(written.id().text());
@@ -120,17 +123,17 @@ final class StreamPieces extends Pieces {
                 boolean isOfNextEntry =
                         message == null || message.id().isAfter(sent) && messages.put(message.id(), message) == null;
                 if (!isOfNextEntry) {
-                    return false; // XIDMPRECORD names any entry
+                    return false; // XIDMPRECORD can refer to any entry, including one already sent.
                 }
             }
             case OTHER -> {
-                // nothing that the others do not tell
+                // Other rows already cover this change.
             }
         }
         return true;
     }
 
-    /** Whether an entry would stand behind the first one: else it goes when the copy is trimmed. */
+    /** Returns whether the ID is at or after the first entry. Earlier entries are removed by trimming the copy. */
     private boolean isInside(StreamId id) {
         return stream.length() > 0 && !id.isBefore(stream.state().firstId());
     }
@@ -177,7 +180,7 @@ final class StreamPieces extends Pieces {
         seen.add(consumer);
     }
 
-    // ---- what comes behind
+    // ---- new entries
 
     @Override
     boolean more(CommandBatch batch, byte[] row) {
@@ -198,7 +201,10 @@ final class StreamPieces extends Pieces {
         return to.isLast();
     }
 
-    /** Adds the next entries with their claims; returns up to where, the last id if that was all. */
+    /**
+     * Adds the next entries and their claims. Returns the end of the range covered, which is the maximum ID if no
+     * entries remain.
+     */
     private StreamId entries() {
         StreamId from = sent.next();
         StreamId to = StreamId.LAST;
@@ -207,9 +213,9 @@ final class StreamPieces extends Pieces {
             List<PendingEntry> found = new ArrayList<>();
             group.visitPending(from, to, entry -> {
                 found.add(entry);
-                return found.size() < MOST_ELEMENTS;
+                return found.size() < MAX_ELEMENTS;
             });
-            to = found.size() < MOST_ELEMENTS ? to : found.get(found.size() - 1).id();
+            to = found.size() < MAX_ELEMENTS ? to : found.get(found.size() - 1).id();
             pending.put(group, found);
         }
         NavigableMap<StreamId, List<byte[]>> entries = new TreeMap<>();
@@ -222,7 +228,7 @@ final class StreamPieces extends Pieces {
                     bytes += packed.end() - packed.start();
                 }
                 entries.put(cursor.id(), words);
-                if (entries.size() == MOST_ELEMENTS || bytes >= PIECE_BYTES) {
+                if (entries.size() == MAX_ELEMENTS || bytes >= CHUNK_BYTES) {
                     to = cursor.id();
                     break;
                 }
@@ -251,14 +257,14 @@ final class StreamPieces extends Pieces {
         return to;
     }
 
-    /** Has an entry that is deleted take part until claims and messages have found it. */
+    /** Adds a placeholder for a deleted entry, so that claims and producer messages can refer to it. */
     private void standIn(Map<StreamId, List<byte[]>> entries, StreamId id) {
         if (entries.putIfAbsent(id, STAND_IN) == null && isInside(id)) {
             deleted.add(id.text());
         }
     }
 
-    /** Every time, since entries may have taken the place of others that were trimmed. */
+    /** Trims the copy after every chunk, because placeholders may have been added for trimmed entries. */
     private void trim() {
         StreamPart.State state = stream.state();
         if (state.length() == 0) {
@@ -268,7 +274,7 @@ final class StreamPieces extends Pieces {
         }
     }
 
-    // ---- what they do not tell
+    // ---- final state
 
     @Override
     void end() {
@@ -277,13 +283,14 @@ final class StreamPieces extends Pieces {
         words.addAll(List.of(Numbers.bytes(state.entriesAdded()), ascii("MAXDELETEDID")));
         words.add(state.maxDeletedId().text());
         add("XSETID", words);
-        for (ByteBuffer name : groups) { // no more counts as read than had been added by then
+        // Sets entries-read again, because it was capped at the number of entries added by then.
+        for (ByteBuffer name : groups) {
             group(name.array(), stream.group(name.array()));
         }
     }
 
     @Override
-    List<byte[]> untold() {
+    List<byte[]> extraState() {
         List<byte[]> words = new ArrayList<>();
         words.add(Numbers.bytes(stream.producers().added()));
         words.add(Numbers.bytes(stream.producers().duplicates()));

@@ -11,28 +11,29 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which rows of a value were written while it is on its way, by whatever command. What the value has there by now is read when it is sent again.
+ * Tracks which rows of a value are modified, by any command, while it is migrated. Their current content is read when
+ * they are resent.
  *
  * <p><i>Thread-safe.</i>
  */
-final class Writes implements Watches.Listener {
-    /** What is held of them, and of what is read again for them. */
-    static final long MOST_BYTES = Math.min(64 << 20, Runtime.getRuntime().maxMemory() / 64);
+final class ModifiedRows implements Watches.Listener {
+    /** The memory limit for the tracked row keys, and for the data resent for them. */
+    static final long MAX_BYTES = Math.min(64 << 20, Runtime.getRuntime().maxMemory() / 64);
 
-    private static final int BYTES_OF_OBJECTS = 100; // around each key
+    private static final int BYTES_OF_OBJECTS = 100; // The object overhead per row key.
 
     private final ValueType type;
     private final long version;
     private Set<ByteBuffer> rows = new HashSet<>();
     private long bytes;
 
-    /** Of the value behind a meta row, which stands in rows of its own. */
-    Writes(byte[] row) {
+    /** Tracks the value of a meta row. The value must be stored in separate rows. */
+    ModifiedRows(byte[] row) {
         this.type = MetaRow.type(row);
         this.version = MetaRow.version(row);
     }
 
-    /** Whether a meta row is that of the same value, however it has changed. */
+    /** Returns whether a meta row still belongs to the tracked value, which may have been modified but not replaced. */
     boolean areOf(byte[] row) {
         return MetaRow.inRows(row) && MetaRow.type(row) == type && MetaRow.version(row) == version;
     }
@@ -49,19 +50,19 @@ final class Writes implements Watches.Listener {
     }
 
     private synchronized void add(byte[] row) {
-        if (bytes <= MOST_BYTES && rows.add(ByteBuffer.wrap(row))) {
+        if (bytes <= MAX_BYTES && rows.add(ByteBuffer.wrap(row))) {
             bytes += row.length + BYTES_OF_OBJECTS;
         }
     }
 
-    /** Whether there were any since they were taken last. */
+    /** Returns whether any row has been modified since the last {@link #take}. */
     synchronized boolean any() {
         return !rows.isEmpty();
     }
 
-    /** Keys in ROWS of those since the last call, or null if there were too many to remember. */
+    /** Returns the ROWS keys modified since the last call, or null if there were too many to track. */
     synchronized @Nullable Set<ByteBuffer> take() {
-        Set<ByteBuffer> taken = bytes > MOST_BYTES ? null : rows;
+        Set<ByteBuffer> taken = bytes > MAX_BYTES ? null : rows;
         rows = new HashSet<>();
         bytes = 0;
         return taken;

@@ -16,11 +16,12 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * A set, hash or sorted set on its way, in the order of its rows. Members that were written are sent again as they are now, wherever they stand.
+ * Transfers a set, hash or sorted set in chunks, in row order. Modified members are resent with their current value,
+ * wherever the scan is.
  *
  * <p><i>Confined to the batch's thread.</i>
  */
-final class MemberPieces extends Pieces {
+final class MemberChunks extends ValueChunks {
     private final ValueType type;
     private final List<byte[]> present = new ArrayList<>();
     private final List<byte[]> gone = new ArrayList<>();
@@ -28,13 +29,13 @@ final class MemberPieces extends Pieces {
     private long position;
     private boolean isOver;
 
-    MemberPieces(byte[] name, byte[] row) {
-        super(name, 0); // new members are no reason to go on longer
+    MemberChunks(byte[] name, byte[] row) {
+        super(name, 0); // New members do not prolong the transfer.
         type = MetaRow.type(row);
     }
 
     @Override
-    boolean again(CommandBatch batch, byte[] row, byte[] rowKey) {
+    boolean resend(CommandBatch batch, byte[] row, byte[] rowKey) {
         byte[] member = MemberRows.member(batch, rowKey);
         if (member == null) {
             return false;
@@ -61,7 +62,7 @@ final class MemberPieces extends Pieces {
     }
 
     @Override
-    boolean standsAlone() {
+    boolean hasIndependentRows() {
         return true;
     }
 
@@ -73,13 +74,13 @@ final class MemberPieces extends Pieces {
             isOver = position == 0;
             addPresent();
         }
-        // Last, since the key goes with its last member.
+        // Removals come last, because removing the last member deletes the key.
         add(type == ValueType.SET ? "SREM" : type == ValueType.ZSET ? "ZREM" : "HDEL", gone);
         gone.clear();
         return isOver;
     }
 
-    /** Where to go on, 0 at the end. */
+    /** Scans the next members. Returns the position at which to resume, or 0 at the end. */
     private long scan(CommandBatch batch, byte[] row) {
         return switch (type) {
             case SET -> Sets.scan(batch, row, position, elements(), element -> present.add(element.member()));

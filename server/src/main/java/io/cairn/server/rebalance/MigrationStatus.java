@@ -10,27 +10,27 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * A move of slots as CLUSTER GETSLOTMIGRATIONS tells of it.
+ * A slot migration as reported by CLUSTER GETSLOTMIGRATIONS.
  *
  * <p><i>Immutable.</i>
  *
- * @param state in the words of Valkey
- * @param message why it has failed
+ * @param state the state, named as in Valkey
+ * @param message the failure reason
  */
-record Migration(String name, boolean isExport, String slots, String target, String state, String message) {
+record MigrationStatus(String name, boolean isExport, String slots, String target, String state, String message) {
     private static final List<String> ENDS = List.of("success", "failed", "cancelled");
 
-    /** Those that a node knows, newest first. */
-    static List<Migration> of(Connection connection) throws IOException {
+    /** Returns the migrations that a node reports, newest first. */
+    static List<MigrationStatus> of(Connection connection) throws IOException {
         connection.send("CLUSTER", "GETSLOTMIGRATIONS");
-        List<Migration> all = new ArrayList<>();
+        List<MigrationStatus> all = new ArrayList<>();
         for (Object each : connection.receiveAll()) {
             Map<String, String> fields = new HashMap<>();
             List<?> words = (List<?>) each;
             for (int i = 0; i + 1 < words.size(); i += 2) {
                 fields.put(text(words.get(i)), text(words.get(i + 1)));
             }
-            all.add(new Migration(
+            all.add(new MigrationStatus(
                     fields.getOrDefault("name", ""),
                     fields.getOrDefault("operation", "").equals("EXPORT"),
                     fields.getOrDefault("slot_ranges", ""),

@@ -11,27 +11,27 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What became of slots that a target was allowed to take, as the target tells.
+ * The outcome of a slot handover, as reported by other nodes.
  *
  * <p><i>Immutable.</i>
  */
-enum Outcome {
-    /** Another node has them. */
+enum HandoverOutcome {
+    /** Another node owns the slots. */
     TAKEN,
-    /** The target has not taken them, and will not. */
+    /** The target has not taken the slots and never will. */
     LEFT,
     UNKNOWN;
 
-    private static final Logger LOG = LoggerFactory.getLogger(Outcome.class);
+    private static final Logger LOG = LoggerFactory.getLogger(HandoverOutcome.class);
     private static final List<String> ENDS = List.of("success", "failed", "cancelled", "cleaning-up");
-    private static final int SLOTS_AT = 8; // in a line of CLUSTER NODES
+    private static final int SLOTS_AT = 8; // The index of the first slot field in a line of CLUSTER NODES.
 
     private interface Question {
-        Outcome ask(TargetLink link) throws IOException;
+        HandoverOutcome ask(TargetLink link) throws IOException;
     }
 
-    /** Asks on a connection of its own. */
-    private static Outcome ask(MovingNode node, ClusterNode other, SlotMove move, Question question) {
+    /** Queries a node on a new connection. */
+    private static HandoverOutcome ask(MovingNode node, ClusterNode other, SlotMove move, Question question) {
         try (TargetLink link = TargetLink.connect(node, other)) {
             String refusal = link.logIn(node);
             if (refusal != null) {
@@ -39,18 +39,19 @@ enum Outcome {
             }
             return question.ask(link);
         } catch (IOException | RuntimeException e) {
-            LOG.warn("a node does not tell who has slots move={} node={} reason={}", move, other, e.getMessage());
+            LOG.warn(
+                    "could not query a node for slot ownership move={} node={} reason={}", move, other, e.getMessage());
             return UNKNOWN;
         }
     }
 
-    /** What the target says. */
-    static Outcome ask(MovingNode node, ClusterNode target, SlotMove move) {
+    /** Queries the target. */
+    static HandoverOutcome ask(MovingNode node, ClusterNode target, SlotMove move) {
         return ask(node, target, move, link -> ask(link, move));
     }
 
-    /** What all others say that work: a target tells them before it serves anybody. */
-    static Outcome askOthers(MovingNode node, SlotMove move) {
+    /** Queries all other reachable nodes. A target announces its takeover to them before it serves clients. */
+    static HandoverOutcome askOthers(MovingNode node, SlotMove move) {
         Topology now = node.control().topology();
         for (ClusterNode other : now.nodes()) {
             boolean isAsked = !now.isMyself(other)
@@ -58,7 +59,7 @@ enum Outcome {
                     && !other.is(NodeFlag.FAILED)
                     && !other.is(NodeFlag.NO_ADDRESS)
                     && !other.is(NodeFlag.HANDSHAKE);
-            Outcome said = isAsked ? ask(node, other, move, link -> owner(link, move)) : LEFT;
+            HandoverOutcome said = isAsked ? ask(node, other, move, link -> owner(link, move)) : LEFT;
             if (said != LEFT) {
                 return said;
             }
@@ -66,18 +67,24 @@ enum Outcome {
         return LEFT;
     }
 
-    /** First how far the move is, then who has the slots: so what it had not taken by then it never takes. */
-    static Outcome ask(TargetLink link, SlotMove move) throws IOException {
+    /**
+     * Reads the migration's state first and slot ownership second, so that a migration found to have ended cannot take
+     * the slots afterwards.
+     */
+    static HandoverOutcome ask(TargetLink link, SlotMove move) throws IOException {
         Object moves = link.query("GETSLOTMIGRATIONS");
         if (moves == null) {
             return denied(move);
         }
-        Outcome owner = owner(link, move);
+        HandoverOutcome owner = owner(link, move);
         return owner == LEFT && !hasEnded(moves, move) ? UNKNOWN : owner;
     }
 
-    /** A node that was started again may know of no owner: it had heard that the source does not claim the slots, and of nobody who does. */
-    private static Outcome owner(TargetLink link, SlotMove move) throws IOException {
+    /**
+     * Checks whether a node other than the source owns the slots. A restarted node may know no owner at all: it saw the
+     * source drop its claim, but no new claim.
+     */
+    private static HandoverOutcome owner(TargetLink link, SlotMove move) throws IOException {
         Object nodes = link.query("NODES");
         if (nodes == null) {
             return denied(move);
@@ -85,7 +92,7 @@ enum Outcome {
         return slotsOfOthers(String.valueOf(nodes), move.source()).intersects(move.slots()) ? TAKEN : LEFT;
     }
 
-    private static Outcome denied(SlotMove move) {
+    private static HandoverOutcome denied(SlotMove move) {
         LOG.warn(
                 "if this slot migration is interrupted during the handover, writes to its slots stay blocked until masteruser is"
                         + " granted +cluster|getslotmigrations +cluster|nodes on the other nodes move={}",
@@ -94,8 +101,8 @@ enum Outcome {
     }
 
     /**
-     * Whether the target takes none of these slots from the source any more. A target that was started again may not know the move, and a source that was
-     * does not know its name.
+     * Returns whether the target has no active import of these slots from the source. Matches by source and slots,
+     * because a restarted target may not know the migration, and a restarted source does not know its name.
      */
     private static boolean hasEnded(Object moves, SlotMove move) {
         return ((List<?>) moves)
@@ -117,7 +124,7 @@ enum Outcome {
         nodes.lines().filter(line -> !line.startsWith(id)).forEach(line -> {
             String[] words = line.split(" ");
             for (int i = SLOTS_AT; i < words.length; i++) {
-                if (!words[i].startsWith("[")) { // on its way the older way
+                if (!words[i].startsWith("[")) { // Brackets mark a key-by-key migration.
                     slots.or(SlotRanges.of(words[i]));
                 }
             }
