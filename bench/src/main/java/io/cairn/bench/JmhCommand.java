@@ -6,11 +6,10 @@ import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
-/** {@code cairn-bench jmh}: hands its arguments to JMH. */
+/** {@code cairn-bench jmh}: passes its arguments to JMH. */
 @Command(
         name = "jmh",
-        description =
-                "Runs micro-benchmarks: jmh [regular expression] [options of JMH]; jmh -l lists them, jmh -h tells the options.")
+        description = "Runs micro-benchmarks: jmh [regex] [JMH options]. jmh -l lists them, jmh -h lists the options.")
 final class JmhCommand implements Callable<Integer> {
     @Parameters(arity = "0..*", description = "For JMH.")
     private List<String> arguments = List.of();

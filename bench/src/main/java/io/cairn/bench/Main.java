@@ -22,7 +22,7 @@ import picocli.CommandLine.Command;
 @Command(
         name = "cairn-bench",
         mixinStandardHelpOptions = true,
-        description = "Measures Cairn, and compares it with other servers of the protocol.",
+        description = "Benchmarks Cairn and compares it with other Redis-protocol servers.",
         subcommands = {
             CompareCommand.class,
             LargeCommand.class,
@@ -39,7 +39,7 @@ import picocli.CommandLine.Command;
 public final class Main {
     private Main() {}
 
-    /** Runs the command that the arguments name; the exit status is its outcome. */
+    /** Runs the given subcommand and exits with its status. */
     public static void main(String[] args) {
         System.exit(commandLine().execute(args));
     }

@@ -1,7 +1,7 @@
 /**
- * Benchmarks: JMH micro-benchmarks and the runner that compares servers, started by {@link io.cairn.bench.Main}.
+ * The JMH micro-benchmarks and the server comparison runner, started by {@link io.cairn.bench.Main}.
  *
- * <p>Its tests are those that look at all modules at once: the architecture and the tidiness of the sources.
+ * <p>This module also holds the tests that span all modules: the architecture and source style checks.
  */
 @NullMarked
 package io.cairn.bench;

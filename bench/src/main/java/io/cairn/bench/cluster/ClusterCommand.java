@@ -4,10 +4,10 @@ import io.cairn.bench.load.RedisBenchmark;
 import io.cairn.bench.process.Contender;
 import io.cairn.bench.process.Scratch;
 import io.cairn.bench.process.ServerProcess;
-import io.cairn.bench.report.Progress;
+import io.cairn.bench.report.ProgressOutput;
 import io.cairn.bench.report.Report;
+import io.cairn.bench.report.ResultTable;
 import io.cairn.bench.report.Spread;
-import io.cairn.bench.report.Table;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -22,7 +22,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
 /**
- * {@code cairn-bench cluster}: failovers, what cluster mode costs, slots that move, and a large hash that does.
+ * {@code cairn-bench cluster}: failover time, cluster mode overhead, slot migration, and MIGRATE of a large hash.
  *
  * <p><i>Confined to the main thread.</i>
  */
@@ -30,8 +30,8 @@ import picocli.CommandLine.Spec;
         name = "cluster",
         mixinStandardHelpOptions = true,
         sortOptions = false,
-        description =
-                "Measures failovers beside Redis, the cost of cluster mode, slots that move beside Valkey, and who waits while a large hash moves.")
+        description = "Measures failover time against Redis, the overhead of cluster mode, slot migration against"
+                + " Valkey, and client latency while a large hash is migrated.")
 public final class ClusterCommand implements Callable<Integer> {
     private static final int PIPELINE = 16;
 
@@ -54,31 +54,31 @@ public final class ClusterCommand implements Callable<Integer> {
     @Option(
             names = "--requests",
             defaultValue = "2000000",
-            description = "Requests a measurement of the cost. Default: ${DEFAULT-VALUE}")
+            description = "Requests per overhead measurement. Default: ${DEFAULT-VALUE}")
     private int requests;
 
     @Option(
             names = "--moves",
             defaultValue = "6",
-            description = "Moves of slots between nodes of each kind, there and back. Default: ${DEFAULT-VALUE}")
+            description = "Slot migrations per server type, in alternating directions. Default: ${DEFAULT-VALUE}")
     private int moves;
 
     @Option(
             names = "--keys",
             defaultValue = "1000000",
-            description = "Keys of 100 bytes in the slots that move. Default: ${DEFAULT-VALUE}")
+            description = "Keys with 100-byte values in the migrated slots. Default: ${DEFAULT-VALUE}")
     private int keys;
 
     @Option(
             names = "--megabytes",
             defaultValue = "2048",
-            description = "Size of the hash that moves. Default: ${DEFAULT-VALUE}")
+            description = "Size of the migrated hash. Default: ${DEFAULT-VALUE}")
     private int megabytes;
 
-    @Option(names = "--out", defaultValue = "bench-report.html", description = "The report. Default: ${DEFAULT-VALUE}")
+    @Option(names = "--out", defaultValue = "bench-report.html", description = "Report file. Default: ${DEFAULT-VALUE}")
     private Path out = Path.of("bench-report.html");
 
-    private final Progress progress = Progress.standard();
+    private final ProgressOutput progress = ProgressOutput.standard();
 
     /** Runs the parts. */
     @Override
@@ -92,7 +92,7 @@ public final class ClusterCommand implements Callable<Integer> {
                             case "cost" -> cost(scratch);
                             case "slots" -> slots(scratch);
                             case "move" -> move(scratch);
-                            default -> throw new IllegalArgumentException("'" + part + "' is no part");
+                            default -> throw new IllegalArgumentException("'" + part + "' is not a known part");
                         });
             }
         }
@@ -104,8 +104,8 @@ public final class ClusterCommand implements Callable<Integer> {
         return String.format(Locale.ROOT, format, values);
     }
 
-    /** Both clusters take turns, so that both have the same machine. */
-    private Table failover(Scratch scratch) throws IOException, InterruptedException {
+    /** Alternates between the two clusters, so that both run under the same conditions. */
+    private ResultTable failover(Scratch scratch) throws IOException, InterruptedException {
         List<Double> cairn = new ArrayList<>();
         List<Double> redis = new ArrayList<>();
         try (SixNodes ours = new SixNodes(true, scratch);
@@ -118,38 +118,28 @@ public final class ClusterCommand implements Callable<Integer> {
                         round, rounds, cairn.get(round - 1), redis.get(round - 1)));
             }
         }
-        Table table = new Table(
-                "From kill -9 of a primary to a write on its successor, ms",
-                "six nodes",
-                "median",
-                "lowest",
-                "highest");
+        ResultTable table = new ResultTable(
+                "From kill -9 of a primary to a write on its successor, ms", "six nodes", "median", "min", "max");
         row(table, "cairn", Spread.of(cairn));
         row(table, "redis", Spread.of(redis));
         return table;
     }
 
-    private static void row(Table table, String name, Spread spread) {
+    private static void row(ResultTable table, String name, Spread spread) {
         table.row(name, text("%.0f", spread.median()), text("%.0f", spread.min()), text("%.0f", spread.max()));
     }
 
-    private Table cost(Scratch scratch) throws IOException, InterruptedException {
-        Table table = new Table(
-                "Cairn, pipelines of " + PIPELINE,
-                "",
-                "requests/s",
-                "in a cluster",
-                "CPU us a request",
-                "in a cluster");
-        try (ServerProcess alone = SixNodes.start(true, "alone", scratch, "--cluster-enabled", "no");
+    private ResultTable cost(Scratch scratch) throws IOException, InterruptedException {
+        ResultTable table = new ResultTable(
+                "Cairn, pipelines of " + PIPELINE, "", "requests/s", "in a cluster", "CPU us/request", "in a cluster");
+        try (ServerProcess standalone = SixNodes.start(true, "alone", scratch, "--cluster-enabled", "no");
                 ServerProcess node = SixNodes.start(true, "node", scratch)) {
             SixNodes.cluster(node, "ADDSLOTSRANGE", "0", "16383");
             SixNodes.await(
-                    "a cluster that serves",
-                    () -> SixNodes.cluster(node, "INFO").contains("cluster_state:ok"));
+                    "cluster_state:ok", () -> SixNodes.cluster(node, "INFO").contains("cluster_state:ok"));
             RedisBenchmark benchmark = new RedisBenchmark(requests, 50, 1_000_000, 100);
             for (String test : List.of("set", "get")) {
-                List<ServerProcess> servers = List.of(alone, node);
+                List<ServerProcess> servers = List.of(standalone, node);
                 double[][] rates = new double[2][5];
                 double[][] micros = new double[2][5];
                 for (int round = 0; round < rates[0].length; round++) {
@@ -178,23 +168,23 @@ public final class ClusterCommand implements Callable<Integer> {
         return table;
     }
 
-    /** Slots go there and back, by turns between two Cairns and between two Valkeys. */
-    private Table slots(Scratch scratch) throws IOException, InterruptedException {
-        Table table = new Table(
-                "Slots that move in one piece",
+    /** Migrates slots back and forth, alternating between a Cairn pair and a Valkey pair. */
+    private ResultTable slots(Scratch scratch) throws IOException, InterruptedException {
+        ResultTable table = new ResultTable(
+                "Atomic slot migration",
                 "",
                 "seconds",
-                "lowest",
-                "highest",
+                "min",
+                "max",
                 "CPU seconds",
-                "longest wait on them",
-                "on others");
-        try (SlotMoves cairn = new SlotMoves("cairn-slots", "", scratch);
-                SlotMoves valkey = new SlotMoves("valkey-slots", valkey(), scratch)) {
+                "max latency, migrated slots",
+                "other slots");
+        try (MigrationPair cairn = new MigrationPair("cairn-slots", "", scratch);
+                MigrationPair valkey = new MigrationPair("valkey-slots", valkey(), scratch)) {
             progress.status("writing " + keys + " keys to each");
             cairn.fill(keys);
             valkey.fill(keys);
-            int slots = SlotMoves.SLOTS;
+            int slots = MigrationPair.SLOTS;
             inTurns(table, text("%,d keys in %,d slots", keys, slots), cairn, valkey, 0, slots - 1, moves);
             inTurns(table, text("%,d empty slots", slots), cairn, valkey, slots, 2 * slots - 1, moves);
             progress.status("writing a hash of " + megabytes + " MB to each");
@@ -205,10 +195,11 @@ public final class ClusterCommand implements Callable<Integer> {
         return table;
     }
 
-    private void inTurns(Table table, String what, SlotMoves cairn, SlotMoves valkey, int first, int last, int count)
+    private void inTurns(
+            ResultTable table, String what, MigrationPair cairn, MigrationPair valkey, int first, int last, int count)
             throws IOException, InterruptedException {
-        List<SlotMoves.Outcome> ours = new ArrayList<>();
-        List<SlotMoves.Outcome> theirs = new ArrayList<>();
+        List<MigrationPair.Outcome> ours = new ArrayList<>();
+        List<MigrationPair.Outcome> theirs = new ArrayList<>();
         for (int i = 0; i < count; i++) {
             ours.add(cairn.move(i % 2 == 1, first, last));
             theirs.add(valkey.move(i % 2 == 1, first, last));
@@ -218,9 +209,9 @@ public final class ClusterCommand implements Callable<Integer> {
         row(table, "valkey, " + what, theirs);
     }
 
-    private static void row(Table table, String name, List<SlotMoves.Outcome> moves) {
+    private static void row(ResultTable table, String name, List<MigrationPair.Outcome> moves) {
         Spread seconds =
-                Spread.of(moves.stream().map(SlotMoves.Outcome::seconds).toList());
+                Spread.of(moves.stream().map(MigrationPair.Outcome::seconds).toList());
         table.row(
                 name,
                 text("%.2f", seconds.median()),
@@ -229,19 +220,19 @@ public final class ClusterCommand implements Callable<Integer> {
                 text(
                         "%.2f",
                         Spread.of(moves.stream()
-                                        .map(SlotMoves.Outcome::cpuSeconds)
+                                        .map(MigrationPair.Outcome::cpuSeconds)
                                         .toList())
                                 .median()),
                 text(
                         "%.0f ms",
                         moves.stream()
-                                .mapToDouble(SlotMoves.Outcome::movedMillis)
+                                .mapToDouble(MigrationPair.Outcome::movedMillis)
                                 .max()
                                 .orElse(0)),
                 text(
                         "%.0f ms",
                         moves.stream()
-                                .mapToDouble(SlotMoves.Outcome::otherMillis)
+                                .mapToDouble(MigrationPair.Outcome::otherMillis)
                                 .max()
                                 .orElse(0)));
     }
@@ -258,15 +249,10 @@ public final class ClusterCommand implements Callable<Integer> {
         return program;
     }
 
-    private Table move(Scratch scratch) throws IOException, InterruptedException {
+    private ResultTable move(Scratch scratch) throws IOException, InterruptedException {
         LargeMove.Outcome outcome = LargeMove.run(scratch, megabytes, progress);
-        return new Table(
-                        "A hash that moves to another node",
-                        "MB",
-                        "seconds",
-                        "longest wait, source",
-                        "target",
-                        "before it moved")
+        return new ResultTable(
+                        "MIGRATE of a large hash", "MB", "seconds", "max latency, source", "target", "before migration")
                 .row(
                         Integer.toString(megabytes),
                         text("%.1f", outcome.seconds()),

@@ -2,7 +2,7 @@ package io.cairn.bench.cluster;
 
 import io.cairn.bench.process.Scratch;
 import io.cairn.bench.process.ServerProcess;
-import io.cairn.bench.report.Progress;
+import io.cairn.bench.report.ProgressOutput;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
@@ -12,26 +12,26 @@ import redis.clients.jedis.Protocol;
 import redis.clients.jedis.params.MigrateParams;
 
 /**
- * A slot with one large hash moves between two nodes, while a client of each reads and writes another key.
+ * Migrates one large hash between two nodes, while a client on each node reads and writes another key.
  *
  * <p><i>Confined to the calling thread.</i>
  */
 final class LargeMove {
     private static final String HASH = "{06S}hash"; // slot 0
     private static final int FIELD_BYTES = 1_000;
-    private static final int FIELDS_A_CALL = 100;
+    private static final int FIELDS_PER_CALL = 100;
     private static final long REST_MILLIS = 10_000;
 
     /**
-     * What was found.
+     * The result of a migration.
      *
-     * @param restMillis the longest wait on either node before anything moved
+     * @param restMillis the maximum latency on either node before the migration
      */
     record Outcome(double seconds, double sourceMillis, double targetMillis, double restMillis) {}
 
     private LargeMove() {}
 
-    /** Sends one request after another, and remembers how long the slowest took. */
+    /** Sends requests sequentially and records the maximum latency. */
     private static final class Client extends Thread {
         private final ServerProcess node;
         private final String key;
@@ -68,7 +68,8 @@ final class LargeMove {
         }
     }
 
-    static Outcome run(Scratch scratch, int megabytes, Progress progress) throws IOException, InterruptedException {
+    static Outcome run(Scratch scratch, int megabytes, ProgressOutput progress)
+            throws IOException, InterruptedException {
         try (ServerProcess source = SixNodes.start(true, "source", scratch);
                 ServerProcess target = SixNodes.start(true, "target", scratch)) {
             SixNodes.cluster(source, "SET-CONFIG-EPOCH", "1");
@@ -78,8 +79,7 @@ final class LargeMove {
             SixNodes.meet(List.of(source, target));
             for (ServerProcess node : new ServerProcess[] {source, target}) {
                 SixNodes.await(
-                        "a cluster that serves",
-                        () -> SixNodes.cluster(node, "INFO").contains("cluster_state:ok"));
+                        "cluster_state:ok", () -> SixNodes.cluster(node, "INFO").contains("cluster_state:ok"));
             }
             progress.status("filling a hash of " + megabytes + " MB");
             fill(source, HASH, megabytes);
@@ -92,7 +92,7 @@ final class LargeMove {
             Client there = new Client(target, "a");
             here.start();
             there.start();
-            progress.status("moving it");
+            progress.status("migrating the hash");
             long started = System.nanoTime();
             try (Jedis jedis = source.client()) {
                 jedis.getConnection().setTimeoutInfinite();
@@ -110,17 +110,17 @@ final class LargeMove {
         return client.end();
     }
 
-    /** Writes a hash of about that size, of fields of a kilobyte. */
+    /** Writes a hash of about the given size, with 1 KB values. */
     static void fill(ServerProcess node, String key, int megabytes) {
         Random random = new Random(1);
         try (Jedis jedis = node.client()) {
             for (int i = 0; i < megabytes * 10; i++) {
-                byte[][] words = new byte[1 + 2 * FIELDS_A_CALL][];
+                byte[][] words = new byte[1 + 2 * FIELDS_PER_CALL][];
                 words[0] = key.getBytes(StandardCharsets.US_ASCII);
                 for (int j = 1; j < words.length; j += 2) {
                     words[j] = ("field:" + i + ":" + j).getBytes(StandardCharsets.US_ASCII);
                     words[j + 1] = new byte[FIELD_BYTES];
-                    random.nextBytes(words[j + 1]); // nothing that a disk could make small
+                    random.nextBytes(words[j + 1]); // Incompressible.
                 }
                 jedis.sendCommand(Protocol.Command.HSET, words);
             }

@@ -12,7 +12,7 @@ import redis.clients.jedis.Protocol;
 import redis.clients.jedis.exceptions.JedisException;
 
 /**
- * Three primaries with a replica each. Of its first shard the primary is killed.
+ * A cluster of three primaries with one replica each, in which the first shard's primary is killed.
  *
  * <p><i>Confined to the calling thread.</i>
  */
@@ -20,9 +20,9 @@ final class SixNodes implements AutoCloseable {
     private static final int NODES = 6;
     private static final int SLOTS = 16384;
     private static final int MEETINGS = 20;
-    private static final int BUS_AHEAD = 10_000;
+    private static final int BUS_PORT_OFFSET = 10_000;
     private static final String KEY = "{06S}trail"; // slot 0
-    private static final long PATIENCE_NANOS = 120_000_000_000L;
+    private static final long TIMEOUT_NANOS = 120_000_000_000L;
 
     private final List<ServerProcess> nodes = new ArrayList<>();
 
@@ -42,11 +42,11 @@ final class SixNodes implements AutoCloseable {
             }
         }
         meet(nodes);
-        awaitWell();
+        awaitHealthy();
         for (int i = 3; i < NODES; i++) {
             cluster(i, "REPLICATE", cluster(i - 3, "MYID"));
         }
-        awaitWell();
+        awaitHealthy();
     }
 
     static ServerProcess start(boolean isCairn, String name, Scratch scratch, String... more)
@@ -54,14 +54,16 @@ final class SixNodes implements AutoCloseable {
         return start(isCairn ? "" : "redis-server", name, scratch, more);
     }
 
-    /** @param program a real server's; empty for Cairn */
+    /**
+     * @param program the executable of a Redis or Valkey server; empty for Cairn
+     */
     static ServerProcess start(String program, String name, Scratch scratch, String... more)
             throws IOException, InterruptedException {
         List<String> directives =
                 new ArrayList<>(List.of("--cluster-enabled", "yes", "--cluster-node-timeout", "2000"));
         directives.addAll(List.of(more));
         int port = ServerProcess.freePort();
-        while (port + BUS_AHEAD > 65_535) {
+        while (port + BUS_PORT_OFFSET > 65_535) {
             port = ServerProcess.freePort();
         }
         if (!program.isEmpty()) {
@@ -75,14 +77,14 @@ final class SixNodes implements AutoCloseable {
         return node;
     }
 
-    /** Makes the nodes known to the first one; again where a busy machine has let a handshake run out. */
+    /** Introduces the nodes to the first one, retrying if a handshake times out on a busy machine. */
     static void meet(List<ServerProcess> nodes) throws IOException, InterruptedException {
         ServerProcess first = nodes.get(0);
         for (ServerProcess node : nodes.subList(1, nodes.size())) {
             String id = cluster(node, "MYID");
             for (int attempt = 0; !cluster(first, "NODES").contains(id); attempt++) {
                 if (attempt == MEETINGS) {
-                    throw new IOException("nodes do not meet, see " + first.log() + " and " + node.log());
+                    throw new IOException("cluster handshake failed, see " + first.log() + " and " + node.log());
                 }
                 cluster(node, "MEET", "127.0.0.1", Integer.toString(first.port()));
                 Thread.sleep(3_000);
@@ -104,32 +106,32 @@ final class SixNodes implements AutoCloseable {
     static void await(String what, BooleanSupplier condition) throws IOException, InterruptedException {
         long started = System.nanoTime();
         while (!condition.getAsBoolean()) {
-            if (System.nanoTime() - started > PATIENCE_NANOS) {
-                throw new IOException("awaited in vain: " + what);
+            if (System.nanoTime() - started > TIMEOUT_NANOS) {
+                throw new IOException("timed out waiting for " + what);
             }
             Thread.sleep(2);
         }
     }
 
-    /** Waits until the cluster serves and each replica follows. */
-    private void awaitWell() throws IOException, InterruptedException {
+    /** Waits until the cluster is up and every replica is connected. */
+    private void awaitHealthy() throws IOException, InterruptedException {
         for (ServerProcess node : nodes) {
-            await("a cluster that serves, see " + node.log(), () -> isWell(node));
+            await("a healthy cluster, see " + node.log(), () -> isHealthy(node));
         }
     }
 
-    private static boolean isWell(ServerProcess node) {
+    private static boolean isHealthy(ServerProcess node) {
         try {
             String info = cluster(node, "INFO");
             return info.contains("cluster_state:ok")
                     && info.contains("cluster_known_nodes:" + NODES)
                     && !"down".equals(node.info("replication", "master_link_status"));
         } catch (JedisException e) {
-            return false; // it changes its role
+            return false; // The node is changing its role.
         }
     }
 
-    /** Milliseconds from the kill of a primary until its replica takes a write; both are well again afterwards. */
+    /** Kills a primary and returns the milliseconds until its replica accepts a write. Both are healthy on return. */
     double failover() throws IOException, InterruptedException {
         boolean isFirst = write(nodes.get(0));
         ServerProcess old = nodes.get(isFirst ? 0 : 3);
@@ -139,9 +141,9 @@ final class SixNodes implements AutoCloseable {
         await("a new primary, see " + next.log(), () -> write(next));
         double millis = (System.nanoTime() - killed) / 1e6;
         old.start();
-        awaitWell();
+        awaitHealthy();
         await("the return of the old primary, see " + old.log(), () -> "slave".equals(old.info("replication", "role")));
-        awaitWell();
+        awaitHealthy();
         return millis;
     }
 
@@ -149,7 +151,7 @@ final class SixNodes implements AutoCloseable {
         try (Jedis jedis = node.client()) {
             return "OK".equals(jedis.set(KEY, "north ridge"));
         } catch (JedisException e) {
-            return false; // it is no primary, or the cluster is down
+            return false; // The node is not a primary, or the cluster is down.
         }
     }
 

@@ -1,6 +1,4 @@
-/**
- * What a cluster costs and how long it is without a primary: {@code cairn-bench cluster}.
- */
+/** {@code cairn-bench cluster}: the overhead of cluster mode, failover time and slot migration. */
 @NullMarked
 package io.cairn.bench.cluster;
 

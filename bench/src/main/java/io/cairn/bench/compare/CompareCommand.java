@@ -1,14 +1,14 @@
 package io.cairn.bench.compare;
 
 import io.cairn.bench.compare.Results.Measurement;
-import io.cairn.bench.load.CollectionLoader;
-import io.cairn.bench.load.Loader;
+import io.cairn.bench.load.CollectionFiller;
+import io.cairn.bench.load.KeyLoader;
 import io.cairn.bench.load.RedisBenchmark;
 import io.cairn.bench.load.RedisBenchmark.Outcome;
 import io.cairn.bench.process.Contender;
 import io.cairn.bench.process.Scratch;
 import io.cairn.bench.process.ServerProcess;
-import io.cairn.bench.report.Progress;
+import io.cairn.bench.report.ProgressOutput;
 import io.cairn.bench.report.Report;
 import io.cairn.bench.report.Spread;
 import java.io.IOException;
@@ -37,7 +37,7 @@ import picocli.CommandLine.Spec;
         name = "compare",
         mixinStandardHelpOptions = true,
         sortOptions = false,
-        description = "Compares servers under redis-benchmark's load: all started at once, rounds taking turns.")
+        description = "Compares servers with redis-benchmark. All run at once and are measured in alternation.")
 public final class CompareCommand implements Callable<Integer> {
     @Spec
     private CommandSpec spec = CommandSpec.create();
@@ -53,13 +53,13 @@ public final class CompareCommand implements Callable<Integer> {
     @Option(
             names = "--against",
             paramLabel = "NAME=HOST:PORT",
-            description = "A server that listens already; keys named key:... are written to it. May be repeated.")
+            description = "A running server; keys named key:... are written to it. May be repeated.")
     private List<String> against = List.of();
 
     @Option(
             names = "--reference",
             defaultValue = "redis",
-            description = "Server that the others are divided by. Default: ${DEFAULT-VALUE}")
+            description = "The baseline server for ratios. Default: ${DEFAULT-VALUE}")
     private String reference = "redis";
 
     @Option(
@@ -75,61 +75,57 @@ public final class CompareCommand implements Callable<Integer> {
             names = "--elements",
             split = ",",
             defaultValue = "0",
-            description =
-                    "Elements of the collections that the tests work on, filled before: one key of so many (incr, mset,"
-                            + " hgetall: so many keys). 0: as redis-benchmark does it. Default: ${DEFAULT-VALUE}")
+            description = "Size of the preloaded collection that each test uses (the number of keys for incr, mset and"
+                    + " hgetall). 0 runs redis-benchmark's built-in test. Default: ${DEFAULT-VALUE}")
     private List<Long> elements = List.of();
 
     @Option(
             names = "--pipeline",
             split = ",",
             defaultValue = "1,16",
-            description = "Requests sent together. Default: ${DEFAULT-VALUE}")
+            description = "Pipeline depth. Default: ${DEFAULT-VALUE}")
     private List<Integer> pipelines = List.of();
 
-    @Option(names = "--rounds", defaultValue = "5", description = "Rounds that count. Default: ${DEFAULT-VALUE}")
+    @Option(names = "--rounds", defaultValue = "5", description = "Measured rounds. Default: ${DEFAULT-VALUE}")
     private int rounds;
 
     @Option(
             names = "--warmup",
             defaultValue = "1",
-            description = "Rounds before, which do not count. Default: ${DEFAULT-VALUE}")
+            description = "Warm-up rounds, which are not reported. Default: ${DEFAULT-VALUE}")
     private int warmup;
 
     @Option(
             names = "--requests",
             defaultValue = "1000000",
-            description = "Requests a measurement. Default: ${DEFAULT-VALUE}")
+            description = "Requests per measurement. Default: ${DEFAULT-VALUE}")
     private int requests;
 
     @Option(names = "--clients", defaultValue = "50", description = "Connections. Default: ${DEFAULT-VALUE}")
     private int clients;
 
-    @Option(
-            names = "--keys",
-            defaultValue = "1000000",
-            description = "Keys, all loaded before. Default: ${DEFAULT-VALUE}")
+    @Option(names = "--keys", defaultValue = "1000000", description = "Preloaded keys. Default: ${DEFAULT-VALUE}")
     private int keys;
 
-    @Option(names = "--size", defaultValue = "100", description = "Bytes of a value. Default: ${DEFAULT-VALUE}")
+    @Option(names = "--size", defaultValue = "100", description = "Value size in bytes. Default: ${DEFAULT-VALUE}")
     private int size;
 
     @Option(
             names = "--settle",
             defaultValue = "500",
-            description = "Milliseconds of rest before a measurement. Default: ${DEFAULT-VALUE}")
+            description = "Idle milliseconds before each measurement. Default: ${DEFAULT-VALUE}")
     private long settleMillis;
 
-    @Option(names = "--java-opts", defaultValue = "", description = "Further flags of Cairn's JVMs.")
+    @Option(names = "--java-opts", defaultValue = "", description = "Additional JVM options for Cairn.")
     private String javaOptions = "";
 
-    @Option(names = "--out", defaultValue = "bench-report.html", description = "The report. Default: ${DEFAULT-VALUE}")
+    @Option(names = "--out", defaultValue = "bench-report.html", description = "Report file. Default: ${DEFAULT-VALUE}")
     private Path out = Path.of("bench-report.html");
 
-    private final Progress progress = Progress.standard();
+    private final ProgressOutput progress = ProgressOutput.standard();
     private final Results results = new Results();
 
-    /** Elements by server and key. */
+    /** The current collection size, by server and key. */
     private final Map<String, Long> filled = new HashMap<>();
 
     /** Runs the comparison. */
@@ -146,20 +142,17 @@ public final class CompareCommand implements Callable<Integer> {
                 Report report = new Report("Cairn: comparison of servers")
                         .fact(
                                 "client",
-                                client + ", " + clients + " connections, " + requests + " requests a measurement")
+                                client + ", " + clients + " connections, " + requests + " requests per measurement")
                         .fact("data", data())
                         .fact(
                                 "rounds",
                                 rounds + " after " + warmup
                                         + " to warm up; the order rotates; one server under load at a time")
-                        .fact(
-                                "Java of Cairn",
-                                javaVersion(children) + (javaOptions.isEmpty() ? "" : ", " + javaOptions));
+                        .fact("Cairn's JVM", javaVersion(children) + (javaOptions.isEmpty() ? "" : ", " + javaOptions));
                 List<String> names = contenders.stream().map(Contender::name).toList();
                 results.report(report, matrix(contenders), names, reference);
-                report.note(
-                        "Client and servers share the machine's processors: a server that uses several leaves less to the client.");
-                report.note("The ratio is taken round by round; its median is shown, not the ratio of the medians.");
+                report.note("Client and servers share the CPUs, so a multithreaded server leaves less for the client.");
+                report.note("Ratios are computed per round; the table shows their median, not the ratio of medians.");
                 report.publish(out, spec.commandLine().getOut());
                 return 0;
             } finally {
@@ -172,7 +165,7 @@ public final class CompareCommand implements Callable<Integer> {
         for (String test : workloads) {
             if (elements.stream().anyMatch(count -> count > 0)
                     && ElementTest.named(test).isEmpty()) {
-                throw new ParameterException(spec.commandLine(), "no test of collections is called " + test);
+                throw new ParameterException(spec.commandLine(), "unknown collection test " + test);
             }
         }
     }
@@ -200,7 +193,7 @@ public final class CompareCommand implements Callable<Integer> {
         for (Contender contender : elements.contains(0L) ? contenders : List.<Contender>of()) {
             progress.status("loading " + keys + " keys into " + contender.name());
             long started = System.nanoTime();
-            new Loader(size, 1).load(contender.host(), contender.port(), 0, keys);
+            new KeyLoader(size, 1).load(contender.host(), contender.port(), 0, keys);
             progress.line(String.format(
                     Locale.ROOT,
                     "loaded %s: %,.0f keys/s",
@@ -213,17 +206,16 @@ public final class CompareCommand implements Callable<Integer> {
     private String data() {
         String text = "values of " + size + " bytes";
         if (elements.contains(0L)) {
-            text += ", " + keys + " keys loaded before";
+            text += ", " + keys + " keys preloaded";
         }
         if (elements.stream().anyMatch(count -> count > 0)) {
-            text +=
-                    "; collections filled before to the elements that stand behind the test (LPOP, RPOP, SPOP, ZPOPMIN: and as"
-                            + " many as are taken)";
+            text += "; collections preloaded to the size shown after each test (for LPOP, RPOP, SPOP and ZPOPMIN,"
+                    + " plus the elements removed)";
         }
         return text;
     }
 
-    /** What all servers can do. */
+    /** Returns the workloads that all servers support. */
     private List<Workload> matrix(List<Contender> contenders) {
         List<Workload> matrix = new ArrayList<>();
         for (int pipeline : pipelines) {
@@ -238,7 +230,7 @@ public final class CompareCommand implements Callable<Integer> {
         return matrix;
     }
 
-    /** Names of the servers that do not know the command of a test. */
+    /** Returns the names of the servers that do not support a test's command. */
     private static List<String> missing(String test, List<Contender> contenders) {
         Optional<ElementTest> command = ElementTest.named(test);
         return command.isEmpty()
@@ -253,7 +245,7 @@ public final class CompareCommand implements Callable<Integer> {
         for (String test : workloads) {
             List<String> missing = missing(test, contenders);
             if (!missing.isEmpty()) {
-                progress.line("left out: " + test + ", which is not known to " + String.join(", ", missing));
+                progress.line("skipping " + test + ", which is not supported by " + String.join(", ", missing));
             }
         }
         List<Workload> matrix = matrix(contenders);
@@ -309,7 +301,7 @@ public final class CompareCommand implements Callable<Integer> {
                 round, workload, contender.name(), outcome, contender.process() == null ? Double.NaN : cpuMicros);
     }
 
-    /** Fills the collection that a workload needs, unless it still is as the last round left it. */
+    /** Loads the collection that a workload needs, unless the previous round left it at the right size. */
     private void fill(Workload workload, Contender contender) {
         if (workload.elements() == 0) {
             return;
@@ -319,7 +311,7 @@ public final class CompareCommand implements Callable<Integer> {
         long count = test.filled(workload.elements(), requests);
         if (!Long.valueOf(count).equals(filled.get(where))) {
             progress.status("filling " + contender.name() + " for " + workload);
-            try (CollectionLoader loader = new CollectionLoader(contender.client(), size)) {
+            try (CollectionFiller loader = new CollectionFiller(contender.client(), size)) {
                 test.fill(loader, count);
             }
         }

@@ -1,53 +1,53 @@
 package io.cairn.bench.compare;
 
-import io.cairn.bench.load.CollectionLoader;
+import io.cairn.bench.load.CollectionFiller;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 
 /**
- * A load on collections of a given number of elements: what is asked, and what the server is filled with before.
+ * A workload on collections of a given size: its request, and the data that is loaded first.
  *
- * <p>All but three work on one key. {@link #INCR}, {@link #MSET} and {@link #HGETALL} work on as many keys as elements are
- * asked for. Numbers at random are below the number of elements.
+ * <p>{@link #INCR}, {@link #MSET} and {@link #HGETALL} use one key per element; all others use a single key. Random
+ * numbers are below the number of elements.
  *
  * <p><i>Immutable.</i>
  */
 enum ElementTest {
-    /** Of counters at random. */
+    /** Increments a random counter. */
     INCR("INCR", "counter:" + ElementTest.RANDOM),
-    /** Of ten strings at random. */
+    /** Sets ten random strings. */
     MSET(mset()),
-    /** At the head of a list that grows from its size. */
+    /** Pushes to the head of a list, which grows from the given size. */
     LPUSH("LPUSH", "list", ElementTest.VALUE),
-    /** At the head of a list that shrinks to its size. */
+    /** Pops from the head of a list, which shrinks to the given size. */
     LPOP("LPOP", "list"),
-    /** At the tail of a list that shrinks to its size. */
+    /** Pops from the tail of a list, which shrinks to the given size. */
     RPOP("RPOP", "list"),
-    /** The hundred items at the head. */
+    /** Reads the first hundred items. */
     LRANGE_100("LRANGE", "list", "0", "99"),
-    /** Of twice as many members: at first, one in two is new. */
+    /** Adds members from a range twice the set's size, so that initially half are new. */
     SADD("SADD", "set", "member:" + ElementTest.RANDOM),
-    /** From a set that shrinks to its size. */
+    /** Pops from a set, which shrinks to the given size. */
     SPOP("SPOP", "set"),
-    /** A field that is there. */
+    /** Overwrites an existing field. */
     HSET("HSET", "hash", "field:" + ElementTest.RANDOM, ElementTest.VALUE),
-    /** Hashes of ten fields. */
+    /** Reads a random hash of ten fields. */
     HGETALL("HGETALL", "hash:" + ElementTest.RANDOM),
-    /** A member that is there gets another score. */
+    /** Changes the score of an existing member. */
     ZADD("ZADD", "zset", ElementTest.RANDOM, "member:" + ElementTest.RANDOM),
-    /** From a sorted set that shrinks to its size. */
+    /** Pops from a sorted set, which shrinks to the given size. */
     ZPOPMIN("ZPOPMIN", "zset"),
-    /** A hundred members from a score on. */
+    /** Reads a hundred members, starting at a random score. */
     ZRANGE("ZRANGE", "zset", ElementTest.RANDOM, "+inf", "BYSCORE", "LIMIT", "0", "100"),
-    /** Of a member. */
+    /** Reads the score of a random member. */
     ZSCORE("ZSCORE", "zset", "member:" + ElementTest.RANDOM),
-    /** Of a member. */
+    /** Reads the rank of a random member. */
     ZRANK("ZRANK", "zset", "member:" + ElementTest.RANDOM),
-    /** Members from a score on. */
+    /** Counts the members from a random score upward. */
     ZCOUNT("ZCOUNT", "zset", ElementTest.RANDOM, "+inf"),
-    /** At the end of a stream that grows from its size. */
+    /** Appends to a stream, which grows from the given size. */
     XADD("XADD", "stream", "*", "field", ElementTest.VALUE);
 
     private static final String RANDOM = "__rand_int__";
@@ -69,7 +69,7 @@ enum ElementTest {
         return words.toArray(String[]::new);
     }
 
-    /** By its name in any case. */
+    /** Finds a test by name, ignoring case. */
     static Optional<ElementTest> named(String test) {
         for (ElementTest each : values()) {
             if (each.name().equalsIgnoreCase(test)) {
@@ -79,28 +79,28 @@ enum ElementTest {
         return Optional.empty();
     }
 
-    /** Name of the command. */
+    /** Returns the command name. */
     String command() {
         return request.get(0).toLowerCase(Locale.ROOT);
     }
 
-    /** The key, or what keys have in common: tests of the same one undo each other's filling. */
+    /** Returns the key or key prefix. Tests that share it overwrite each other's data. */
     String key() {
         return request.get(1).replace(RANDOM, "");
     }
 
-    /** The request, as redis-benchmark takes it. */
+    /** Returns the request as arguments for redis-benchmark. */
     List<String> request(int valueBytes) {
         String value = "x".repeat(valueBytes);
         return request.stream().map(word -> word.equals(VALUE) ? value : word).toList();
     }
 
-    /** Numbers at random are below that. */
+    /** Returns the exclusive upper bound of the random numbers. */
     long range(long elements) {
         return this == SADD ? 2 * elements : elements;
     }
 
-    /** Whether requests leave as many elements as they found, so that one filling is enough for several rounds. */
+    /** Returns whether the requests leave the size unchanged, so that one load serves several rounds. */
     boolean keepsSize() {
         return switch (this) {
             case LPUSH, LPOP, RPOP, SADD, SPOP, ZPOPMIN, XADD -> false;
@@ -108,13 +108,13 @@ enum ElementTest {
         };
     }
 
-    /** How many elements are needed before so many requests. */
+    /** Returns the number of elements to load before the given number of requests. */
     long filled(long elements, long requests) {
         return this == LPOP || this == RPOP || this == SPOP || this == ZPOPMIN ? elements + requests : elements;
     }
 
-    /** Fills the server with so many elements. */
-    void fill(CollectionLoader loader, long count) {
+    /** Loads the given number of elements. */
+    void fill(CollectionFiller loader, long count) {
         switch (this) {
             case INCR -> loader.counters("counter:", count);
             case MSET -> loader.strings("key:", count);

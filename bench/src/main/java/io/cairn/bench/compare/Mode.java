@@ -5,20 +5,20 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Locale;
 
-/** A way to run a server that can be compared. */
+/** A server configuration to compare. */
 enum Mode {
-    /** Cairn: rows in RocksDB, log synced each second. */
+    /** Cairn with data in RocksDB and the WAL synced every second. */
     DISK,
-    /** Cairn: rows in memory, log synced each second. */
+    /** Cairn with data in memory and the WAL synced every second. */
     MEMORY_WAL,
-    /** Cairn: rows in memory, no log. */
+    /** Cairn with data in memory and no WAL. */
     MEMORY,
-    /** Redis with its append-only file synced each second, which is not rewritten during the run. */
+    /** Redis with an AOF that is synced every second and not rewritten during the run. */
     REDIS,
     /** Redis without an append-only file. */
     REDIS_MEMORY;
 
-    /** Its name on the command line and in reports. */
+    /** Returns the name used on the command line and in reports. */
     String text() {
         return name().toLowerCase(Locale.ROOT).replace('_', '-');
     }

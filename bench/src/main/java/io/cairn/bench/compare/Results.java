@@ -3,8 +3,8 @@ package io.cairn.bench.compare;
 import io.cairn.bench.load.RedisBenchmark.Outcome;
 import io.cairn.bench.report.Chart;
 import io.cairn.bench.report.Report;
+import io.cairn.bench.report.ResultTable;
 import io.cairn.bench.report.Spread;
-import io.cairn.bench.report.Table;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -12,7 +12,7 @@ import java.util.function.ToDoubleFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All measurements of a comparison, and the tables and charts made of them.
+ * Collects the measurements of a comparison and turns them into tables and charts.
  *
  * <p><i>Confined to the calling thread.</i>
  */
@@ -26,7 +26,7 @@ final class Results {
         measurements.add(measurement);
     }
 
-    /** Of the rounds so far: requests per second of one server to those of another, round by round. */
+    /** Returns the per-round throughput ratios of a server to the reference, for the rounds so far. */
     @Nullable
     Spread ratio(Workload workload, String server, String reference) {
         List<Double> ratios = new ArrayList<>();
@@ -69,16 +69,16 @@ final class Results {
         }
     }
 
-    private Table table(Workload workload, List<String> servers, String reference) {
-        Table table = new Table(
+    private ResultTable table(Workload workload, List<String> servers, String reference) {
+        ResultTable table = new ResultTable(
                 workload.toString(),
                 "server",
                 "requests/s",
-                "lowest",
-                "highest",
-                "to " + reference,
-                "lowest",
-                "highest",
+                "min",
+                "max",
+                "vs " + reference,
+                "min",
+                "max",
                 "p50 ms",
                 "p99 ms",
                 "server CPU us/request");

@@ -3,8 +3,7 @@ package io.cairn.bench.compare;
 import java.util.Locale;
 
 /**
- * A test with a depth of pipelining, on collections of so many elements; 0 is the form that {@code redis-benchmark} gives
- * the test.
+ * A test with a pipeline depth and a collection size. Size 0 selects the built-in {@code redis-benchmark} test.
  *
  * <p><i>Immutable.</i>
  */

@@ -1,7 +1,7 @@
 /**
- * Throughput side by side: the same load against Cairn in its modes, Redis, and any server that listens already.
- * {@link io.cairn.bench.compare.CompareCommand} is the command line's; all servers are alive during the whole run, one at a
- * time is under load, and rounds take turns, so that what else the machine does falls on all of them.
+ * Compares the throughput of Cairn's modes, Redis and any running server under the same load; see
+ * {@link io.cairn.bench.compare.CompareCommand}. All servers stay up for the whole run, one is under load at a time,
+ * and their order rotates, so that background noise affects all of them equally.
  */
 @NullMarked
 package io.cairn.bench.compare;

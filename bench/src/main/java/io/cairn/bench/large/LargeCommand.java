@@ -1,12 +1,12 @@
 package io.cairn.bench.large;
 
-import io.cairn.bench.load.CollectionLoader;
-import io.cairn.bench.load.Loader;
+import io.cairn.bench.load.CollectionFiller;
+import io.cairn.bench.load.KeyLoader;
 import io.cairn.bench.process.Scratch;
 import io.cairn.bench.process.ServerProcess;
-import io.cairn.bench.report.Progress;
+import io.cairn.bench.report.ProgressOutput;
 import io.cairn.bench.report.Report;
-import io.cairn.bench.report.Table;
+import io.cairn.bench.report.ResultTable;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Arrays;
@@ -20,7 +20,7 @@ import picocli.CommandLine.Spec;
 import redis.clients.jedis.Jedis;
 
 /**
- * {@code cairn-bench large}: the time of single commands on one large collection, one client, one request at a time.
+ * {@code cairn-bench large}: the latency of commands on one large collection, with one client and no pipelining.
  *
  * <p><i>Confined to the main thread.</i>
  */
@@ -28,9 +28,8 @@ import redis.clients.jedis.Jedis;
         name = "large",
         mixinStandardHelpOptions = true,
         sortOptions = false,
-        description =
-                "Asks a large sorted set for ranks, also after a restart and on a replica; deletes a large set; opens a large"
-                        + " stream.")
+        description = "Measures rank queries on a large sorted set (also after a restart and on a replica), deleting a"
+                + " large set, and opening a large stream.")
 public final class LargeCommand implements Callable<Integer> {
     private static final int SMALL = 1000;
     private static final int VALUE_BYTES = 100;
@@ -51,7 +50,7 @@ public final class LargeCommand implements Callable<Integer> {
             description = "Members of the set that is deleted. Default: ${DEFAULT-VALUE}")
     private long deleted;
 
-    @Option(names = "--rounds", defaultValue = "5", description = "Sets that are deleted. Default: ${DEFAULT-VALUE}")
+    @Option(names = "--rounds", defaultValue = "5", description = "Number of sets to delete. Default: ${DEFAULT-VALUE}")
     private int rounds;
 
     @Option(
@@ -60,28 +59,28 @@ public final class LargeCommand implements Callable<Integer> {
             description = "Entries of the stream. Default: ${DEFAULT-VALUE}")
     private int entries;
 
-    @Option(names = "--requests", defaultValue = "2000", description = "Requests of a kind. Default: ${DEFAULT-VALUE}")
+    @Option(names = "--requests", defaultValue = "2000", description = "Requests per type. Default: ${DEFAULT-VALUE}")
     private int requests;
 
-    @Option(names = "--out", defaultValue = "bench-report.html", description = "The report. Default: ${DEFAULT-VALUE}")
+    @Option(names = "--out", defaultValue = "bench-report.html", description = "Report file. Default: ${DEFAULT-VALUE}")
     private Path out = Path.of("bench-report.html");
 
-    private final Progress progress = Progress.standard();
+    private final ProgressOutput progress = ProgressOutput.standard();
     private final Random random = new Random(1);
 
-    /** Runs the parts one after the other. */
+    /** Runs the parts in sequence. */
     @Override
     public Integer call() throws IOException, InterruptedException {
-        Table ranks = new Table(
-                "Microseconds a request, median (99th percentile)", "request", "primary", "restarted", "replica");
-        Table deletion = new Table(
-                "Sets are deleted, after a rest of three seconds",
+        ResultTable ranks =
+                new ResultTable("Latency in microseconds, p50 (p99)", "request", "primary", "restarted", "replica");
+        ResultTable deletion = new ResultTable(
+                "Deleting a set after three idle seconds",
                 "DEL",
                 String.format(Locale.ROOT, "%,d members", deleted),
                 String.format(Locale.ROOT, "%,d members", SMALL),
-                "space that comes back");
-        Table opening = new Table(
-                "A stream after a restart: microseconds of the first request, and of the median one",
+                "space reclaimed");
+        ResultTable opening = new ResultTable(
+                "Stream latency after a restart in microseconds: first request, p50",
                 "request",
                 "1,000 entries",
                 String.format(Locale.ROOT, "%,d entries", entries));
@@ -106,8 +105,8 @@ public final class LargeCommand implements Callable<Integer> {
             }
         }
         new Report("Cairn: one large collection")
-                .fact("requests", requests + " of a kind, one client, one at a time, at random")
-                .fact("sorted set", String.format(Locale.ROOT, "%,d members, whole scores", members))
+                .fact("requests", requests + " per type, random arguments, one client, no pipelining")
+                .fact("sorted set", String.format(Locale.ROOT, "%,d members, integer scores", members))
                 .table(ranks)
                 .table(deletion)
                 .table(opening)
@@ -130,10 +129,10 @@ public final class LargeCommand implements Callable<Integer> {
         ZREMRANGEBYRANK
     }
 
-    private void ask(ServerProcess primary, ServerProcess replica, Table table)
+    private void ask(ServerProcess primary, ServerProcess replica, ResultTable table)
             throws IOException, InterruptedException {
         progress.status("loading a sorted set");
-        try (CollectionLoader loader = new CollectionLoader(primary.client(), VALUE_BYTES)) {
+        try (CollectionFiller loader = new CollectionFiller(primary.client(), VALUE_BYTES)) {
             loader.scores("zset", members);
         }
         String[][] cells = new String[Request.values().length][];
@@ -146,7 +145,7 @@ public final class LargeCommand implements Callable<Integer> {
         progress.status("waiting for the replica");
         for (long i = 0; !"up".equals(replica.info("replication", "master_link_status")); i++) {
             if (i > WAIT_SECONDS * 10) {
-                throw new IOException("the replica does not come up, see " + replica.log());
+                throw new IOException("the replica did not synchronize, see " + replica.log());
             }
             Thread.sleep(100);
         }
@@ -166,7 +165,7 @@ public final class LargeCommand implements Callable<Integer> {
                 progress.status(server.name() + ": " + request);
                 long size = client.zcard("zset");
                 long[] nanos = new long[requests];
-                for (int i = -requests / 2; i < requests; i++) { // the first ones warm up
+                for (int i = -requests / 2; i < requests; i++) { // Negative indexes are the warm-up.
                     long number = (long) (random.nextDouble() * (size - 100));
                     long started = System.nanoTime();
                     ask(client, request, number);
@@ -181,8 +180,8 @@ public final class LargeCommand implements Callable<Integer> {
 
     private static void ask(Jedis client, Request request, long number) {
         switch (request) {
-            case ZSCORE -> client.zscore("zset", Loader.name("member:", number));
-            case ZRANK -> client.zrank("zset", Loader.name("member:", number));
+            case ZSCORE -> client.zscore("zset", KeyLoader.name("member:", number));
+            case ZRANK -> client.zrank("zset", KeyLoader.name("member:", number));
             case ZCOUNT -> client.zcount("zset", (double) number, Double.POSITIVE_INFINITY);
             case ZRANGE_BY_RANK -> client.zrange("zset", number, number + 9);
             case ZREMRANGEBYRANK -> client.zremrangeByRank("zset", number, number);
@@ -197,21 +196,22 @@ public final class LargeCommand implements Callable<Integer> {
 
     // ---- deletion
 
-    private void delete(ServerProcess server, Table table) throws IOException, InterruptedException {
+    private void delete(ServerProcess server, ResultTable table) throws IOException, InterruptedException {
         String small;
         try (Jedis client = server.client()) {
-            small = smallDeletions(client); // and the code is warm
+            small = smallDeletions(client); // This also warms up the JIT.
         }
-        table.row("without rest, median (99th percentile)", "-", small + " us", "-");
+        table.row("without idle time, p50 (p99)", "-", small + " us", "-");
         for (int round = 1; round <= rounds; round++) {
             deleteLarge(server, round, table);
         }
     }
 
-    private void deleteLarge(ServerProcess server, int round, Table table) throws IOException, InterruptedException {
+    private void deleteLarge(ServerProcess server, int round, ResultTable table)
+            throws IOException, InterruptedException {
         long before = rowBytes(server);
         progress.status(server.name() + ": loading a set");
-        try (CollectionLoader loader = new CollectionLoader(server.client(), VALUE_BYTES)) {
+        try (CollectionFiller loader = new CollectionFiller(server.client(), VALUE_BYTES)) {
             loader.set("set", deleted, 1);
         }
         try (Jedis client = server.client()) {
@@ -233,7 +233,7 @@ public final class LargeCommand implements Callable<Integer> {
         }
     }
 
-    /** How long it takes to delete a key when the server has had time to write everything to disk. */
+    /** Measures the deletion of a key after the server has had time to flush everything to disk. */
     private static String deletedAfterRest(Jedis client, String key) throws InterruptedException {
         Thread.sleep(3000);
         long started = System.nanoTime();
@@ -243,7 +243,7 @@ public final class LargeCommand implements Callable<Integer> {
 
     private static String[] smallMembers() {
         String[] members = new String[SMALL];
-        Arrays.setAll(members, member -> Loader.name("member:", member));
+        Arrays.setAll(members, member -> KeyLoader.name("member:", member));
         return members;
     }
 
@@ -263,7 +263,7 @@ public final class LargeCommand implements Callable<Integer> {
         return String.format(Locale.ROOT, "%,d MiB", bytes >> 20);
     }
 
-    /** Bytes of all tables below the server's directory. */
+    /** Returns the total size of the server's SST files. */
     private static long rowBytes(ServerProcess server) throws IOException {
         return Scratch.bytes(server.directory(), ".sst");
     }

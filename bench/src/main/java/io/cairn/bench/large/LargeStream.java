@@ -2,8 +2,8 @@ package io.cairn.bench.large;
 
 import io.cairn.bench.load.RedisBenchmark;
 import io.cairn.bench.process.ServerProcess;
-import io.cairn.bench.report.Progress;
-import io.cairn.bench.report.Table;
+import io.cairn.bench.report.ProgressOutput;
+import io.cairn.bench.report.ResultTable;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
@@ -13,18 +13,18 @@ import redis.clients.jedis.Jedis;
 import redis.clients.jedis.Protocol.Command;
 
 /**
- * What it takes to open and use a very large stream, beside a small one in the same server that is asked the same.
+ * Measures opening and using a very large stream, compared with a small one on the same server.
  *
  * <p><i>Confined to the main thread.</i>
  */
-record LargeStream(ServerProcess server, int entries, int requests, Progress progress) {
+record LargeStream(ServerProcess server, int entries, int requests, ProgressOutput progress) {
     private static final int SMALL = 1000;
     private static final int FILLING_CLIENTS = 20;
     private static final int FILLING_PIPELINE = 100;
     private static final String KEY = "<key>";
     private static final String GROUP = "readers";
 
-    /** A request whose words name the stream as {@link #KEY}. */
+    /** A request in whose arguments {@link #KEY} is the placeholder for the stream. */
     private record Request(String name, Command command, String... words) {
         String[] of(String key) {
             return Arrays.stream(words)
@@ -53,8 +53,8 @@ record LargeStream(ServerProcess server, int entries, int requests, Progress pro
                 new Request("XINFO STREAM", Command.XINFO, "STREAM", KEY));
     }
 
-    /** Fills both, kills the server, starts it, and asks. */
-    void ask(Table table) throws IOException, InterruptedException {
+    /** Loads both streams, kills and restarts the server, and measures the requests. */
+    void ask(ResultTable table) throws IOException, InterruptedException {
         fill("small", SMALL);
         fill("large", entries);
         String middle;
@@ -66,10 +66,10 @@ record LargeStream(ServerProcess server, int entries, int requests, Progress pro
             long last = millis(client, Command.XREVRANGE, "+", "-");
             middle = Long.toString((first + last) / 2);
         }
-        progress.status("starting again");
+        progress.status("restarting");
         server.kill();
         long started = server.start();
-        table.row("start of the server after kill -9", "", started + " ms");
+        table.row("server start after kill -9", "", started + " ms");
         try (Jedis client = server.client()) {
             for (Request request : requests(middle)) {
                 table.row(request.name(), time(client, request, "small"), time(client, request, "large"));
@@ -89,14 +89,14 @@ record LargeStream(ServerProcess server, int entries, int requests, Progress pro
                         rate -> progress.status("filling stream " + key + " " + rate + "/s so far"));
     }
 
-    /** Time in the id of the first entry that a range has. */
+    /** Returns the timestamp in the ID of a range's first entry. */
     private static long millis(Jedis client, Command range, String from, String to) {
         List<?> found = (List<?>) client.sendCommand(range, "large", from, to, "COUNT", "1");
         String id = new String((byte[]) ((List<?>) found.get(0)).get(0), StandardCharsets.US_ASCII);
         return Long.parseLong(id.substring(0, id.indexOf('-')));
     }
 
-    /** Microseconds of the first request, and of the median one. */
+    /** Formats the latency of the first request and the median latency, in microseconds. */
     private String time(Jedis client, Request request, String key) {
         String[] words = request.of(key);
         long[] nanos = new long[requests];

@@ -15,7 +15,7 @@ import java.util.Optional;
 import java.util.SplittableRandom;
 
 /**
- * What the disk itself gives: reads of 4 KiB at random places of the largest files of a directory, past the page cache.
+ * Measures the raw disk: random 4 KiB reads from the largest files of a directory, bypassing the page cache.
  *
  * <p><i>Confined to the calling thread.</i>
  */
@@ -25,7 +25,7 @@ final class DiskReads {
 
     private DiskReads() {}
 
-    /** Reads a second with so many under way at once. */
+    /** Returns the reads per second with the given number of reads in flight. */
     static double perSecond(Path directory, int atOnce, int seconds) throws IOException, InterruptedException {
         List<Path> files = Scratch.sizes(directory).entrySet().stream()
                 .filter(file -> file.getValue() >= 1 << 20)
@@ -46,18 +46,18 @@ final class DiskReads {
         }
     }
 
-    /** Reads past the page cache. The JDK has the option, but not as part of its documented interface. */
+    /** Returns the direct I/O option, which the JDK provides only outside its documented API. */
     private static OpenOption direct() {
         try {
             return (OpenOption) Class.forName("com.sun.nio.file.ExtendedOpenOption")
                     .getField("DIRECT")
                     .get(null);
         } catch (ReflectiveOperationException e) {
-            throw new IllegalStateException("this JDK cannot read past the page cache", e);
+            throw new IllegalStateException("this JDK does not support direct I/O", e);
         }
     }
 
-    /** Nothing if the server has deleted it meanwhile. */
+    /** Opens a file, or returns empty if the server has deleted it meanwhile. */
     private static Optional<FileChannel> open(Path file) throws IOException {
         try {
             return Optional.of(FileChannel.open(file, StandardOpenOption.READ, direct()));

@@ -4,16 +4,16 @@ import java.util.Locale;
 import java.util.SplittableRandom;
 
 /**
- * Which keys are asked for.
+ * The key access distribution.
  *
  * <p><i>Immutable.</i>
  */
 enum Distribution {
-    /** Each as often as any other. */
+    /** All keys are equally likely. */
     UNIFORM,
-    /** The k-th most popular in proportion to 1 / k^0.99, the popular ones anywhere among the keys. */
+    /** The k-th most popular key has weight 1 / k^0.99. Popular keys are scattered over the key range. */
     ZIPFIAN,
-    /** The same, but popular are those that were written last. */
+    /** Zipfian, with the most recently inserted keys being the most popular. */
     LATEST;
 
     static Distribution of(String text) {
@@ -25,7 +25,7 @@ enum Distribution {
         return name().toLowerCase(Locale.ROOT);
     }
 
-    /** Chooses keys of a set that may grow. */
+    /** Creates a chooser for a key set that may grow. */
     Chooser over(long keys, SplittableRandom random) {
         if (this == UNIFORM) {
             return count -> random.nextLong(count);
@@ -37,13 +37,13 @@ enum Distribution {
         return count -> Math.floorMod(mixed(zipf.rank(random.nextDouble())), count);
     }
 
-    /** A number from 0 up to, but without, a count. */
+    /** Chooses a number from 0 (inclusive) to a count (exclusive). */
     @FunctionalInterface
     interface Chooser {
         long next(long count);
     }
 
-    /** Spreads neighbours; the same number always becomes the same. */
+    /** Scatters adjacent numbers with a deterministic hash. */
     private static long mixed(long number) {
         long mixed = (number + 1) * 0x9E3779B97F4A7C15L;
         mixed = (mixed ^ (mixed >>> 32)) * 0xD6E8FEB86659FD93L;
@@ -69,7 +69,7 @@ enum Distribution {
             this.eta = (1 - Math.pow(2.0 / count, 1 - THETA)) / (1 - zetaOfTwo / zeta);
         }
 
-        /** From 0, the most popular. */
+        /** Returns a rank; 0 is the most popular. */
         long rank(double chance) {
             double scaled = chance * zeta;
             if (scaled < 1) {

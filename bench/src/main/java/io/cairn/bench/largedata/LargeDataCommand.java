@@ -1,15 +1,15 @@
 package io.cairn.bench.largedata;
 
-import io.cairn.bench.load.Loader;
+import io.cairn.bench.load.KeyLoader;
 import io.cairn.bench.process.Contender;
 import io.cairn.bench.process.MemoryLimit;
 import io.cairn.bench.process.Scratch;
 import io.cairn.bench.process.ServerProcess;
 import io.cairn.bench.report.Chart;
-import io.cairn.bench.report.Progress;
+import io.cairn.bench.report.ProgressOutput;
 import io.cairn.bench.report.Report;
+import io.cairn.bench.report.ResultTable;
 import io.cairn.bench.report.Spread;
-import io.cairn.bench.report.Table;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -29,7 +29,7 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
 /**
- * {@code cairn-bench large-data}: reads and writes on data several times as large as the memory that a server may take.
+ * {@code cairn-bench large-data}: reads and writes a dataset several times larger than the server's memory limit.
  *
  * <p><i>Confined to the main thread.</i>
  */
@@ -37,9 +37,8 @@ import picocli.CommandLine.Spec;
         name = "large-data",
         mixinStandardHelpOptions = true,
         sortOptions = false,
-        description =
-                "Loads several times as much data as the server may take of memory, then reads and writes it: as fast as it goes, or"
-                        + " at a rate.")
+        description = "Loads a dataset several times larger than the server's memory limit, then reads and writes it"
+                + " at maximum throughput or at a fixed rate.")
 public final class LargeDataCommand implements Callable<Integer> {
     private static final int DISK_SECONDS = 3;
 
@@ -49,14 +48,14 @@ public final class LargeDataCommand implements Callable<Integer> {
     @Option(
             names = "--memory",
             defaultValue = "1024",
-            description =
-                    "MiB that the Cairn server may take, with the pages of its files; 0: no limit. Default: ${DEFAULT-VALUE}")
+            description = "Memory limit of the Cairn server in MiB, including page cache; 0 for none."
+                    + " Default: ${DEFAULT-VALUE}")
     private long memoryMegabytes;
 
     @Option(names = "--keys", defaultValue = "4000000", description = "Keys. Default: ${DEFAULT-VALUE}")
     private long keys;
 
-    @Option(names = "--size", defaultValue = "1000", description = "Bytes of a value. Default: ${DEFAULT-VALUE}")
+    @Option(names = "--size", defaultValue = "1000", description = "Value size in bytes. Default: ${DEFAULT-VALUE}")
     private int size;
 
     @Option(
@@ -73,16 +72,15 @@ public final class LargeDataCommand implements Callable<Integer> {
             names = "--distributions",
             split = ",",
             defaultValue = "uniform,zipfian",
-            description = "Which keys: uniform, zipfian, latest. Default: ${DEFAULT-VALUE}")
+            description = "Key distribution: uniform, zipfian, latest. Default: ${DEFAULT-VALUE}")
     private List<String> distributions = List.of();
 
     @Option(
             names = "--rates",
             split = ",",
             defaultValue = "max",
-            description =
-                    "max: the next request when the one before is answered; a number: so many a second, each timed from when it was"
-                            + " due; 50%%: of what max gave. Default: ${DEFAULT-VALUE}")
+            description = "max: closed loop; a number: requests per second, with latency measured from the scheduled"
+                    + " time; 50%%: that share of the max result. Default: ${DEFAULT-VALUE}")
     private List<String> rates = List.of();
 
     @Option(names = "--clients", defaultValue = "50", description = "Connections. Default: ${DEFAULT-VALUE}")
@@ -92,10 +90,13 @@ public final class LargeDataCommand implements Callable<Integer> {
             names = "--pipeline",
             split = ",",
             defaultValue = "1",
-            description = "Requests sent together. Default: ${DEFAULT-VALUE}")
+            description = "Pipeline depth. Default: ${DEFAULT-VALUE}")
     private List<Integer> pipelines = List.of();
 
-    @Option(names = "--seconds", defaultValue = "20", description = "Of each measurement. Default: ${DEFAULT-VALUE}")
+    @Option(
+            names = "--seconds",
+            defaultValue = "20",
+            description = "Duration per measurement. Default: ${DEFAULT-VALUE}")
     private int seconds;
 
     @Option(
@@ -107,28 +108,27 @@ public final class LargeDataCommand implements Callable<Integer> {
     @Option(
             names = "--against",
             paramLabel = "NAME=HOST:PORT",
-            description =
-                    "A server that listens already, under the same limit as you have set it; keys named key:... are written to it."
-                            + " May be repeated.")
+            description = "A running server, whose memory you must limit yourself. Keys named key:... are written to"
+                    + " it. May be repeated.")
     private List<String> against = List.of();
 
-    @Option(names = "--loaded", description = "The servers named by --against have the keys already.")
+    @Option(names = "--loaded", description = "The --against servers are already loaded.")
     private boolean areLoaded;
 
-    @Option(names = "--without-cairn", description = "Measure only what --against names.")
+    @Option(names = "--without-cairn", description = "Measure only the --against servers.")
     private boolean withoutCairn;
 
-    @Option(names = "--java-opts", defaultValue = "", description = "Further flags of Cairn's JVM.")
+    @Option(names = "--java-opts", defaultValue = "", description = "Additional JVM options for Cairn.")
     private String javaOptions = "";
 
-    @Option(names = "--out", defaultValue = "bench-report.html", description = "The report. Default: ${DEFAULT-VALUE}")
+    @Option(names = "--out", defaultValue = "bench-report.html", description = "Report file. Default: ${DEFAULT-VALUE}")
     private Path out = Path.of("bench-report.html");
 
-    private final Progress progress = Progress.standard();
+    private final ProgressOutput progress = ProgressOutput.standard();
     private final Map<String, Long> keysNow = new HashMap<>();
     private final Map<String, List<Double>> throughput = new HashMap<>();
 
-    /** What is measured. */
+    /** One workload to measure. */
     private record Workload(Mix mix, Distribution distribution, int pipeline) {
         @Override
         public String toString() {
@@ -136,7 +136,7 @@ public final class LargeDataCommand implements Callable<Integer> {
         }
     }
 
-    /** Runs it all. */
+    /** Loads the data and runs all measurements. */
     @Override
     public Integer call() throws IOException, InterruptedException {
         List<Workload> workloads = workloads();
@@ -167,7 +167,7 @@ public final class LargeDataCommand implements Callable<Integer> {
                                             " ",
                                             spec.commandLine().getParseResult().originalArgs()))
                     .fact("data", String.format(Locale.ROOT, "%,d keys with values of %,d bytes", keys, size))
-                    .fact("memory of the server", limit == null ? "no limit set here" : limit)
+                    .fact("server memory limit", limit == null ? "no limit set here" : limit)
                     .fact("connections", clients);
             load(contenders, report);
             if (!withoutCairn) {
@@ -175,10 +175,10 @@ public final class LargeDataCommand implements Callable<Integer> {
             }
             measure(contenders, workloads, paces, report);
             if (!withoutCairn) {
-                report.fact("RocksDB alone", raw(cairn, limit));
+                report.fact("RocksDB baseline", raw(cairn, limit));
             }
             report.note(
-                    "Times at a rate count from when a request was due. Client and server share the machine's processors.");
+                    "At a fixed rate, latency is measured from the scheduled time. Client and server share the CPUs.");
             report.publish(out, spec.commandLine().getOut());
             return 0;
         } finally {
@@ -212,30 +212,30 @@ public final class LargeDataCommand implements Callable<Integer> {
     private static String disk(Path directory) throws IOException, InterruptedException {
         return String.format(
                 Locale.ROOT,
-                "%,.0f random reads of 4 KiB a second one at a time, %,.0f from 32 threads",
+                "%,.0f random 4 KiB reads/s with one thread, %,.0f with 32 threads",
                 DiskReads.perSecond(directory, 1, DISK_SECONDS),
                 DiskReads.perSecond(directory, 32, DISK_SECONDS));
     }
 
     private String raw(ServerProcess cairn, @Nullable MemoryLimit limit) throws IOException, InterruptedException {
-        progress.status("reading the rows by RocksDB alone");
+        progress.status("reading directly from RocksDB");
         long cacheBytes = Long.parseLong(Objects.requireNonNull(
-                cairn.info("memory", "memory_block_cache_target"), "no size of the block cache"));
+                cairn.info("memory", "memory_block_cache_target"), "INFO has no block cache size"));
         cairn.stop();
         return String.format(
                 Locale.ROOT,
-                "%,.0f reads a second of the same rows with the same block cache, from %d threads",
+                "%,.0f reads/s of the same data with the same block cache size and %d threads",
                 RawReads.perSecond(cairn.directory(), limit, cacheBytes, keys),
                 RawReads.THREADS);
     }
 
     private void load(List<Contender> contenders, Report report) throws IOException {
-        Table table = new Table("Loading", "server", "keys/s", "MB on disk", "to keys and values");
+        ResultTable table = new ResultTable("Loading", "server", "keys/s", "MB on disk", "space amplification");
         for (Contender contender : contenders) {
             if (areLoaded && contender.process() == null) {
                 continue;
             }
-            Loader loader = new Loader(size, 1);
+            KeyLoader loader = new KeyLoader(size, 1);
             long started = System.nanoTime();
             long step = Math.max(1, keys / 100);
             for (long from = 0; from < keys; from += step) {
@@ -257,7 +257,7 @@ public final class LargeDataCommand implements Callable<Integer> {
 
     private void measure(List<Contender> contenders, List<Workload> workloads, List<Pace> paces, Report report)
             throws IOException {
-        Table table = new Table(
+        ResultTable table = new ResultTable(
                 "Requests",
                 "what",
                 "server",
@@ -266,10 +266,10 @@ public final class LargeDataCommand implements Callable<Integer> {
                 "p50 ms",
                 "p99 ms",
                 "p99.9 ms",
-                "longest ms",
-                "slowest second",
+                "max ms",
+                "min requests/s",
                 "bytes read / written",
-                "not there");
+                "misses");
         List<Chart> overTime = new ArrayList<>();
         for (int round = 1; round <= rounds; round++) {
             for (Workload workload : workloads) {
@@ -280,11 +280,11 @@ public final class LargeDataCommand implements Callable<Integer> {
                                 .mapToObj(Integer::toString)
                                 .toList());
                 for (Contender contender : contenders) {
-                    double most = 0;
+                    double max = 0;
                     for (Pace pace : paces) {
-                        Pace chosen = pace.after(most);
+                        Pace chosen = pace.after(max);
                         Load.Outcome outcome = measure(contender, workload, chosen, table);
-                        most = Math.max(most, outcome.perSecond());
+                        max = Math.max(max, outcome.perSecond());
                         chart.series(contender.name() + " " + chosen, overTime(outcome));
                         throughput
                                 .computeIfAbsent(
@@ -302,13 +302,14 @@ public final class LargeDataCommand implements Callable<Integer> {
         overTime.forEach(report::chart);
     }
 
-    private Load.Outcome measure(Contender contender, Workload workload, Pace pace, Table table) throws IOException {
+    private Load.Outcome measure(Contender contender, Workload workload, Pace pace, ResultTable table)
+            throws IOException {
         if (pace.share() > 0 && pace.perSecond() == 0) {
-            throw new ParameterException(spec.commandLine(), "a share needs max before it in --rates");
+            throw new ParameterException(spec.commandLine(), "a percentage in --rates must come after max");
         }
         progress.status(workload + "  " + contender.name() + "  " + pace);
         long count = keysNow.getOrDefault(contender.name(), keys);
-        // Other keys each time: those of the measurement before are in memory now.
+        // Use a new seed each time, because the previous measurement's keys are now cached.
         Requests requests = new Requests(workload.mix(), workload.distribution(), count, size, System.nanoTime());
         Usage before = Usage.of(contender);
         Load.Outcome outcome = new Load(requests, workload.pipeline(), pace.perSecond())
@@ -353,7 +354,7 @@ public final class LargeDataCommand implements Callable<Integer> {
 
     private Chart summary(List<Contender> contenders, List<Workload> workloads, List<Pace> paces) {
         Chart chart = new Chart(
-                "Requests answered",
+                "Throughput",
                 "requests/s",
                 workloads.stream().map(Workload::toString).toList());
         for (Contender contender : contenders) {

@@ -15,22 +15,22 @@ import org.HdrHistogram.Histogram;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends requests over many connections from one thread, and notes how long each took.
+ * Sends requests over many connections from one thread and records their latency.
  *
- * <p>At a given rate the time of a request counts from when it was due, not from when a connection was free to send it: a server
- * that stops for a second shows in all requests that were due meanwhile.
+ * <p>At a fixed rate, latency is measured from a request's scheduled time, not from when a connection became free. This
+ * avoids coordinated omission: a one-second stall shows in every request scheduled during it.
  *
  * <p><i>Confined to the calling thread.</i>
  */
 final class Load {
-    private static final long MOST_MICROS = 600_000_000;
+    private static final long MAX_MICROS = 600_000_000;
     private static final int READ_BYTES = 1 << 18;
     private static final long NAP_NANOS = 100_000;
 
     private final Requests requests;
     private final int pipeline;
     private final double perSecond;
-    private final Histogram micros = new Histogram(MOST_MICROS, 3);
+    private final Histogram micros = new Histogram(MAX_MICROS, 3);
     private final List<Long> eachSecond = new ArrayList<>();
     private final ByteBuffer input = ByteBuffer.allocateDirect(READ_BYTES);
     private final ArrayDeque<Connection> idle = new ArrayDeque<>();
@@ -39,7 +39,9 @@ final class Load {
     private long sent;
     private long done;
 
-    /** @param perSecond requests, or 0 for as many as go */
+    /**
+     * @param perSecond the request rate, or 0 for maximum throughput
+     */
     Load(Requests requests, int pipeline, double perSecond) {
         this.requests = requests;
         this.pipeline = pipeline;
@@ -47,13 +49,13 @@ final class Load {
     }
 
     /**
-     * What came of it.
+     * The result of a run.
      *
-     * @param seconds it took
-     * @param done requests that were answered
-     * @param missing keys that were asked for and not there
-     * @param micros time of each request
-     * @param eachSecond requests answered in each second
+     * @param seconds the elapsed time
+     * @param done the number of completed requests
+     * @param missing the number of requested keys that did not exist
+     * @param micros the request latencies
+     * @param eachSecond the completed requests in each second
      */
     record Outcome(double seconds, long done, long missing, Histogram micros, List<Long> eachSecond) {
         double perSecond() {
@@ -62,9 +64,9 @@ final class Load {
     }
 
     /**
-     * Runs for a time.
+     * Runs for the given time.
      *
-     * @throws IOException if the server closed a connection or answered with an error
+     * @throws IOException if the server closes a connection or returns an error
      */
     Outcome run(String host, int port, int count, int seconds) throws IOException {
         try (Selector selector = Selector.open()) {
@@ -108,7 +110,10 @@ final class Load {
         return startNanos + (long) (sent * 1e9 / perSecond);
     }
 
-    /** A selector waits for whole milliseconds, which is too long for most rates, and asking it all the time takes a processor from the server. */
+    /**
+     * Waits for I/O or the next scheduled request. A selector's millisecond resolution is too coarse for most rates,
+     * and busy polling would take a core from the server.
+     */
     private void wait(Selector selector, long now) throws IOException {
         if (perSecond == 0 || idle.isEmpty()) {
             selector.select(100);
@@ -124,7 +129,7 @@ final class Load {
     }
 
     private void note(long dueNanos, long now, int requestsDone) {
-        micros.recordValueWithCount(Math.min(MOST_MICROS, Math.max(0, now - dueNanos) / 1000), requestsDone);
+        micros.recordValueWithCount(Math.min(MAX_MICROS, Math.max(0, now - dueNanos) / 1000), requestsDone);
         done += requestsDone;
         int second = (int) ((now - startNanos) / 1_000_000_000);
         while (eachSecond.size() <= second) {
@@ -133,7 +138,7 @@ final class Load {
         eachSecond.set(second, eachSecond.get(second) + requestsDone);
     }
 
-    /** Sends some requests together, and the next when all are answered. */
+    /** Sends one pipeline at a time, and the next once all its replies have arrived. */
     private final class Connection {
         private final SocketChannel channel;
         private final SelectionKey key;
@@ -149,7 +154,7 @@ final class Load {
             channel.socket().setTcpNoDelay(true);
             channel.configureBlocking(false);
             key = channel.register(selector, SelectionKey.OP_READ, this);
-            output = ByteBuffer.allocateDirect(pipeline * requests.bytesMost());
+            output = ByteBuffer.allocateDirect(pipeline * requests.maxBytes());
         }
 
         void send(long due) throws IOException {

@@ -3,14 +3,14 @@ package io.cairn.bench.largedata;
 import java.util.Locale;
 
 /**
- * What requests are made of: only reads, only writes, or a mix of the Yahoo Cloud Serving Benchmark, as far as it fits keys and values.
+ * The request mix: only reads, only writes, or a YCSB workload adapted to plain keys and values.
  *
  * <p><i>Immutable.</i>
  */
 enum Mix {
     /** GET. */
     READ(100, 0, 0, 0),
-    /** SET of keys that are there. */
+    /** SET of existing keys. */
     WRITE(0, 100, 0, 0),
     /** Half GET, half SET. */
     A(50, 50, 0, 0),
@@ -20,7 +20,7 @@ enum Mix {
     C(100, 0, 0, 0),
     /** 95 % GET, 5 % SET of new keys; meant for the distribution "latest". */
     D(95, 0, 5, 0),
-    /** 95 % MGET of 1 to 100 keys in a row, 5 % SET of new keys. */
+    /** 95 % MGET of 1 to 100 consecutive keys, 5 % SET of new keys. */
     E(0, 0, 5, 95),
     /** Half GET, half GET and then SET of the same key. */
     F(50, 0, 0, 0);
@@ -41,7 +41,7 @@ enum Mix {
         return valueOf(text.toUpperCase(Locale.ROOT));
     }
 
-    /** What a request does. */
+    /** The kinds of request. */
     enum Kind {
         READ,
         UPDATE,
@@ -50,7 +50,7 @@ enum Mix {
         READ_THEN_UPDATE
     }
 
-    /** The kind of a request for a number from 0 to 99. */
+    /** Maps a number from 0 to 99 to a kind of request. */
     Kind kind(int percentile) {
         int left = percentile - reads;
         if (left < 0) {

@@ -25,13 +25,13 @@ import org.rocksdb.RocksDBException;
 import org.rocksdb.RocksIterator;
 
 /**
- * What RocksDB alone gives: rows of a server's directory, read at random by threads that do nothing else, in a process of its own under the
- * server's limit of memory.
+ * Measures the RocksDB baseline: random reads of a server's data directory, from a separate process under the server's
+ * memory limit.
  *
  * <p><i>Confined to the calling thread.</i>
  */
 final class RawReads {
-    /** As many as a server has for its disk. */
+    /** The number of disk read threads in a server. */
     static final int THREADS = 16;
 
     private static final int WARM_SECONDS = 5;
@@ -40,7 +40,7 @@ final class RawReads {
 
     private RawReads() {}
 
-    /** Reads a second on the directory of a server that has stopped, with a block cache as large as the server's. */
+    /** Returns the reads per second on a stopped server's directory, with the server's block cache size. */
     static double perSecond(Path directory, @Nullable MemoryLimit limit, long cacheBytes, long keys)
             throws IOException, InterruptedException {
         Path rows;
@@ -48,7 +48,7 @@ final class RawReads {
             rows = all.filter(file -> file.toString().endsWith(".sst"))
                     .map(Path::getParent)
                     .findFirst()
-                    .orElseThrow(() -> new IOException("no rows on disk below " + directory));
+                    .orElseThrow(() -> new IOException("no SST files under " + directory));
         }
         List<String> command = new ArrayList<>(limit == null ? List.of() : limit.prefix());
         command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
@@ -67,12 +67,15 @@ final class RawReads {
         String printed = new String(process.getInputStream().readAllBytes(), StandardCharsets.US_ASCII).strip();
         int status = process.waitFor();
         if (status != 0) {
-            throw new IOException("reading rows by RocksDB alone ended with status " + status);
+            throw new IOException("the RocksDB read benchmark exited with status " + status);
         }
         return Double.parseDouble(printed);
     }
 
-    /** The other process, whose output is the reads a second. Arguments: directory, bytes of the block cache, number of keys. */
+    /**
+     * Runs the child process, which prints the reads per second. The arguments are the directory, the block cache size
+     * in bytes and the number of keys.
+     */
     public static void main(String[] arguments) throws RocksDBException, IOException, InterruptedException {
         RocksDB.loadLibrary();
         try (Cache cache = new HyperClockCache(Long.parseLong(arguments[1]), 0, -1, false);
@@ -120,7 +123,7 @@ final class RawReads {
         });
     }
 
-    /** Puts a number at the end of a key, whose twelve last bytes are digits. */
+    /** Writes a number into the last twelve bytes of a key, as digits. */
     private static void number(byte[] key, long number) {
         long rest = number;
         for (int at = key.length - 1; at >= key.length - 12; at--) {

@@ -10,20 +10,20 @@ import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Threads that do one thing again and again for some seconds.
+ * Repeats an operation on several threads for a fixed time.
  *
  * <p><i>Confined to the calling thread.</i>
  */
 final class Repeated {
     private Repeated() {}
 
-    /** What a thread does each time. */
+    /** The operation that a thread repeats. */
     @FunctionalInterface
     interface Step {
         void once() throws IOException;
     }
 
-    /** How often a second all threads together do it; each has a step of its own. */
+    /** Returns the total operations per second. Each thread gets its own step instance. */
     static double perSecond(int threads, int seconds, IntFunction<Step> steps)
             throws IOException, InterruptedException {
         LongAdder done = new LongAdder();

@@ -4,18 +4,18 @@ import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Counts replies of protocol 2 in the bytes of one connection, wherever these are cut, without keeping what they say.
+ * Counts the RESP2 replies in a connection's byte stream, however it is split, without retaining them.
  *
  * <p><i>Confined to one thread.</i>
  */
 final class Replies {
     private final StringBuilder line = new StringBuilder();
-    private long elements; // of arrays, still to come
-    private long skipped; // bytes of a value, still to come
+    private long elements; // The array elements still expected.
+    private long skipped; // The bytes of a bulk string still expected.
     private long missing;
     private @Nullable String error;
 
-    /** Reads what there is; returns how many replies ended in it. */
+    /** Consumes the input and returns the number of replies that it completes. */
     int read(ByteBuffer in) {
         int ended = 0;
         while (in.hasRemaining()) {
@@ -70,12 +70,12 @@ final class Replies {
         return elements == 0 ? 1 : 0;
     }
 
-    /** Values that were asked for and are not there. */
+    /** Returns the number of null replies. */
     long missing() {
         return missing;
     }
 
-    /** The first error, or null. */
+    /** Returns the first error reply, or null. */
     @Nullable
     String error() {
         return error;

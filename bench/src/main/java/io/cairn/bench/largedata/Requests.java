@@ -1,18 +1,18 @@
 package io.cairn.bench.largedata;
 
-import io.cairn.bench.load.Loader;
+import io.cairn.bench.load.KeyLoader;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.SplittableRandom;
 
 /**
- * Makes the requests of a mix. Keys are named as {@link Loader} names them.
+ * Generates the requests of a mix. Keys are named as in {@link KeyLoader}.
  *
  * <p><i>Confined to one thread.</i>
  */
 final class Requests {
-    /** The most keys that a scan asks for. */
-    static final int SCANNED_MOST = 100;
+    /** The maximum number of keys in a scan. */
+    static final int MAX_SCANNED = 100;
 
     private static final int TEXT_BYTES = 4 << 20;
 
@@ -24,8 +24,8 @@ final class Requests {
     private long keys;
 
     /**
-     * @param keys how many there are
-     * @param valueBytes size of what is written
+     * @param keys the number of existing keys
+     * @param valueBytes the size of written values
      */
     Requests(Mix mix, Distribution distribution, long keys, int valueBytes, long seed) {
         this.mix = mix;
@@ -35,24 +35,24 @@ final class Requests {
         this.valueBytes = valueBytes;
         this.text = new byte[TEXT_BYTES + valueBytes];
         for (int i = 0; i < text.length; i++) {
-            text[i] = (byte) ('0' + random.nextInt(64)); // as hard to compress as what was loaded
+            text[i] = (byte) ('0' + random.nextInt(64)); // As incompressible as the loaded values.
         }
     }
 
-    /** How many keys there are now. */
+    /** Returns the current number of keys. */
     long keys() {
         return keys;
     }
 
-    /** The most bytes of one request. */
-    int bytesMost() {
-        return Math.max(valueBytes + 100, SCANNED_MOST * 32);
+    /** Returns the maximum size of one request. */
+    int maxBytes() {
+        return Math.max(valueBytes + 100, MAX_SCANNED * 32);
     }
 
     /**
      * Appends a request.
      *
-     * @return number of a key that is to be written once the reply is there, or -1
+     * @return the number of a key to write once the reply has arrived, or -1
      */
     long next(ByteBuffer out) {
         Mix.Kind kind = mix.kind(random.nextInt(100));
@@ -60,7 +60,7 @@ final class Requests {
         switch (kind) {
             case READ, READ_THEN_UPDATE -> ascii(out, "*2\r\n$3\r\nGET\r\n" + bulk(key));
             case UPDATE, INSERT -> set(out, key);
-            case SCAN -> scan(out, key, 1 + random.nextInt(SCANNED_MOST));
+            case SCAN -> scan(out, key, 1 + random.nextInt(MAX_SCANNED));
         }
         return kind == Mix.Kind.READ_THEN_UPDATE ? key : -1;
     }
@@ -80,7 +80,7 @@ final class Requests {
     }
 
     private static String bulk(long key) {
-        return "$16\r\n" + Loader.name("key:", key) + "\r\n";
+        return "$16\r\n" + KeyLoader.name("key:", key) + "\r\n";
     }
 
     private static void ascii(ByteBuffer out, String words) {

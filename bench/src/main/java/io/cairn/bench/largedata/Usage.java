@@ -11,14 +11,14 @@ import org.jspecify.annotations.Nullable;
 import redis.clients.jedis.Jedis;
 
 /**
- * What a server on this machine has read from disks and written to them so far, as the kernel counts it.
+ * The disk I/O of a local server process so far, as counted by the kernel.
  *
  * <p><i>Immutable.</i>
  */
 record Usage(long readBytes, long writtenBytes) {
     private static final Usage UNKNOWN = new Usage(-1, -1);
 
-    /** Of a server; unknown if it runs elsewhere or belongs to somebody else. */
+    /** Reads a server's counters, which are unknown if it is remote or belongs to another user. */
     static Usage of(Contender contender) {
         try {
             long pid = Long.parseLong(String.valueOf(info(contender, "server", "process_id")));
@@ -38,7 +38,7 @@ record Usage(long readBytes, long writtenBytes) {
         throw new IOException(file + " has no " + name);
     }
 
-    /** Bytes for each request since then, such as {@code 4,310 / 12}. */
+    /** Formats the bytes read and written per request since {@code before}, such as {@code 4,310 / 12}. */
     String eachSince(Usage before, long requests) {
         if (readBytes < 0 || before.readBytes < 0 || requests == 0) {
             return "?";
@@ -50,7 +50,7 @@ record Usage(long readBytes, long writtenBytes) {
                 (writtenBytes - before.writtenBytes) / requests);
     }
 
-    /** A field of INFO, or null. */
+    /** Returns an INFO field, or null if it is absent. */
     static @Nullable String info(Contender contender, String section, String field) {
         try (Jedis jedis = contender.client()) {
             for (String line : jedis.info(section).split("\r\n", -1)) {
@@ -62,7 +62,7 @@ record Usage(long readBytes, long writtenBytes) {
         }
     }
 
-    /** Space that the files of a server of ours take, or -1. */
+    /** Returns the size of a child server's files, or -1 for an external server. */
     static long diskBytes(Contender contender) throws IOException {
         ServerProcess child = contender.process();
         return child == null ? -1 : Scratch.bytes(child.directory(), "");

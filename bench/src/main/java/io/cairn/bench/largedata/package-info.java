@@ -1,7 +1,6 @@
 /**
- * What a server gives when its data is several times as large as its memory: {@link
- * io.cairn.bench.largedata.LargeDataCommand} loads it, then runs mixes of requests over keys of several distributions, as fast as
- * it goes or at a given rate.
+ * Benchmarks a dataset several times larger than memory. {@link io.cairn.bench.largedata.LargeDataCommand} loads it and
+ * runs request mixes with several key distributions, at maximum throughput or at a fixed rate.
  */
 @NullMarked
 package io.cairn.bench.largedata;

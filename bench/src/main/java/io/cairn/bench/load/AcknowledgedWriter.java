@@ -8,9 +8,9 @@ import redis.clients.jedis.Pipeline;
 import redis.clients.jedis.exceptions.JedisException;
 
 /**
- * Writes keys in order on a thread of its own until its server dies, and knows how many were acknowledged.
+ * Writes numbered keys on its own thread until the server dies, and counts the acknowledged writes.
  *
- * <p>Life: {@link #start}; the server is killed; {@link #join}; then, with the server back, {@link #missing}.
+ * <p>Usage: {@link #start}, kill the server, {@link #join}, restart the server, and call {@link #missing}.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -23,7 +23,7 @@ public final class AcknowledgedWriter {
     private final AtomicLong acknowledged = new AtomicLong();
     private volatile boolean ended;
 
-    /** Writes over {@code connection}, which it closes. */
+    /** Creates a writer that uses and eventually closes {@code connection}. */
     public AcknowledgedWriter(Jedis connection, String prefix, int valueBytes) {
         this.prefix = prefix;
         this.value = "v".repeat(valueBytes);
@@ -31,7 +31,7 @@ public final class AcknowledgedWriter {
         thread.setDaemon(true);
     }
 
-    /** Begins to write. */
+    /** Starts writing. */
     public void start() {
         thread.start();
     }
@@ -42,7 +42,7 @@ public final class AcknowledgedWriter {
                 Pipeline pipeline = connection.pipelined();
                 long from = acknowledged.get();
                 for (int i = 0; i < BATCH; i++) {
-                    pipeline.set(Loader.name(prefix, from + i), value + (from + i));
+                    pipeline.set(KeyLoader.name(prefix, from + i), value + (from + i));
                 }
                 List<Object> replies = pipeline.syncAndReturnAll();
                 for (Object reply : replies) {
@@ -53,7 +53,7 @@ public final class AcknowledgedWriter {
                 }
             }
         } catch (JedisException e) {
-            ended = true; // the server is gone, as it was meant to be
+            ended = true; // Expected: the server was killed.
         }
     }
 
@@ -62,12 +62,12 @@ public final class AcknowledgedWriter {
         thread.join();
     }
 
-    /** How many of its keys, counted from the first, were acknowledged. */
+    /** Returns the number of consecutive keys that were acknowledged. */
     public long acknowledged() {
         return acknowledged.get();
     }
 
-    /** Counts the acknowledged keys that a server does not have, or has with another value. */
+    /** Counts the acknowledged keys that are missing or have the wrong value. */
     public long missing(Jedis connection) {
         long missing = 0;
         long end = acknowledged.get();
@@ -75,7 +75,7 @@ public final class AcknowledgedWriter {
             int count = (int) Math.min(1000, end - from);
             List<String> names = new ArrayList<>(count);
             for (int i = 0; i < count; i++) {
-                names.add(Loader.name(prefix, from + i));
+                names.add(KeyLoader.name(prefix, from + i));
             }
             List<String> values = connection.mget(names.toArray(String[]::new));
             for (int i = 0; i < count; i++) {

@@ -11,22 +11,22 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The {@code redis-benchmark} program, as the same client for every server: one thread, so that it takes one processor at
- * most, and written in C, so that it takes little of it.
+ * Runs {@code redis-benchmark}, the common client for all servers. It is single-threaded and written in C, so it uses
+ * at most one core, and little of that.
  *
  * <p><i>Immutable.</i>
  */
 public record RedisBenchmark(int requests, int clients, int keys, int valueBytes) {
     private static final Pattern RATE = Pattern.compile("overall: ([0-9.]+)\\)");
     private static final Pattern THROUGHPUT = Pattern.compile("throughput summary: ([0-9.]+) requests per second");
-    /** avg, min, p50, p95, p99, max in milliseconds, below their names. */
+    /** The latency summary line: avg, min, p50, p95, p99 and max in milliseconds. */
     private static final Pattern LATENCY =
             Pattern.compile("\\s+([0-9.]+)\\s+([0-9.]+)\\s+([0-9.]+)\\s+([0-9.]+)\\s+([0-9.]+)\\s+([0-9.]+)\\s*");
 
-    /** What one run found. */
+    /** The result of one run. */
     public record Outcome(double requestsPerSecond, double p50Millis, double p99Millis, double maxMillis) {}
 
-    /** Fails with what to do if the program is not there. */
+    /** Returns the program's version, or fails with installation advice if it is missing. */
     public static String version() throws IOException {
         try {
             Process process = new ProcessBuilder("redis-benchmark", "--version")
@@ -41,23 +41,23 @@ public record RedisBenchmark(int requests, int clients, int keys, int valueBytes
         }
     }
 
-    /** Runs one test of the program, by its name for {@code -t}; {@code rate} hears the rate so far. */
+    /** Runs a built-in test, named as for {@code -t}. {@code rate} receives the running request rate. */
     public Outcome run(String host, int port, String test, int pipeline, Consumer<String> rate)
             throws IOException, InterruptedException {
         return run(host, port, pipeline, keys, List.of("-t", test), rate);
     }
 
     /**
-     * Runs a request of whatever command.
+     * Runs an arbitrary command.
      *
-     * @param request its words; {@code __rand_int__} in them becomes a number of twelve digits below {@code range}
+     * @param request the arguments; {@code __rand_int__} is replaced by a twelve-digit number below {@code range}
      */
     public Outcome run(String host, int port, List<String> request, long range, int pipeline, Consumer<String> rate)
             throws IOException, InterruptedException {
         return run(host, port, pipeline, range, request, rate);
     }
 
-    /** Begins one test of the program, for the caller to end. */
+    /** Starts a built-in test, which the caller must stop. */
     public Process start(String host, int port, String test, int pipeline) throws IOException {
         return new ProcessBuilder(command(host, port, pipeline, keys, List.of("-t", test)))
                 .redirectErrorStream(true)
@@ -94,7 +94,7 @@ public record RedisBenchmark(int requests, int clients, int keys, int valueBytes
             Outcome outcome = read(out, rate);
             int status = process.waitFor();
             if (status != 0) {
-                throw new IOException(String.join(" ", command) + " ended with status " + status);
+                throw new IOException(String.join(" ", command) + " exited with status " + status);
             }
             return outcome;
         } finally {
@@ -106,7 +106,7 @@ public record RedisBenchmark(int requests, int clients, int keys, int valueBytes
         return process.inputReader(StandardCharsets.UTF_8);
     }
 
-    /** The program ends what it writes over with a carriage return, which is a line's end for the reader, too. */
+    /** Parses the output. Progress lines end with a carriage return, which the reader also treats as a line end. */
     static Outcome read(Reader output, Consumer<String> rate) throws IOException {
         double throughput = Double.NaN;
         double[] millis = null;
@@ -131,7 +131,7 @@ public record RedisBenchmark(int requests, int clients, int keys, int valueBytes
             }
         }
         if (Double.isNaN(throughput) || millis == null) {
-            throw new IOException("redis-benchmark printed no summary but: " + seen);
+            throw new IOException("redis-benchmark printed no summary; its output was: " + seen);
         }
         return new Outcome(throughput, millis[0], millis[1], millis[2]);
     }

@@ -1,7 +1,7 @@
 /**
- * What clients do to a server under measurement: {@link io.cairn.bench.load.RedisBenchmark} runs the well-known load
- * generator, {@link io.cairn.bench.load.Loader} fills a server with keys,
- * {@link io.cairn.bench.load.AcknowledgedWriter} writes and remembers what it was told is safe.
+ * Load generators: {@link io.cairn.bench.load.RedisBenchmark} runs {@code redis-benchmark},
+ * {@link io.cairn.bench.load.KeyLoader} fills a server with keys, and {@link io.cairn.bench.load.AcknowledgedWriter}
+ * tracks which writes were acknowledged.
  */
 @NullMarked
 package io.cairn.bench.load;

@@ -34,11 +34,12 @@ import org.openjdk.jmh.annotations.TearDown;
 import org.openjdk.jmh.annotations.Warmup;
 
 /**
- * A batch of a hundred SETs with its commit to log and rows, a SET: what a write costs without the network.
+ * The cost of a write without the network: batches of a hundred SETs, committed to the WAL and the row store. Results
+ * are per SET.
  *
  * <p><i>Confined to the benchmark's threads.</i>
  */
-@SuppressWarnings("NullAway.Init") // JMH calls the set-up before anything else
+@SuppressWarnings("NullAway.Init") // JMH runs the setup method first
 @State(Scope.Benchmark)
 @BenchmarkMode(Mode.AverageTime)
 @OutputTimeUnit(TimeUnit.NANOSECONDS)
@@ -51,7 +52,7 @@ public class Batches {
     private static final String ID = "a".repeat(40);
     private static final byte[] SET = "SET".getBytes(StandardCharsets.US_ASCII);
 
-    /** Where rows go. */
+    /** The storage engine. */
     @Param({"rocksdb", "memory"})
     public String engine = "rocksdb";
 
@@ -62,7 +63,7 @@ public class Batches {
     private Wal wal;
     private CommandBatch batch;
 
-    /** Opens an empty keyspace with a log. */
+    /** Opens an empty keyspace with a WAL. */
     @Setup
     public void open() throws IOException {
         scratch = Scratch.create();
@@ -77,7 +78,7 @@ public class Batches {
         batch = new CommandBatch(handle, true);
     }
 
-    /** Closes and deletes it. */
+    /** Closes and deletes the keyspace. */
     @TearDown
     public void close() throws IOException {
         keyspace.close();
@@ -85,7 +86,7 @@ public class Batches {
         scratch.close();
     }
 
-    /** One batch. */
+    /** Runs one batch. */
     @Benchmark
     @OperationsPerInvocation(COMMANDS)
     public long sets() throws IOException {
@@ -94,7 +95,7 @@ public class Batches {
         for (int i = 0; i < COMMANDS; i++) {
             byte[] key = keys[ThreadLocalRandom.current().nextInt(KEYS)];
             if (!batch.tryLock(0, key)) {
-                throw new IllegalStateException("a key is locked and there is no other turn");
+                throw new IllegalStateException("a key is locked, but no other batch exists");
             }
             batch.beginUnit(true);
             Strings.set(batch, 0, key, value, MetaRow.NO_EXPIRY);
@@ -103,7 +104,7 @@ public class Batches {
         }
         long end = batch.commit();
         if (wal.rolled() > 0) {
-            wal.sync(); // the server has a thread for it
+            wal.sync(); // The server does this on a background thread.
             wal.floor(wal.durable());
             wal.retain(System.currentTimeMillis());
         }

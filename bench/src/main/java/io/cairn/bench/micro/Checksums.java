@@ -14,7 +14,7 @@ import org.openjdk.jmh.annotations.State;
 import org.openjdk.jmh.annotations.Warmup;
 
 /**
- * CRC64 of snapshots, a byte.
+ * The CRC64 of snapshots. Results are per byte.
  *
  * <p><i>Confined to the benchmark's threads.</i>
  */
@@ -29,7 +29,7 @@ public class Checksums {
 
     private final byte[] bytes = Sample.bytes(BYTES);
 
-    /** One buffer. */
+    /** Checksums one buffer. */
     @Benchmark
     @OperationsPerInvocation(BYTES)
     public long crc64() {

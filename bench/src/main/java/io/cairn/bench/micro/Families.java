@@ -40,12 +40,12 @@ import org.openjdk.jmh.annotations.TearDown;
 import org.openjdk.jmh.annotations.Warmup;
 
 /**
- * What the types cost below commands: batches of a hundred changes or reads of one value with its commit to rows, without a log
- * and without the network; a change or a read.
+ * The cost of the data types below the command layer: batches of a hundred reads or writes of one value, committed to
+ * the row store without a WAL or the network. Results are per operation.
  *
  * <p><i>Confined to the benchmark's threads.</i>
  */
-@SuppressWarnings("NullAway.Init") // JMH calls the set-up before anything else
+@SuppressWarnings("NullAway.Init") // JMH runs the setup method first
 @State(Scope.Benchmark)
 @BenchmarkMode(Mode.AverageTime)
 @OutputTimeUnit(TimeUnit.NANOSECONDS)
@@ -55,11 +55,11 @@ import org.openjdk.jmh.annotations.Warmup;
 public class Families {
     private static final int COMMANDS = 100;
 
-    /** Where rows go. */
+    /** The storage engine. */
     @Param({"rocksdb", "memory"})
     public String engine = "rocksdb";
 
-    /** Elements of the collections. */
+    /** The size of the collections. */
     @Param({"1000", "100000"})
     public int elements = 1000;
 
@@ -74,7 +74,7 @@ public class Families {
     private Keyspace keyspace;
     private CommandBatch batch;
 
-    /** What a batch does a hundred times. */
+    /** The operation that a batch repeats. */
     private interface Step {
         void run(byte @Nullable [] row);
     }
@@ -103,7 +103,7 @@ public class Families {
         }
     }
 
-    /** Closes and deletes it. */
+    /** Closes and deletes the keyspace. */
     @TearDown
     public void close() throws IOException {
         keyspace.close();
@@ -114,7 +114,7 @@ public class Families {
         batch.begin(System.currentTimeMillis());
         for (int i = 0; i < COMMANDS; i++) {
             if (!batch.tryLock(0, key)) {
-                throw new IllegalStateException("a key is locked and there is no other turn");
+                throw new IllegalStateException("a key is locked, but no other batch exists");
             }
             batch.beginUnit(true);
             step.run(batch.write(0, key));
@@ -152,19 +152,19 @@ public class Families {
 
     private static byte[] there(byte @Nullable [] row) {
         if (row == null) {
-            throw new IllegalStateException("what was filled is gone");
+            throw new IllegalStateException("a preloaded key is missing");
         }
         return row;
     }
 
-    /** One string, overwritten. */
+    /** Overwrites one string. */
     @Benchmark
     @OperationsPerInvocation(COMMANDS)
     public void stringSet() {
         batch(string, row -> Strings.set(batch, 0, string, value, MetaRow.NO_EXPIRY));
     }
 
-    /** An item in at the head and one out at the tail. */
+    /** Pushes an item to the head and pops one from the tail. */
     @Benchmark
     @OperationsPerInvocation(COMMANDS)
     public void listPushAndPop() {
@@ -174,7 +174,7 @@ public class Families {
         });
     }
 
-    /** The hundred items at the head. */
+    /** Reads the first hundred items. */
     @Benchmark
     @OperationsPerInvocation(COMMANDS)
     public void listRange() {
@@ -186,7 +186,7 @@ public class Families {
         });
     }
 
-    /** A member out and in again. */
+    /** Removes a member and adds it again. */
     @Benchmark
     @OperationsPerInvocation(COMMANDS)
     public void setRemoveAndAdd() {
@@ -199,14 +199,14 @@ public class Families {
         });
     }
 
-    /** A field that is there. */
+    /** Overwrites an existing field. */
     @Benchmark
     @OperationsPerInvocation(COMMANDS)
     public void hashPut() {
         batch(hash, row -> put(row, name()));
     }
 
-    /** A field that is there. */
+    /** Reads an existing field. */
     @Benchmark
     @OperationsPerInvocation(COMMANDS)
     public void hashGet() {
@@ -217,14 +217,14 @@ public class Families {
         });
     }
 
-    /** A member gets another score. */
+    /** Changes the score of a member. */
     @Benchmark
     @OperationsPerInvocation(COMMANDS)
     public void sortedSetMove() {
         batch(zset, row -> score(row, name(), ThreadLocalRandom.current().nextInt(elements)));
     }
 
-    /** Of a member. */
+    /** Reads the rank of a member. */
     @Benchmark
     @OperationsPerInvocation(COMMANDS)
     public void sortedSetRank() {

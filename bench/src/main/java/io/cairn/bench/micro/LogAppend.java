@@ -21,11 +21,11 @@ import org.openjdk.jmh.annotations.TearDown;
 import org.openjdk.jmh.annotations.Warmup;
 
 /**
- * Appending the requests of a turn to the log, a request; synced a segment.
+ * Appends one batch of requests to the WAL, syncing once per segment. Results are per request.
  *
  * <p><i>Confined to the benchmark's threads.</i>
  */
-@SuppressWarnings("NullAway.Init") // JMH calls the set-up before anything else
+@SuppressWarnings("NullAway.Init") // JMH runs the setup method first
 @State(Scope.Benchmark)
 @BenchmarkMode(Mode.AverageTime)
 @OutputTimeUnit(TimeUnit.NANOSECONDS)
@@ -39,7 +39,7 @@ public class LogAppend {
     private Scratch scratch;
     private Wal wal;
 
-    /** Opens an empty log. */
+    /** Opens an empty WAL. */
     @Setup
     public void open() throws IOException {
         scratch = Scratch.create();
@@ -52,20 +52,20 @@ public class LogAppend {
                 () -> "a".repeat(40));
     }
 
-    /** Closes and deletes it. */
+    /** Closes and deletes the WAL. */
     @TearDown
     public void close() throws IOException {
         wal.close();
         scratch.close();
     }
 
-    /** One record. */
+    /** Appends one record. */
     @Benchmark
     @OperationsPerInvocation(REQUESTS)
     public long append() throws IOException {
         long end = wal.append(record.rewind(), 0, System.currentTimeMillis());
         if (wal.rolled() > 0) {
-            wal.sync(); // the server has a thread for it
+            wal.sync(); // The server does this on a background thread.
             wal.floor(wal.durable());
             wal.retain(System.currentTimeMillis());
         }

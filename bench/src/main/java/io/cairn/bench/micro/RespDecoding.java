@@ -14,7 +14,7 @@ import org.openjdk.jmh.annotations.State;
 import org.openjdk.jmh.annotations.Warmup;
 
 /**
- * Decoding of pipelined SET requests, a request.
+ * Decodes pipelined SET requests. Results are per request.
  *
  * <p><i>Confined to the benchmark's threads.</i>
  */
@@ -30,7 +30,7 @@ public class RespDecoding {
     private final byte[] window = Sample.setRequests(REQUESTS);
     private final RequestDecoder decoder = RequestDecoder.ofClient();
 
-    /** All requests of one window. */
+    /** Decodes all requests in one buffer. */
     @Benchmark
     @OperationsPerInvocation(REQUESTS)
     public int setRequests() {

@@ -24,11 +24,12 @@ import org.openjdk.jmh.annotations.TearDown;
 import org.openjdk.jmh.annotations.Warmup;
 
 /**
- * Rows of 200,000 keys in RocksDB: read from the row cache, read from RocksDB's block cache, written in batches; a row.
+ * Row access on 200,000 keys in RocksDB: reads from the row cache, reads from the block cache, and batched writes.
+ * Results are per row.
  *
  * <p><i>Confined to the benchmark's threads.</i>
  */
-@SuppressWarnings("NullAway.Init") // JMH calls the set-up before anything else
+@SuppressWarnings("NullAway.Init") // JMH runs the setup method first
 @State(Scope.Benchmark)
 @BenchmarkMode(Mode.AverageTime)
 @OutputTimeUnit(TimeUnit.NANOSECONDS)
@@ -81,21 +82,21 @@ public class Rows {
         scratch.close();
     }
 
-    /** From the row cache, which takes in what it has not yet. */
+    /** Reads through the row cache, which is filled on a miss. */
     @Benchmark
     public byte[] readCached() {
         byte[] key = random();
         return Objects.requireNonNull(cached.meta(KeyHash.of(0, key), 0, key, ReadOptions.DISK));
     }
 
-    /** From the block cache. */
+    /** Reads from the block cache. */
     @Benchmark
     public byte[] readBlocks() {
         byte[] key = random();
         return Objects.requireNonNull(uncached.meta(KeyHash.of(0, key), 0, key, ReadOptions.MEMORY));
     }
 
-    /** As a batch of a hundred commands writes them. */
+    /** Writes rows as a batch of a hundred commands does. */
     @Benchmark
     @OperationsPerInvocation(BATCH)
     public void write() {

@@ -29,7 +29,7 @@ import org.openjdk.jmh.annotations.TearDown;
 import org.openjdk.jmh.annotations.Warmup;
 
 /**
- * The RDB codec over string keys, a key.
+ * The RDB codec on string keys. Results are per key.
  *
  * <p><i>Confined to the benchmark's threads.</i>
  */
@@ -46,7 +46,7 @@ public class Snapshots {
     private final byte[] value = Sample.bytes(Sample.VALUE_BYTES);
     private byte[] encoded = new byte[0];
 
-    /** Makes what is decoded. */
+    /** Creates the input for decoding. */
     @Setup
     public void prepare() throws IOException {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
@@ -54,13 +54,13 @@ public class Snapshots {
         encoded = out.toByteArray();
     }
 
-    /** Nothing to close. */
+    /** Releases the encoded input. */
     @TearDown
     public void close() {
         encoded = new byte[0];
     }
 
-    /** Into an output that drops the bytes. */
+    /** Encodes to an output that discards the bytes. */
     @Benchmark
     @OperationsPerInvocation(KEYS)
     public long encode() throws IOException {
@@ -78,7 +78,7 @@ public class Snapshots {
         return writer.writtenBytes();
     }
 
-    /** Into a sink that counts. */
+    /** Decodes into a sink that only counts. */
     @Benchmark
     @OperationsPerInvocation(KEYS)
     public long decode() throws IOException {

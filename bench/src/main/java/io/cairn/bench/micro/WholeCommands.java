@@ -39,12 +39,12 @@ import org.openjdk.jmh.annotations.TearDown;
 import org.openjdk.jmh.annotations.Warmup;
 
 /**
- * Streams, places and bits, whose work is done by commands rather than below them: batches of a hundred commands as a
- * replica runs them, with their commit to rows, without a log and without the network; a command.
+ * Streams, geo indexes and bitmaps, whose logic is in the command layer: batches of a hundred commands, executed as on
+ * a replica and committed to the row store without a WAL or the network. Results are per command.
  *
  * <p><i>Confined to the benchmark's threads.</i>
  */
-@SuppressWarnings("NullAway.Init") // JMH calls the set-up before anything else
+@SuppressWarnings("NullAway.Init") // JMH runs the setup method first
 @State(Scope.Benchmark)
 @BenchmarkMode(Mode.AverageTime)
 @OutputTimeUnit(TimeUnit.NANOSECONDS)
@@ -59,11 +59,11 @@ public class WholeCommands {
     private static final String PLACES = "places";
     private static final String BITMAP = "bitmap";
 
-    /** Where rows go. */
+    /** The storage engine. */
     @Param({"rocksdb", "memory"})
     public String engine = "rocksdb";
 
-    /** Entries of the streams, and places. */
+    /** The number of stream entries and geo members. */
     @Param({"1000", "100000"})
     public int elements = 1000;
 
@@ -74,12 +74,12 @@ public class WholeCommands {
     private StreamExecutor executor;
     private long nextId = 1;
 
-    /** The words of a command. */
+    /** Supplies the arguments of a command. */
     private interface Words {
         String[] next();
     }
 
-    /** Fills the streams and the map. */
+    /** Fills the streams and the geo index. */
     @Setup
     public void open() throws IOException {
         scratch = Scratch.create();
@@ -104,7 +104,7 @@ public class WholeCommands {
         }
     }
 
-    /** Closes and deletes it. */
+    /** Closes and deletes the keyspace. */
     @TearDown
     public void close() throws IOException {
         keyspace.close();
@@ -120,7 +120,7 @@ public class WholeCommands {
                 args[at] = words[at].getBytes(StandardCharsets.US_ASCII);
             }
             if (!batch.tryLock(0, args[1])) {
-                throw new IllegalStateException("a key is locked and there is no other turn");
+                throw new IllegalStateException("a key is locked, but no other batch exists");
             }
             batch.beginUnit(true);
             executor.execute(batch, 0, args);
@@ -141,14 +141,14 @@ public class WholeCommands {
         return Double.toString((random.nextDouble() * 2 - 1) * bound);
     }
 
-    /** An entry at the end of a stream that grows. */
+    /** Appends an entry to a growing stream. */
     @Benchmark
     @OperationsPerInvocation(COMMANDS)
     public void streamAdd() {
         batch(() -> append(STREAM));
     }
 
-    /** An entry at the end, and one at the front goes. */
+    /** Appends an entry and trims the oldest one. */
     @Benchmark
     @OperationsPerInvocation(COMMANDS)
     public void streamAddAndTrim() {
@@ -156,7 +156,7 @@ public class WholeCommands {
         batch(() -> new String[] {"XADD", SHORT_STREAM, "MAXLEN", length, nextId++ + "-1", "field", value});
     }
 
-    /** Ten entries in the middle. */
+    /** Reads ten entries from a random position. */
     @Benchmark
     @OperationsPerInvocation(COMMANDS)
     public void streamRange() {
@@ -165,7 +165,7 @@ public class WholeCommands {
         });
     }
 
-    /** A place moves. */
+    /** Moves a geo member. */
     @Benchmark
     @OperationsPerInvocation(COMMANDS)
     public void geoAdd() {
@@ -173,7 +173,7 @@ public class WholeCommands {
         batch(() -> place(random, random.nextInt(elements)));
     }
 
-    /** The ten places nearest to somewhere, within 500 km. */
+    /** Finds the ten members nearest to a random point, within 500 km. */
     @Benchmark
     @OperationsPerInvocation(COMMANDS)
     public void geoSearch() {
@@ -193,7 +193,7 @@ public class WholeCommands {
         });
     }
 
-    /** A bit of 128 KiB. */
+    /** Sets one bit in a 128 KiB bitmap. */
     @Benchmark
     @OperationsPerInvocation(COMMANDS)
     public void bitSet() {
@@ -203,7 +203,7 @@ public class WholeCommands {
         });
     }
 
-    /** The bits of 1 KiB. */
+    /** Counts the bits in a 1 KiB range. */
     @Benchmark
     @OperationsPerInvocation(COMMANDS)
     public void bitCount() {

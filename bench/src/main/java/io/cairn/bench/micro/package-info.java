@@ -1,6 +1,6 @@
 /**
- * JMH micro-benchmarks of what a request passes through: decoding, reading and writing rows, the log, the commit of a batch,
- * and the snapshot codec. Run by {@code cairn-bench jmh}.
+ * JMH micro-benchmarks for the stages of a request: decoding, row reads and writes, the WAL, batch commit, and the
+ * snapshot codec. Run them with {@code cairn-bench jmh}.
  */
 @NullMarked
 package io.cairn.bench.micro;

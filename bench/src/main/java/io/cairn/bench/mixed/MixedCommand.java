@@ -2,9 +2,9 @@ package io.cairn.bench.mixed;
 
 import io.cairn.bench.process.Scratch;
 import io.cairn.bench.process.ServerProcess;
-import io.cairn.bench.report.Progress;
+import io.cairn.bench.report.ProgressOutput;
 import io.cairn.bench.report.Report;
-import io.cairn.bench.report.Table;
+import io.cairn.bench.report.ResultTable;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -27,9 +27,10 @@ import redis.clients.jedis.JedisPubSub;
 import redis.clients.jedis.Pipeline;
 
 /**
- * {@code cairn-bench mixed}: queues, messages, scripts, sessions and large values at once, on a server with a small heap.
+ * {@code cairn-bench mixed}: runs queues, pub/sub, scripts, sessions and large values concurrently on a server with a
+ * small heap.
  *
- * <p>Every reply is looked at. The exit status is 1 if one was wrong, a client was cut off or the server ended.
+ * <p>Every reply is checked. The exit status is 1 if a reply was wrong, a client was disconnected or the server exited.
  *
  * <p><i>Confined to the main thread.</i>
  */
@@ -37,7 +38,7 @@ import redis.clients.jedis.Pipeline;
         name = "mixed",
         mixinStandardHelpOptions = true,
         sortOptions = false,
-        description = "Runs many kinds of clients at once on a server with a small heap, and looks at every reply.")
+        description = "Runs a mixed workload on a server with a small heap and checks every reply.")
 public final class MixedCommand implements Callable<Integer> {
     private static final int KEYS = 100_000;
     private static final int SUBSCRIBERS = 20;
@@ -55,23 +56,24 @@ public final class MixedCommand implements Callable<Integer> {
     @Spec
     private CommandSpec spec = CommandSpec.create();
 
-    @Option(names = "--minutes", defaultValue = "5", description = "How long. Default: ${DEFAULT-VALUE}")
+    @Option(names = "--minutes", defaultValue = "5", description = "Duration. Default: ${DEFAULT-VALUE}")
     private int minutes;
 
     @Option(names = "--heap", defaultValue = "512m", description = "Heap of the server. Default: ${DEFAULT-VALUE}")
     private String heap = "512m";
 
-    @Option(names = "--out", defaultValue = "bench-report.html", description = "The report. Default: ${DEFAULT-VALUE}")
+    @Option(names = "--out", defaultValue = "bench-report.html", description = "Report file. Default: ${DEFAULT-VALUE}")
     private Path out = Path.of("bench-report.html");
 
-    private final Progress progress = Progress.standard();
+    private final ProgressOutput progress = ProgressOutput.standard();
     private final LongAdder published = new LongAdder();
 
-    /** Runs everything side by side. */
+    /** Runs all workloads concurrently. */
     @Override
     public Integer call() throws IOException, InterruptedException {
-        Table times = new Table("Microseconds a step", "clients", "steps", "median", "99 %", "99.9 %", "longest");
-        List<Activity> activities = activities();
+        ResultTable times =
+                new ResultTable("Latency per step, microseconds", "clients", "steps", "p50", "p99", "p99.9", "max");
+        List<ClientGroup> activities = activities();
         boolean isGood = true;
         try (Scratch scratch = Scratch.create();
                 ServerProcess server = ServerProcess.cairn(
@@ -93,7 +95,7 @@ public final class MixedCommand implements Callable<Integer> {
                 progress.status("minutes left: " + TimeUnit.NANOSECONDS.toMinutes(end - System.nanoTime()));
                 Thread.sleep(1000);
             }
-            for (Activity activity : activities) {
+            for (ClientGroup activity : activities) {
                 activity.join();
                 add(times, activity);
                 Throwable failure = activity.failure();
@@ -102,32 +104,32 @@ public final class MixedCommand implements Callable<Integer> {
                     spec.commandLine().getErr().println("failed: " + activity.name() + ": " + failure);
                 }
             }
-            Table figures = new Table("The server at the end", "figure", "value");
+            ResultTable metrics = new ResultTable("Server metrics at the end", "metric", "value");
             for (Subscriber subscriber : subscribers) {
                 long missing = published.sum() - subscriber.end();
                 if (missing != 0) {
                     isGood = false;
-                    spec.commandLine().getErr().println("failed: a subscriber lacks " + missing + " messages");
+                    spec.commandLine().getErr().println("failed: a subscriber missed " + missing + " messages");
                 }
             }
-            figures.row("messages that each subscriber got", count(published.sum()));
+            metrics.row("messages per subscriber", count(published.sum()));
             for (String field : List.of("evicted_clients", "client_output_buffer_limit_disconnections")) {
                 String value = String.valueOf(server.info("stats", field));
                 isGood &= value.equals("0");
-                figures.row(field, value);
+                metrics.row(field, value);
             }
-            figures.row("most resident memory", mostResidentMemory(server.pid()));
-            new Report("Cairn: many kinds of clients at once")
+            metrics.row("peak RSS", peakResidentMemory(server.pid()));
+            new Report("Cairn: mixed workload")
                     .fact("time", minutes + " minutes")
                     .fact("heap", heap)
                     .table(times)
-                    .table(figures)
+                    .table(metrics)
                     .publish(out, spec.commandLine().getOut());
         }
         return isGood ? 0 : 1;
     }
 
-    private static void add(Table table, Activity activity) {
+    private static void add(ResultTable table, ClientGroup activity) {
         Histogram times = activity.times();
         table.row(
                 activity.name(),
@@ -142,7 +144,7 @@ public final class MixedCommand implements Callable<Integer> {
         return String.format(Locale.ROOT, "%,d", number);
     }
 
-    private static String mostResidentMemory(long pid) throws IOException {
+    private static String peakResidentMemory(long pid) throws IOException {
         for (String line : Files.readAllLines(Path.of("/proc/" + pid + "/status"))) {
             if (line.startsWith("VmHWM:")) {
                 return line.substring("VmHWM:".length()).strip();
@@ -151,17 +153,17 @@ public final class MixedCommand implements Callable<Integer> {
         return "?";
     }
 
-    // ---- what clients do
+    // ---- workloads
 
-    private List<Activity> activities() {
+    private List<ClientGroup> activities() {
         return List.of(
-                new Activity("GET and SET, one at a time", 2, MixedCommand::single),
-                new Activity("GET and SET, 100 pipelined", 2, MixedCommand::pipelined),
-                new Activity("queue: RPUSH, BLPOP", 4, MixedCommand::queue),
-                new Activity("script of six commands", 2, MixedCommand::script),
-                new Activity("session: HSET, EXPIRE, HGETALL", 2, MixedCommand::session),
-                new Activity("8 MB: SET, GET", 2, MixedCommand::large),
-                new Activity("100 messages to " + SUBSCRIBERS + " subscribers", 1, this::publish));
+                new ClientGroup("GET and SET, one at a time", 2, MixedCommand::single),
+                new ClientGroup("GET and SET, 100 pipelined", 2, MixedCommand::pipelined),
+                new ClientGroup("queue: RPUSH, BLPOP", 4, MixedCommand::queue),
+                new ClientGroup("script of six commands", 2, MixedCommand::script),
+                new ClientGroup("session: HSET, EXPIRE, HGETALL", 2, MixedCommand::session),
+                new ClientGroup("8 MB: SET, GET", 2, MixedCommand::large),
+                new ClientGroup("100 messages to " + SUBSCRIBERS + " subscribers", 1, this::publish));
     }
 
     private static boolean single(Jedis jedis, Random random) {
@@ -186,7 +188,7 @@ public final class MixedCommand implements Callable<Integer> {
     private static boolean queue(Jedis jedis, Random random) {
         String queue = "queue:" + random.nextInt(2);
         jedis.rpush(queue, "job");
-        List<String> job = jedis.blpop(0, queue); // each pushes before it waits, so there is one for everybody
+        List<String> job = jedis.blpop(0, queue); // Every client pushes before it pops, so none blocks forever.
         return job.equals(List.of(queue, "job"));
     }
 
@@ -198,7 +200,7 @@ public final class MixedCommand implements Callable<Integer> {
 
     private static boolean session(Jedis jedis, Random random) {
         String key = "session:" + random.nextInt(KEYS);
-        try (AbstractTransaction both = jedis.multi()) { // or the session might expire in between
+        try (AbstractTransaction both = jedis.multi()) { // Otherwise the session could expire between the commands.
             both.hset(key, "user", key);
             both.expire(key, 60);
             both.exec();
@@ -249,7 +251,7 @@ public final class MixedCommand implements Callable<Integer> {
             heard++;
         }
 
-        /** Hears what was published before, and returns how many messages there were. */
+        /** Receives the remaining messages and returns the total count. */
         long end() throws InterruptedException {
             unsubscribe();
             thread.join();

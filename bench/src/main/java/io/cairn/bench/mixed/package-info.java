@@ -1,8 +1,7 @@
 /**
- * {@code cairn-bench mixed}: many kinds of clients on one server with little heap, for as long as is wanted.
+ * {@code cairn-bench mixed}: a soak test with many kinds of clients on one server with a small heap.
  *
- * <p>{@link io.cairn.bench.mixed.MixedCommand} composes {@link io.cairn.bench.mixed.Activity activities}; used by the command
- * line alone.
+ * <p>{@link io.cairn.bench.mixed.MixedCommand} combines several {@link io.cairn.bench.mixed.ClientGroup workloads}.
  */
 @NullMarked
 package io.cairn.bench.mixed;

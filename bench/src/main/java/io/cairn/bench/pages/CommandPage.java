@@ -10,7 +10,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 
-/** The table of {@code docs/commands.md}: what the server knows beyond Redis 7.0, group by group; the rest of the page is written by hand. */
+/** Generates the table in {@code docs/commands.md} that lists, by group, the commands newer than Redis 7.0. */
 final class CommandPage {
     private static final String REDIS_7_0 = "7.0.99";
 

@@ -6,7 +6,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** {@code conf/cairn.conf}: every directive with its default, commented out. */
+/** Generates {@code conf/cairn.conf}, which lists every directive with its default, commented out. */
 final class ConfigurationPage {
     private static final int WIDTH = 100;
 
@@ -58,7 +58,7 @@ final class ConfigurationPage {
         page.append('\n');
     }
 
-    /** The default as it is written in a file. */
+    /** Formats the default value for a config file. */
     private static String value(Directive directive) {
         String value = directive.defaultValue();
         boolean oneWord = directive.kind() == Directive.Kind.TEXT;

@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 
-/** The table of {@code docs/replication.md} that says how commands are logged; the rest of the page is written by hand. */
+/** Generates the table in {@code docs/replication.md} that shows how commands are written to the WAL. */
 final class LoggedForms {
     private LoggedForms() {}
 

@@ -16,7 +16,7 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The generated pages of the repository, and pages with a generated part: path from its root to text.
+ * The fully or partly generated pages, as text by path relative to the repository root.
  *
  * <p><i>Immutable.</i>
  */
@@ -54,7 +54,7 @@ final class Pages {
         }
     }
 
-    /** Some commands carry what they act on, so their declarations are those of a server that runs. */
+    /** Starts a server to obtain the command declarations, because some are bound to live components. */
     private static List<Command> commands() throws IOException {
         try (Scratch scratch = Scratch.create()) {
             Configuration configuration = new Configuration();

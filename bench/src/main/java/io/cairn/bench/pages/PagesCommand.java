@@ -6,14 +6,14 @@ import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 
 /**
- * {@code cairn-bench pages}: writes the pages that follow from declarations.
+ * {@code cairn-bench pages}: regenerates the pages that are derived from declarations in the code.
  *
  * <p><i>Confined to the main thread.</i>
  */
 @Command(
         name = "pages",
         mixinStandardHelpOptions = true,
-        description = "Writes conf/cairn.conf, docs/commands.md and the table in docs/replication.md anew.")
+        description = "Regenerates conf/cairn.conf and the generated tables in docs/.")
 public final class PagesCommand implements Callable<Integer> {
     @Override
     public Integer call() throws IOException {

@@ -1,9 +1,9 @@
 /**
- * Pages that follow from declarations: {@code conf/cairn.conf} from the directives, {@code docs/commands.md} and a table
- * of {@code docs/replication.md} from the command table.
+ * Generates documentation from declarations in the code: {@code conf/cairn.conf} from the directives, and tables in
+ * {@code docs/} from the commands and metrics.
  *
- * <p>{@link io.cairn.bench.pages.Pages} writes them when {@code cairn-bench pages} is called; a test compares them with
- * what lies in the repository.
+ * <p>{@code cairn-bench pages} writes them through {@link io.cairn.bench.pages.Pages}, and a test checks that the
+ * committed files are up to date.
  */
 @NullMarked
 package io.cairn.bench.pages;

@@ -9,7 +9,7 @@ import redis.clients.jedis.Jedis;
 import redis.clients.jedis.Protocol;
 
 /**
- * A server that takes part: one of ours to start and stop, or one that listens already.
+ * A server under test: either a child process or an external server that is already running.
  *
  * <p><i>Immutable.</i>
  */
@@ -17,12 +17,12 @@ public record Contender(
         String name, String host, int port, @Nullable ServerProcess process) {
     private static final int TIMEOUT_MILLIS = 60_000;
 
-    /** One of ours. */
+    /** Creates a contender for a child process. */
     public static Contender of(ServerProcess process) {
         return new Contender(process.name(), "127.0.0.1", process.port(), process);
     }
 
-    /** From {@code name=host:port}. */
+    /** Parses {@code name=host:port}. */
     public static Contender parse(String text) {
         int equals = text.indexOf('=');
         int colon = text.lastIndexOf(':');
@@ -36,7 +36,7 @@ public record Contender(
                 null);
     }
 
-    /** A new connection. */
+    /** Opens a new connection. */
     public Jedis client() {
         return new Jedis(
                 new HostAndPort(host, port),
@@ -46,7 +46,7 @@ public record Contender(
                         .build());
     }
 
-    /** Whether the server has a command. */
+    /** Returns whether the server supports a command. */
     public boolean knows(String command) {
         try (Jedis client = client()) {
             Object reply = client.sendCommand(Protocol.Command.COMMAND, "INFO", command);
@@ -54,7 +54,7 @@ public record Contender(
         }
     }
 
-    /** Processor time that the server has used since its start, in nanoseconds; 0 if it is not a child. */
+    /** Returns the server's CPU time since it started, in nanoseconds, or 0 if it is not a child process. */
     public long cpuNanos() {
         ServerProcess child = process;
         if (child == null) {

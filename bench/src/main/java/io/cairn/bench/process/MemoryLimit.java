@@ -8,8 +8,8 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * A control group below this process's own whose processes, with the pages of files that they have read, may take so much memory
- * together. Works with version 1 and 2 of control groups, where this process may make one.
+ * A child cgroup that limits the total memory of its processes, including their page cache. It works with cgroup v1 and
+ * v2, provided that this process may create cgroups.
  *
  * <p><i>Immutable.</i>
  */
@@ -17,9 +17,9 @@ public record MemoryLimit(Path group, long bytes) implements AutoCloseable {
     private static final Path ROOT = Path.of("/sys/fs/cgroup");
 
     /**
-     * Makes a group.
+     * Creates the cgroup.
      *
-     * @throws IOException with what to do instead if that is not allowed
+     * @throws IOException if that is not permitted; the message suggests an alternative
      */
     public static MemoryLimit of(String name, long bytes) throws IOException {
         boolean isFirst = Files.isDirectory(ROOT.resolve("memory"));
@@ -33,14 +33,14 @@ public record MemoryLimit(Path group, long bytes) implements AutoCloseable {
         } catch (IOException e) {
             Files.deleteIfExists(group);
             throw new IOException(
-                    "cannot make a control group with a memory limit (" + e + "): run this as root, or limit the"
+                    "cannot create a cgroup with a memory limit (" + e + "): run this as root, or limit the"
                             + " servers yourself, such as by systemd-run --user --scope -p MemoryMax=" + bytes
                             + ", and name them with --against",
                     e);
         }
     }
 
-    /** The group of this process, relative to the root of the hierarchy. */
+    /** Returns this process's cgroup, relative to the root of the hierarchy. */
     private static String own(boolean isFirst) throws IOException {
         for (String line : Files.readAllLines(Path.of("/proc/self/cgroup"))) {
             String[] parts = line.split(":", 3);
@@ -48,14 +48,14 @@ public record MemoryLimit(Path group, long bytes) implements AutoCloseable {
                 return parts[2].substring(1);
             }
         }
-        throw new IOException("/proc/self/cgroup names no group for memory");
+        throw new IOException("/proc/self/cgroup lists no memory cgroup");
     }
 
     private static void write(Path file, String text) throws IOException {
         Files.write(file, text.getBytes(StandardCharsets.US_ASCII));
     }
 
-    /** What stands before a command so that it runs in the group. */
+    /** Returns the command prefix that runs a command in the cgroup. */
     public List<String> prefix() {
         return List.of(
                 "sh",
@@ -64,13 +64,13 @@ public record MemoryLimit(Path group, long bytes) implements AutoCloseable {
                 group.resolve("cgroup.procs").toString());
     }
 
-    /** For people. */
+    /** Formats the limit for display. */
     @Override
     public String toString() {
         return String.format(Locale.ROOT, "%,d MiB", bytes >> 20);
     }
 
-    /** Removes the group, whose processes must have ended. */
+    /** Removes the cgroup, whose processes must have exited. */
     @Override
     public void close() throws IOException {
         Files.deleteIfExists(group);

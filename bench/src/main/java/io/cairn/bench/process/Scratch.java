@@ -11,19 +11,20 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * A temporary folder for the data of a run's servers, deleted at the end.
+ * A temporary directory for the servers' data, deleted at the end of a run.
  *
- * <p>It is made in {@code java.io.tmpdir}; {@code CAIRN_JAVA_OPTS=-Djava.io.tmpdir=...} moves it to the disk to measure.
+ * <p>It is created in {@code java.io.tmpdir}. Use {@code CAIRN_JAVA_OPTS=-Djava.io.tmpdir=...} to put it on the disk
+ * under test.
  *
  * <p><i>Immutable.</i>
  */
 public record Scratch(Path path) implements AutoCloseable {
-    /** A new one. */
+    /** Creates a new temporary directory. */
     public static Scratch create() throws IOException {
         return new Scratch(Files.createTempDirectory("cairn-bench-"));
     }
 
-    /** The checkout whose launchers are used, from the system property {@code cairn.root}. */
+    /** Returns the checkout whose launchers are used, from the system property {@code cairn.root}. */
     public static Path root() {
         String root = System.getProperty("cairn.root");
         if (root == null) {
@@ -33,7 +34,7 @@ public record Scratch(Path path) implements AutoCloseable {
         return Path.of(root);
     }
 
-    /** A directory of its own for one server. */
+    /** Creates a subdirectory for one server. */
     public Path directory(String name) throws IOException {
         return Files.createDirectories(path.resolve(name));
     }
@@ -43,18 +44,18 @@ public record Scratch(Path path) implements AutoCloseable {
         delete(path);
     }
 
-    /** Bytes of the files below a folder whose names end so. */
-    public static long bytes(Path folder, String ending) throws IOException {
-        return sizes(folder).entrySet().stream()
+    /** Returns the total size of the files under a directory whose names have the given suffix. */
+    public static long bytes(Path directory, String ending) throws IOException {
+        return sizes(directory).entrySet().stream()
                 .filter(file -> file.getKey().toString().endsWith(ending))
                 .mapToLong(Map.Entry::getValue)
                 .sum();
     }
 
-    /** The files below a folder, and their bytes; a server may delete some meanwhile. */
-    public static Map<Path, Long> sizes(Path folder) throws IOException {
+    /** Returns the size of each file under a directory, tolerating concurrent deletions. */
+    public static Map<Path, Long> sizes(Path directory) throws IOException {
         Map<Path, Long> sizes = new HashMap<>();
-        Files.walkFileTree(folder, new SimpleFileVisitor<>() {
+        Files.walkFileTree(directory, new SimpleFileVisitor<>() {
             @Override
             public FileVisitResult visitFile(Path file, BasicFileAttributes attributes) {
                 sizes.put(file, attributes.size());
@@ -71,9 +72,9 @@ public record Scratch(Path path) implements AutoCloseable {
         return sizes;
     }
 
-    /** Deletes a folder with all that is in it. */
-    public static void delete(Path folder) throws IOException {
-        Files.walkFileTree(folder, new SimpleFileVisitor<>() {
+    /** Deletes a directory recursively. */
+    public static void delete(Path directory) throws IOException {
+        Files.walkFileTree(directory, new SimpleFileVisitor<>() {
             @Override
             public FileVisitResult visitFile(Path file, BasicFileAttributes attributes) throws IOException {
                 Files.deleteIfExists(file);
@@ -82,7 +83,7 @@ public record Scratch(Path path) implements AutoCloseable {
 
             @Override
             public FileVisitResult visitFileFailed(Path file, IOException failure) {
-                return FileVisitResult.CONTINUE; // a dying server removes files of its own
+                return FileVisitResult.CONTINUE; // An exiting server may delete files concurrently.
             }
 
             @Override

@@ -17,10 +17,10 @@ import redis.clients.jedis.Jedis;
 import redis.clients.jedis.exceptions.JedisException;
 
 /**
- * A server that runs as a child of this process, on a port and in a directory that stay the same over restarts.
+ * A server that runs as a child process, with a port and directory that stay the same across restarts.
  *
- * <p>Life: {@link #start}, then {@link #kill} (SIGKILL) or {@link #stop}, any number of times; {@link #close} kills. If this
- * process ends first, the child is killed by a shutdown hook.
+ * <p>Life cycle: {@link #start} followed by {@link #kill} or {@link #stop}, any number of times. {@link #close} kills
+ * the server, and so does a shutdown hook if this process exits first.
  *
  * <p><i>Confined to the calling thread.</i>
  */
@@ -44,7 +44,7 @@ public final class ServerProcess implements AutoCloseable {
         Runtime.getRuntime().addShutdownHook(new Thread(this::kill, "kill-" + name));
     }
 
-    /** A Cairn server of the checkout at {@code root}, not started yet. */
+    /** Prepares a Cairn server from the checkout at {@code root}, without starting it. */
     public static ServerProcess cairn(String name, Path root, Path directory, int port, String... directives)
             throws IOException {
         List<String> command =
@@ -52,12 +52,12 @@ public final class ServerProcess implements AutoCloseable {
         return of(name, command, directory, port, directives);
     }
 
-    /** A redis-server found on PATH, not started yet. */
+    /** Prepares the redis-server on the PATH, without starting it. */
     public static ServerProcess redis(String name, Path directory, int port, String... directives) throws IOException {
         return peer(name, "redis-server", directory, port, directives);
     }
 
-    /** Another server that takes the directives of Redis, not started yet. */
+    /** Prepares another server that accepts Redis's directives, without starting it. */
     public static ServerProcess peer(String name, String program, Path directory, int port, String... directives)
             throws IOException {
         return of(name, new ArrayList<>(List.of(program)), directory, port, directives);
@@ -71,26 +71,26 @@ public final class ServerProcess implements AutoCloseable {
         return new ServerProcess(name, command, directory, port);
     }
 
-    /** A port that nobody listens on now. */
+    /** Returns a port that is currently free. */
     public static int freePort() throws IOException {
         try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             return socket.getLocalPort();
         }
     }
 
-    /** Sets a variable of the child's environment, from the next start on. */
+    /** Sets an environment variable, effective from the next start. */
     public ServerProcess environment(String variable, String value) {
         environment.put(variable, value);
         return this;
     }
 
-    /** Has every process that it starts from now on share the limit. */
+    /** Runs the server under the memory limit, from the next start. */
     public ServerProcess within(MemoryLimit limit) {
         command.addAll(0, limit.prefix());
         return this;
     }
 
-    /** Starts the server and waits until it answers PING; returns the milliseconds that took. */
+    /** Starts the server and waits until it answers PING. Returns the elapsed milliseconds. */
     public long start(String... moreDirectives) throws IOException, InterruptedException {
         List<String> line = new ArrayList<>(command);
         line.addAll(List.of(moreDirectives));
@@ -103,7 +103,7 @@ public final class ServerProcess implements AutoCloseable {
         process = child;
         while (!answers()) {
             if (!child.isAlive()) {
-                throw new IOException(name + " ended with status " + child.exitValue() + ", see " + log());
+                throw new IOException(name + " exited with status " + child.exitValue() + ", see " + log());
             }
             long waitedMillis = (System.nanoTime() - started) / 1_000_000;
             if (waitedMillis > READY_TIMEOUT_MILLIS) {
@@ -118,11 +118,11 @@ public final class ServerProcess implements AutoCloseable {
         try (Jedis jedis = client()) {
             return jedis.ping().equals("PONG");
         } catch (JedisException e) {
-            return false; // not yet, or loading: asked again
+            return false; // It is not listening yet, or is still loading.
         }
     }
 
-    /** Ends it as a power switch would. */
+    /** Kills the server with SIGKILL. */
     public void kill() {
         Process child = process;
         if (child != null && child.isAlive()) {
@@ -131,7 +131,7 @@ public final class ServerProcess implements AutoCloseable {
         }
     }
 
-    /** Ends it with SIGTERM. */
+    /** Stops the server with SIGTERM. */
     public void stop() {
         Process child = process;
         if (child != null && child.isAlive()) {
@@ -144,7 +144,7 @@ public final class ServerProcess implements AutoCloseable {
         try {
             if (!child.waitFor(STOP_TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
                 child.destroyForcibly();
-                throw new IllegalStateException(name + " did not end within " + STOP_TIMEOUT_SECONDS + " s");
+                throw new IllegalStateException(name + " did not exit within " + STOP_TIMEOUT_SECONDS + " s");
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
@@ -152,7 +152,7 @@ public final class ServerProcess implements AutoCloseable {
         }
     }
 
-    /** A new connection. */
+    /** Opens a new connection. */
     public Jedis client() {
         return new Jedis(
                 new HostAndPort("127.0.0.1", port),
@@ -162,7 +162,7 @@ public final class ServerProcess implements AutoCloseable {
                         .build());
     }
 
-    /** A field of INFO, or null. */
+    /** Returns an INFO field, or null if it is absent. */
     public @Nullable String info(String section, String field) {
         try (Jedis jedis = client()) {
             for (String line : jedis.info(section).split("\r\n", -1)) {
@@ -174,27 +174,27 @@ public final class ServerProcess implements AutoCloseable {
         }
     }
 
-    /** Name for people. */
+    /** Returns the display name. */
     public String name() {
         return name;
     }
 
-    /** Port on 127.0.0.1. */
+    /** Returns the port on 127.0.0.1. */
     public int port() {
         return port;
     }
 
-    /** Its data directory. */
+    /** Returns the data directory. */
     public Path directory() {
         return directory;
     }
 
-    /** What it printed. */
+    /** Returns the file that captures the server's output. */
     public Path log() {
         return directory.resolveSibling(directory.getFileName() + ".log");
     }
 
-    /** Process id of the running child. */
+    /** Returns the process ID of the running server. */
     public long pid() {
         Process child = process;
         if (child == null) {

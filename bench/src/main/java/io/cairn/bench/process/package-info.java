@@ -1,6 +1,6 @@
 /**
- * Servers as child processes: Cairn's and Redis's, started on free ports of 127.0.0.1 in directories of their own, killed
- * and started again. {@link io.cairn.bench.process.ServerProcess} is one of them.
+ * Runs Cairn and Redis servers as child processes, each on a free port of 127.0.0.1 and in its own directory. See
+ * {@link io.cairn.bench.process.ServerProcess}.
  */
 @NullMarked
 package io.cairn.bench.process;

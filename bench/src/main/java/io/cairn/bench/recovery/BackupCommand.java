@@ -1,17 +1,17 @@
 package io.cairn.bench.recovery;
 
-import static io.cairn.bench.recovery.Link.number;
-import static io.cairn.bench.recovery.Link.secondsSince;
-import static io.cairn.bench.recovery.Link.text;
+import static io.cairn.bench.recovery.ReplicationPair.number;
+import static io.cairn.bench.recovery.ReplicationPair.secondsSince;
+import static io.cairn.bench.recovery.ReplicationPair.text;
 
-import io.cairn.bench.load.Loader;
+import io.cairn.bench.load.KeyLoader;
 import io.cairn.bench.load.RedisBenchmark;
 import io.cairn.bench.process.Scratch;
 import io.cairn.bench.process.ServerProcess;
-import io.cairn.bench.report.Progress;
+import io.cairn.bench.report.ProgressOutput;
 import io.cairn.bench.report.Report;
+import io.cairn.bench.report.ResultTable;
 import io.cairn.bench.report.Spread;
-import io.cairn.bench.report.Table;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -28,7 +28,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
 /**
- * {@code cairn-bench backup}: what clients notice of a base, what it costs to archive the log, and how fast a restore runs it.
+ * {@code cairn-bench backup}: the cost of WAL archiving, client latency during a base backup, and restore speed.
  *
  * <p><i>Confined to the main thread.</i>
  */
@@ -36,61 +36,58 @@ import picocli.CommandLine.Spec;
         name = "backup",
         mixinStandardHelpOptions = true,
         sortOptions = false,
-        description = "Measures what archiving costs a server, bases under load, and restores.")
+        description = "Measures the cost of WAL archiving, base backups under load, and restores.")
 public final class BackupCommand implements Callable<Integer> {
     private static final int CLIENTS = 50;
     private static final long SETTLE_MILLIS = 2000;
     private static final double MICROS_PER_TICK = 10_000;
-    private static final int BATCH = 1000; // of the loader
+    private static final int BATCH = 1000; // The pipeline depth of KeyLoader.
     private static final int LARGE_BYTES = 1000;
-    private static final int REQUEST_BYTES = 50; // of a SET, besides the value
+    private static final int REQUEST_BYTES = 50; // The size of a SET without its value.
     private static final Pattern LOG_BYTES = Pattern.compile("([0-9]+) bytes of log");
 
     @Spec
     private CommandSpec spec = CommandSpec.create();
 
-    @Option(
-            names = "--keys",
-            defaultValue = "3000000",
-            description = "Keys, all loaded before. Default: ${DEFAULT-VALUE}")
+    @Option(names = "--keys", defaultValue = "3000000", description = "Preloaded keys. Default: ${DEFAULT-VALUE}")
     private int keys;
 
-    @Option(names = "--size", defaultValue = "100", description = "Bytes of a value. Default: ${DEFAULT-VALUE}")
+    @Option(names = "--size", defaultValue = "100", description = "Value size in bytes. Default: ${DEFAULT-VALUE}")
     private int size;
 
     @Option(
             names = "--requests",
             defaultValue = "1000000",
-            description = "SETs of which the processor time is measured. Default: ${DEFAULT-VALUE}")
+            description = "SETs per CPU time measurement. Default: ${DEFAULT-VALUE}")
     private int requests;
 
     @Option(
             names = "--pipeline",
             split = ",",
             defaultValue = "1,16,1000",
-            description =
-                    "Requests sent together there; 1000: by one client, with values that can hardly be compressed. Default: ${DEFAULT-VALUE}")
+            description = "Pipeline depth of these SETs; 1000 uses one client and nearly incompressible values."
+                    + " Default: ${DEFAULT-VALUE}")
     private List<Integer> pipelines = List.of();
 
     @Option(
             names = "--window",
             defaultValue = "5000",
-            description = "SETs of which one p99 is taken, beside a base and without. Default: ${DEFAULT-VALUE}")
+            description = "SETs per p99 sample, with and without a base backup. Default: ${DEFAULT-VALUE}")
     private int window;
 
     @Option(
             names = "--megabytes",
             defaultValue = "600",
-            description = "Log that a restore runs. Default: ${DEFAULT-VALUE}")
+            description = "Amount of WAL that a restore replays. Default: ${DEFAULT-VALUE}")
     private int megabytes;
 
-    @Option(names = "--rounds", defaultValue = "3", description = "Rounds of everything. Default: ${DEFAULT-VALUE}")
+    @Option(names = "--rounds", defaultValue = "3", description = "Rounds per measurement. Default: ${DEFAULT-VALUE}")
     private int rounds;
 
-    @Option(names = "--out", defaultValue = "bench-report.html", description = "The report. Default: ${DEFAULT-VALUE}")
+    @Option(names = "--out", defaultValue = "bench-report.html", description = "Report file. Default: ${DEFAULT-VALUE}")
     private Path out = Path.of("bench-report.html");
 
-    private final Progress progress = Progress.standard();
+    private final ProgressOutput progress = ProgressOutput.standard();
 
     /** Runs the rounds. */
     @Override
@@ -103,7 +100,7 @@ public final class BackupCommand implements Callable<Integer> {
             try (ServerProcess server = archiving("server", scratch.path().resolve("archive"), scratch)) {
                 server.start();
                 progress.status("loading " + keys + " keys");
-                new Loader(size, 1).load("127.0.0.1", server.port(), 0, keys);
+                new KeyLoader(size, 1).load("127.0.0.1", server.port(), 0, keys);
                 report.table(archiving(server));
                 report.table(bases(server, scratch));
             }
@@ -115,19 +112,22 @@ public final class BackupCommand implements Callable<Integer> {
 
     // ---- archiving
 
-    /** One thread does it, which is compared with the rest of the process: from run to run that differs by more, as files are merged. */
-    private Table archiving(ServerProcess server) throws IOException, InterruptedException {
-        Table table = new Table(
-                "Processor time of the thread that archives, to that of all others",
+    /**
+     * Compares the archiver thread's CPU time with that of the rest of the process. Comparing separate runs would not
+     * work, because compaction makes them vary by more than the archiver costs.
+     */
+    private ResultTable archiving(ServerProcess server) throws IOException, InterruptedException {
+        ResultTable table = new ResultTable(
+                "CPU time of the archiver thread, relative to all other threads",
                 "pipeline",
-                "us/request of all others",
+                "other threads, us/request",
                 "share",
-                "lowest",
-                "highest");
+                "min",
+                "max");
         for (int pipeline : pipelines) {
             List<Double> others = new ArrayList<>();
             List<Double> shares = new ArrayList<>();
-            for (int round = 0; round <= rounds; round++) { // the first one warms up
+            for (int round = 0; round <= rounds; round++) { // Round 0 is the warm-up.
                 awaitArchived(server);
                 long allBefore = ticks(Path.of("/proc", Long.toString(server.pid()), "stat"));
                 long archiverBefore = ticks(archiver(server));
@@ -157,7 +157,7 @@ public final class BackupCommand implements Callable<Integer> {
             new RedisBenchmark(requests, CLIENTS, keys, size)
                     .run("127.0.0.1", server.port(), "set", pipeline, rate -> progress.status("archiving " + rate));
         } else {
-            new Loader(size, 1).load("127.0.0.1", server.port(), 0, requests);
+            new KeyLoader(size, 1).load("127.0.0.1", server.port(), 0, requests);
         }
     }
 
@@ -170,10 +170,10 @@ public final class BackupCommand implements Callable<Integer> {
                 }
             }
         }
-        throw new IOException(server.name() + " has no thread that archives");
+        throw new IOException(server.name() + " has no archiver thread");
     }
 
-    /** Processor time of a process or thread, from its line in /proc. */
+    /** Returns the CPU time of a process or thread, from its stat file in /proc. */
     private static long ticks(Path stat) throws IOException {
         String line = Files.readString(stat);
         String[] fields = line.substring(line.lastIndexOf(')') + 2).split(" ", -1);
@@ -187,9 +187,9 @@ public final class BackupCommand implements Callable<Integer> {
         }
     }
 
-    // ---- bases
+    // ---- base backups
 
-    private Table bases(ServerProcess server, Scratch scratch) throws IOException, InterruptedException {
+    private ResultTable bases(ServerProcess server, Scratch scratch) throws IOException, InterruptedException {
         List<Double> ratios = new ArrayList<>();
         List<Double> quiet = new ArrayList<>();
         List<Double> busy = new ArrayList<>();
@@ -216,18 +216,25 @@ public final class BackupCommand implements Callable<Integer> {
             said(take);
             Scratch.delete(folder);
             if (beside.isEmpty()) {
-                throw new IOException("a base takes less time than " + window + " requests: take more keys");
+                throw new IOException(
+                        "the base backup finished in less time than " + window + " requests: use more keys");
             }
             quiet.add(Spread.of(before).median());
             busy.add(Spread.of(beside).median());
             ratios.add(busy.get(round) / quiet.get(round));
             progress.line(text(
-                    "base %.1f s  p99 %.2f ms, without %.2f ms  %.2f  of %d windows",
+                    "base backup %.1f s  p99 %.2f ms, without %.2f ms  ratio %.2f over %d windows",
                     seconds.get(round), busy.get(round), quiet.get(round), ratios.get(round), beside.size()));
         }
         Spread ratio = Spread.of(ratios);
-        Table table = new Table(
-                "Clients beside a base", "p99 ms without", "with", "ratio", "lowest", "highest", "seconds of a base");
+        ResultTable table = new ResultTable(
+                "Client latency during a base backup",
+                "p99 ms without",
+                "with",
+                "ratio",
+                "min",
+                "max",
+                "backup seconds");
         table.row(
                 text("%.2f", Spread.of(quiet).median()),
                 text("%.2f", Spread.of(busy).median()),
@@ -247,20 +254,20 @@ public final class BackupCommand implements Callable<Integer> {
     // ---- restores
 
     /**
-     * Each archive's only base was taken before there was a key, so nearly all is log. A replica that was away since then has the same log to run
-     * at its return.
+     * Measures restores. Each archive's only base backup is of an empty dataset, so nearly all the work is WAL replay.
+     * A replica that has been disconnected since then replays the same WAL, for comparison.
      */
-    private Table restores(Scratch scratch) throws IOException, InterruptedException {
-        Table table = new Table(
-                "The same log, run by a restore and by a replica that was away, each from the start of the process to its end",
-                "bytes of a value",
-                "MB of log",
+    private ResultTable restores(Scratch scratch) throws IOException, InterruptedException {
+        ResultTable table = new ResultTable(
+                "Replay of the same WAL by a restore and by a reconnecting replica, including process startup",
+                "value bytes",
+                "WAL MB",
                 "restore, MB/s",
-                "lowest",
-                "highest",
+                "min",
+                "max",
                 "replica, MB/s",
-                "lowest",
-                "highest");
+                "min",
+                "max");
         for (int bytes : List.of(size, LARGE_BYTES)) {
             Path archive = scratch.path().resolve("archive" + bytes);
             List<Double> restores = new ArrayList<>();
@@ -271,7 +278,7 @@ public final class BackupCommand implements Callable<Integer> {
                 Path away = replica(server, scratch.directory("away" + bytes));
                 awaitArchived(server);
                 long count = megabytes * 1_000_000L / (bytes + REQUEST_BYTES);
-                new Loader(bytes, 2).load("127.0.0.1", server.port(), 0, count);
+                new KeyLoader(bytes, 2).load("127.0.0.1", server.port(), 0, count);
                 awaitArchived(server);
                 for (int round = 0; round < rounds; round++) {
                     long started = System.nanoTime();
@@ -279,7 +286,7 @@ public final class BackupCommand implements Callable<Integer> {
                     restores.add(logged / secondsSince(started));
                     replicas.add(logged / comeBack(server, away, scratch.path().resolve("back")));
                     progress.line(text(
-                            "%.0f MB of log, values of %d bytes: restored %.0f MB/s, replica %.0f MB/s",
+                            "%.0f MB of WAL, values of %d bytes: restore %.0f MB/s, replica %.0f MB/s",
                             logged, bytes, restores.get(round), replicas.get(round)));
                 }
             }
@@ -298,23 +305,23 @@ public final class BackupCommand implements Callable<Integer> {
         return table;
     }
 
-    /** Restores all of an archive; returns the megabytes of log that were run. */
+    /** Restores an entire archive and returns the megabytes of WAL replayed. */
     private double restore(Path archive, Path folder) throws IOException, InterruptedException {
         progress.status("restoring");
         String said = said(tool("restore", archive.toString(), folder.toString()));
         Matcher found = LOG_BYTES.matcher(said);
         if (!found.find()) {
-            throw new IOException("cairn-backup does not tell how much log there is: " + said);
+            throw new IOException("cairn-backup did not report the WAL size: " + said);
         }
         Scratch.delete(folder);
         return Long.parseLong(found.group(1)) / 1e6;
     }
 
-    /** The data of a replica that has gone. */
+    /** Synchronizes a replica, stops it and returns its data directory. */
     private static Path replica(ServerProcess primary, Path directory) throws IOException, InterruptedException {
         try (ServerProcess replica = Kind.CAIRN.server(directory)) {
             replica.start();
-            Link link = new Link(primary, replica);
+            ReplicationPair link = new ReplicationPair(primary, replica);
             link.attach();
             link.awaitSameKeys();
             replica.stop();
@@ -322,7 +329,7 @@ public final class BackupCommand implements Callable<Integer> {
         return directory;
     }
 
-    /** Starts a replica with a copy of its data; returns the seconds until it has run what it lacked. */
+    /** Starts a replica on a copy of its data and returns the seconds until it has caught up. */
     private double comeBack(ServerProcess primary, Path away, Path copy) throws IOException, InterruptedException {
         progress.status("waiting for a replica");
         try (Stream<Path> files = Files.walk(away)) {
@@ -333,7 +340,7 @@ public final class BackupCommand implements Callable<Integer> {
         try (ServerProcess replica = Kind.CAIRN.server(copy, "--replicaof", "127.0.0.1 " + primary.port())) {
             long started = System.nanoTime();
             replica.start();
-            new Link(primary, replica).awaitSameOffset();
+            new ReplicationPair(primary, replica).awaitSameOffset();
             double seconds = secondsSince(started);
             replica.stop();
             Scratch.delete(copy);
@@ -362,7 +369,7 @@ public final class BackupCommand implements Callable<Integer> {
     private static String said(Process tool) throws IOException, InterruptedException {
         String said = new String(tool.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
         if (tool.waitFor() != 0) {
-            throw new IOException("cairn-backup could not do it: " + said);
+            throw new IOException("cairn-backup failed: " + said);
         }
         return said;
     }

@@ -1,14 +1,14 @@
 package io.cairn.bench.recovery;
 
-import static io.cairn.bench.recovery.Link.text;
+import static io.cairn.bench.recovery.ReplicationPair.text;
 
-import io.cairn.bench.load.Loader;
+import io.cairn.bench.load.KeyLoader;
 import io.cairn.bench.load.RedisBenchmark;
 import io.cairn.bench.process.Scratch;
 import io.cairn.bench.process.ServerProcess;
-import io.cairn.bench.report.Progress;
+import io.cairn.bench.report.ProgressOutput;
 import io.cairn.bench.report.Report;
-import io.cairn.bench.report.Table;
+import io.cairn.bench.report.ResultTable;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -21,7 +21,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
 /**
- * {@code cairn-bench first-seconds}: what a server that was killed serves as soon as it is there again, to what it served before.
+ * {@code cairn-bench first-seconds}: the throughput right after a crash and restart, relative to before.
  *
  * <p><i>Confined to the main thread.</i>
  */
@@ -29,8 +29,7 @@ import picocli.CommandLine.Spec;
         name = "first-seconds",
         mixinStandardHelpOptions = true,
         sortOptions = false,
-        description =
-                "Kills a server under load, starts it again, and counts the requests of each second from then on.")
+        description = "Kills a server under load, restarts it, and measures the throughput in each following second.")
 public final class FirstSecondsCommand implements Callable<Integer> {
     private static final int PIPELINE = 16;
 
@@ -50,23 +49,27 @@ public final class FirstSecondsCommand implements Callable<Integer> {
     @Option(names = "--keys", defaultValue = "1000000", description = "Keys, or elements. Default: ${DEFAULT-VALUE}")
     private int keys;
 
-    @Option(names = "--seconds", defaultValue = "10", description = "Before and after. Default: ${DEFAULT-VALUE}")
+    @Option(names = "--seconds", defaultValue = "10", description = "Duration of each phase. Default: ${DEFAULT-VALUE}")
     private int seconds;
 
-    @Option(names = "--out", defaultValue = "bench-report.html", description = "The report. Default: ${DEFAULT-VALUE}")
+    @Option(names = "--out", defaultValue = "bench-report.html", description = "Report file. Default: ${DEFAULT-VALUE}")
     private Path out = Path.of("bench-report.html");
 
-    private final Progress progress = Progress.standard();
+    private final ProgressOutput progress = ProgressOutput.standard();
 
-    /** Runs the workloads, one after another. */
+    /** Runs the workloads in sequence. */
     @Override
     public Integer call() throws IOException, InterruptedException {
-        Table table = new Table(
-                "Requests after the start, to before the kill", "workload", "before, a second", "all", "each second");
+        ResultTable table = new ResultTable(
+                "Throughput after the restart, relative to before the kill",
+                "workload",
+                "before, requests/s",
+                "all",
+                "each second");
         try (Scratch scratch = Scratch.create();
                 ServerProcess process = Kind.of(server).server(scratch.directory(server), "--appendonly", "yes")) {
             process.start();
-            new Loader(100, 1).load("127.0.0.1", process.port(), 0, keys);
+            new KeyLoader(100, 1).load("127.0.0.1", process.port(), 0, keys);
             for (String workload : workloads) {
                 progress.status(workload);
                 List<Double> warm = requests(process, workload);
@@ -94,7 +97,7 @@ public final class FirstSecondsCommand implements Callable<Integer> {
         return rates.stream().mapToDouble(Double::doubleValue).average().orElseThrow();
     }
 
-    /** The requests of each second. */
+    /** Returns the request rate in each second. */
     private List<Double> requests(ServerProcess process, String workload) throws IOException, InterruptedException {
         Process load = new RedisBenchmark(Integer.MAX_VALUE, 50, keys, 100)
                 .start("127.0.0.1", process.port(), workload, PIPELINE);
@@ -117,6 +120,6 @@ public final class FirstSecondsCommand implements Callable<Integer> {
     }
 
     private static long count(ServerProcess process) {
-        return Link.number(process, "stats", "total_commands_processed");
+        return ReplicationPair.number(process, "stats", "total_commands_processed");
     }
 }

@@ -1,18 +1,18 @@
 package io.cairn.bench.recovery;
 
-import static io.cairn.bench.recovery.Link.secondsSince;
-import static io.cairn.bench.recovery.Link.text;
+import static io.cairn.bench.recovery.ReplicationPair.secondsSince;
+import static io.cairn.bench.recovery.ReplicationPair.text;
 
-import io.cairn.bench.load.Loader;
+import io.cairn.bench.load.KeyLoader;
 import io.cairn.bench.load.RedisBenchmark;
 import io.cairn.bench.process.Scratch;
 import io.cairn.bench.process.ServerProcess;
 import io.cairn.bench.recovery.Kind.Pair;
 import io.cairn.bench.report.Chart;
-import io.cairn.bench.report.Progress;
+import io.cairn.bench.report.ProgressOutput;
 import io.cairn.bench.report.Report;
+import io.cairn.bench.report.ResultTable;
 import io.cairn.bench.report.Spread;
-import io.cairn.bench.report.Table;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -31,7 +31,8 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
 /**
- * {@code cairn-bench fullsync}: from REPLICAOF on an empty replica to a link that is up and as many keys as the primary has.
+ * {@code cairn-bench fullsync}: the time from REPLICAOF on an empty replica until its link is up and it has as many
+ * keys as the primary.
  *
  * <p><i>Confined to the main thread.</i>
  */
@@ -39,7 +40,7 @@ import picocli.CommandLine.Spec;
         name = "fullsync",
         mixinStandardHelpOptions = true,
         sortOptions = false,
-        description = "Times full synchronizations between Cairn and Redis in all roles, rounds taking turns.")
+        description = "Times full resyncs between Cairn and Redis in all role combinations, in alternating rounds.")
 public final class FullSyncCommand implements Callable<Integer> {
     @Spec
     private CommandSpec spec = CommandSpec.create();
@@ -57,7 +58,7 @@ public final class FullSyncCommand implements Callable<Integer> {
             description = "Keys of the primaries. Default: ${DEFAULT-VALUE}")
     private long keys;
 
-    @Option(names = "--size", defaultValue = "100", description = "Bytes of a value. Default: ${DEFAULT-VALUE}")
+    @Option(names = "--size", defaultValue = "100", description = "Value size in bytes. Default: ${DEFAULT-VALUE}")
     private int size;
 
     @Option(
@@ -69,19 +70,21 @@ public final class FullSyncCommand implements Callable<Integer> {
     @Option(
             names = "--writers",
             defaultValue = "0",
-            description = "Clients that SET keys of the primary meanwhile. Default: ${DEFAULT-VALUE}")
+            description = "Clients that write to the primary during the resync. Default: ${DEFAULT-VALUE}")
     private int writers;
 
-    @Option(names = "--out", defaultValue = "bench-report.html", description = "The report. Default: ${DEFAULT-VALUE}")
+    @Option(names = "--out", defaultValue = "bench-report.html", description = "Report file. Default: ${DEFAULT-VALUE}")
     private Path out = Path.of("bench-report.html");
 
-    /** Requests of which one 99th percentile is taken: a fraction of a second. */
+    /** The number of requests per p99 sample, which takes a fraction of a second. */
     private static final int WINDOW = 8_000;
 
-    private final Progress progress = Progress.standard();
+    private final ProgressOutput progress = ProgressOutput.standard();
     private final Map<Kind, ServerProcess> primaries = new EnumMap<>(Kind.class);
 
-    /** @param waits the 99th percentile of what writers waited, in milliseconds, in each window of requests */
+    /**
+     * @param waits the writers' p99 latency in each window of requests, in milliseconds
+     */
     private record Sync(double seconds, long bytes, List<Double> waits) {}
 
     /** Runs the rounds. */
@@ -129,7 +132,7 @@ public final class FullSyncCommand implements Callable<Integer> {
         primaries.put(kind, primary);
         progress.status("loading " + keys + " keys into " + primary.name());
         primary.start();
-        new Loader(size, 1).load("127.0.0.1", primary.port(), 0, keys);
+        new KeyLoader(size, 1).load("127.0.0.1", primary.port(), 0, keys);
     }
 
     private Sync synchronize(Pair pair, Scratch scratch) throws IOException, InterruptedException {
@@ -138,7 +141,7 @@ public final class FullSyncCommand implements Callable<Integer> {
         try (ServerProcess replica = pair.replica().server(directory)) {
             progress.status("starting a replica for " + pair);
             replica.start();
-            Link link = new Link(primary, replica);
+            ReplicationPair link = new ReplicationPair(primary, replica);
             long sentBefore = link.sentBytes();
             progress.status("synchronizing " + pair);
             AtomicBoolean ended = new AtomicBoolean(writers == 0);
@@ -154,7 +157,7 @@ public final class FullSyncCommand implements Callable<Integer> {
             double seconds = secondsSince(started);
             return new Sync(seconds, link.sentBytes() - sentBefore, writing.get());
         } catch (ExecutionException e) {
-            throw new IOException("writers could not go on", e);
+            throw new IOException("the writers failed", e);
         } finally {
             Scratch.delete(directory);
         }
@@ -173,21 +176,21 @@ public final class FullSyncCommand implements Callable<Integer> {
     private void report(Map<Pair, List<Sync>> found) throws IOException {
         Report report = new Report("Cairn: full synchronization")
                 .fact("data", text("%,d keys of %d bytes", keys, size))
-                .fact("rounds", rounds + ", pairs taking turns, each with an empty replica of its own")
+                .fact("rounds", rounds + ", alternating between pairs, each with a new empty replica")
                 .note("Time runs from REPLICAOF to a link that is up and an equal number of keys; Redis as primary has"
                         + " repl-diskless-sync-delay 0, since it would wait for 5 s.")
-                .note("Values are random letters, which neither side's snapshot compression makes smaller.");
-        Table table = new Table(
+                .note("Values are random letters, which neither server's snapshot compression shrinks.");
+        ResultTable table = new ResultTable(
                 "Full synchronization",
                 "primary -> replica",
                 "seconds",
-                "lowest",
-                "highest",
+                "min",
+                "max",
                 "keys/s",
                 "MB sent",
                 "MB/s",
                 "p99 of writers, ms",
-                "highest");
+                "max");
         List<Spread> spreads = new ArrayList<>();
         for (Map.Entry<Pair, List<Sync>> entry : found.entrySet()) {
             Spread seconds =

@@ -9,11 +9,11 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
 
-/** A program that plays a part. */
+/** The type of a server under test. */
 enum Kind {
     /** Cairn in disk mode. */
     CAIRN,
-    /** Redis, without the five seconds that it waits for more replicas before a snapshot. */
+    /** Redis, without its five-second delay before a diskless sync. */
     REDIS;
 
     String text() {
@@ -35,9 +35,9 @@ enum Kind {
         return ServerProcess.redis(name, directory, port, all.toArray(String[]::new));
     }
 
-    /** A primary's and a replica's kind. */
+    /** The server types of a primary and its replica. */
     record Pair(Kind primary, Kind replica) {
-        /** From {@code cairn-redis}. */
+        /** Parses a pair such as {@code cairn-redis}. */
         static Pair of(String text) {
             String[] kinds = text.split("-", -1);
             if (kinds.length != 2) {

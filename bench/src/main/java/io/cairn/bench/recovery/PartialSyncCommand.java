@@ -1,17 +1,17 @@
 package io.cairn.bench.recovery;
 
-import static io.cairn.bench.recovery.Link.secondsSince;
-import static io.cairn.bench.recovery.Link.text;
+import static io.cairn.bench.recovery.ReplicationPair.secondsSince;
+import static io.cairn.bench.recovery.ReplicationPair.text;
 
-import io.cairn.bench.load.Loader;
+import io.cairn.bench.load.KeyLoader;
 import io.cairn.bench.process.Scratch;
 import io.cairn.bench.process.ServerProcess;
 import io.cairn.bench.recovery.Kind.Pair;
 import io.cairn.bench.report.Chart;
-import io.cairn.bench.report.Progress;
+import io.cairn.bench.report.ProgressOutput;
 import io.cairn.bench.report.Report;
+import io.cairn.bench.report.ResultTable;
 import io.cairn.bench.report.Spread;
-import io.cairn.bench.report.Table;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -28,8 +28,8 @@ import picocli.CommandLine.Spec;
 import redis.clients.jedis.Jedis;
 
 /**
- * {@code cairn-bench partial}: how fast a replica that was away catches up, and what replicas that do not read cost the
- * primary.
+ * {@code cairn-bench partial}: how fast a disconnected replica catches up, and how much memory stalled replicas cost
+ * the primary.
  *
  * <p><i>Confined to the main thread.</i>
  */
@@ -37,10 +37,10 @@ import redis.clients.jedis.Jedis;
         name = "partial",
         mixinStandardHelpOptions = true,
         sortOptions = false,
-        description = "Times partial resynchronizations, and weighs the primary while its replicas are stopped.")
+        description = "Times partial resyncs, and measures the primary's memory while its replicas are stopped.")
 public final class PartialSyncCommand implements Callable<Integer> {
     private static final String AWAY = "away:";
-    /** A heap that grows as the collector likes, and a cache that fills, would hide what replicas cost. */
+    /** Fixes the heap size. A growing heap or cache would hide the cost of the replicas. */
     private static final String WHOLE_HEAP = "-Xms1g -Xmx1g -XX:+AlwaysPreTouch";
 
     private static final String[] SMALL_CACHES = {
@@ -62,32 +62,32 @@ public final class PartialSyncCommand implements Callable<Integer> {
     @Option(
             names = "--megabytes",
             defaultValue = "300",
-            description = "Written while the replica is away. Default: ${DEFAULT-VALUE}")
+            description = "Data written while the replica is disconnected. Default: ${DEFAULT-VALUE}")
     private int megabytes;
 
-    @Option(names = "--size", defaultValue = "1000", description = "Bytes of a value. Default: ${DEFAULT-VALUE}")
+    @Option(names = "--size", defaultValue = "1000", description = "Value size in bytes. Default: ${DEFAULT-VALUE}")
     private int size;
 
-    @Option(names = "--rounds", defaultValue = "3", description = "Absences of each replica. Default: ${DEFAULT-VALUE}")
+    @Option(names = "--rounds", defaultValue = "3", description = "Disconnects per replica. Default: ${DEFAULT-VALUE}")
     private int rounds;
 
     @Option(
             names = "--stopped",
             defaultValue = "8",
-            description = "Replicas that are stopped for the second part; 0 leaves it out. Default: ${DEFAULT-VALUE}")
+            description = "Replicas that are stopped in the second part; 0 skips it. Default: ${DEFAULT-VALUE}")
     private int stopped;
 
-    @Option(names = "--out", defaultValue = "bench-report.html", description = "The report. Default: ${DEFAULT-VALUE}")
+    @Option(names = "--out", defaultValue = "bench-report.html", description = "Report file. Default: ${DEFAULT-VALUE}")
     private Path out = Path.of("bench-report.html");
 
-    private final Progress progress = Progress.standard();
+    private final ProgressOutput progress = ProgressOutput.standard();
 
     private record Return(double shippedSeconds, double seconds, long bytes, boolean partial) {}
 
     private record Growth(
             String primary, long warmKilobytes, long readKilobytes, long stoppedKilobytes, long stillConnected) {}
 
-    /** Runs both parts; the exit status is 1 if a replica of Cairn needed a full synchronization. */
+    /** Runs both parts. The exit status is 1 if a replica of Cairn needed a full resync. */
     @Override
     public Integer call() throws IOException, InterruptedException {
         Map<String, List<Return>> returns = new LinkedHashMap<>();
@@ -117,12 +117,12 @@ public final class PartialSyncCommand implements Callable<Integer> {
         return full ? 1 : 0;
     }
 
-    /** The replica is stopped and its connection closed by the primary; continued, it finds so and comes back. */
+    /** Suspends the replica and closes its connection on the primary. When resumed, the replica reconnects. */
     private void cut(Pair pair, Scratch scratch, List<Return> found) throws IOException, InterruptedException {
         try (ServerProcess primary = primary(pair.primary(), scratch);
                 ServerProcess replica = pair.replica()
                         .server(scratch.directory("cut-" + pair.replica().text()))) {
-            Link link = connect(primary, replica);
+            ReplicationPair link = connect(primary, replica);
             for (int round = 1; round <= rounds; round++) {
                 Signal.STOP.send(replica);
                 try (Jedis jedis = primary.client()) {
@@ -134,16 +134,16 @@ public final class PartialSyncCommand implements Callable<Integer> {
         clear(scratch);
     }
 
-    /** The replica is killed, and started again; time counts from when it answers. */
+    /** Kills and restarts the replica. Timing starts when it responds again. */
     private void kill(Pair pair, Scratch scratch, List<Return> found) throws IOException, InterruptedException {
         try (ServerProcess primary = primary(pair.primary(), scratch);
                 ServerProcess replica = pair.replica()
                         .server(scratch.directory("kill-" + pair.replica().text()))) {
-            Link link = connect(primary, replica);
+            ReplicationPair link = connect(primary, replica);
             for (int round = 1; round <= rounds; round++) {
                 replica.kill();
                 found.add(comeBack(link, pair + ", killed", round, () -> {
-                    // A start without it would make a primary of its own of it.
+                    // Without this option it would start as a primary.
                     replica.start("--replicaof", "127.0.0.1 " + link.primary().port());
                 }));
             }
@@ -155,7 +155,8 @@ public final class PartialSyncCommand implements Callable<Integer> {
         void run() throws IOException, InterruptedException;
     }
 
-    private Return comeBack(Link link, String what, int round, Step back) throws IOException, InterruptedException {
+    private Return comeBack(ReplicationPair link, String what, int round, Step back)
+            throws IOException, InterruptedException {
         progress.status("writing " + megabytes + " MB for " + what);
         write(link.primary());
         long partialsBefore = link.partials();
@@ -193,8 +194,7 @@ public final class PartialSyncCommand implements Callable<Integer> {
                 progress.status("connecting replica " + (i + 1) + " of " + stopped);
                 connect(primary, replica);
             }
-            // What a process takes anyway (heap, caches, memtables) should be there before, and what another write adds
-            // known.
+            // Warm up the heap, caches and memtables first, then measure a baseline write.
             for (int i = 0; i < WARMUP_WRITES; i++) {
                 writeToReaders(primary, replicas);
             }
@@ -207,10 +207,11 @@ public final class PartialSyncCommand implements Callable<Integer> {
             progress.status("writing " + megabytes + " MB to " + primary.name() + " with stopped replicas");
             write(primary);
             long after = residentKilobytes(primary);
-            Growth growth =
-                    new Growth(kind.text(), warm, read, after, Link.number(primary, "replication", "connected_slaves"));
+            Growth growth = new Growth(
+                    kind.text(), warm, read, after, ReplicationPair.number(primary, "replication", "connected_slaves"));
             progress.line(text(
-                    "%s with %d replicas: %,d KiB, %,d after a write that they read, %,d after one that they did not, %d still connected",
+                    "%s with %d replicas: %,d KiB warm, %,d after a write with replicas running,"
+                            + " %,d with replicas stopped, %d still connected",
                     kind.text(), stopped, warm, read, after, growth.stillConnected()));
             return growth;
         } finally {
@@ -221,28 +222,29 @@ public final class PartialSyncCommand implements Callable<Integer> {
 
     private void writeToReaders(ServerProcess primary, List<ServerProcess> replicas)
             throws IOException, InterruptedException {
-        progress.status("writing " + megabytes + " MB to " + primary.name() + " with replicas that read");
+        progress.status("writing " + megabytes + " MB to " + primary.name() + " with running replicas");
         write(primary);
         for (ServerProcess replica : replicas) {
-            new Link(primary, replica).awaitSameOffset();
+            new ReplicationPair(primary, replica).awaitSameOffset();
         }
     }
 
-    /** A fresh primary, without keys, started. */
+    /** Starts an empty primary. */
     private ServerProcess primary(Kind kind, Scratch scratch) throws IOException, InterruptedException {
         ServerProcess primary = fresh(kind, scratch);
         primary.start();
         return primary;
     }
 
-    /** A server that is not started yet; Redis has a backlog that holds what is written, since 1 MB would not. */
+    /** Prepares a primary without starting it. Redis gets a backlog large enough for the written data. */
     private ServerProcess fresh(Kind kind, Scratch scratch) throws IOException {
         return kind.server(scratch.directory(kind.text() + "-primary"), "--repl-backlog-size", (2L * megabytes) + "mb");
     }
 
-    private static Link connect(ServerProcess primary, ServerProcess replica) throws IOException, InterruptedException {
+    private static ReplicationPair connect(ServerProcess primary, ServerProcess replica)
+            throws IOException, InterruptedException {
         replica.start();
-        Link link = new Link(primary, replica);
+        ReplicationPair link = new ReplicationPair(primary, replica);
         link.attach();
         link.awaitSameKeys();
         return link;
@@ -250,7 +252,7 @@ public final class PartialSyncCommand implements Callable<Integer> {
 
     private void write(ServerProcess primary) throws IOException {
         long count = Math.max(1, megabytes * 1_000_000L / (size + 60));
-        new Loader(size, 2).load("127.0.0.1", primary.port(), AWAY, 0, count);
+        new KeyLoader(size, 2).load("127.0.0.1", primary.port(), AWAY, 0, count);
     }
 
     private static byte[] bytes(String text) {
@@ -263,7 +265,7 @@ public final class PartialSyncCommand implements Callable<Integer> {
                 return Long.parseLong(line.replaceAll("[^0-9]", ""));
             }
         }
-        throw new IOException("/proc does not tell the memory of " + server.name());
+        throw new IOException("/proc does not report the RSS of " + server.name());
     }
 
     private static void clear(Scratch scratch) throws IOException {
@@ -272,26 +274,25 @@ public final class PartialSyncCommand implements Callable<Integer> {
     }
 
     private void report(Map<String, List<Return>> returns, List<Growth> growths) throws IOException {
-        Report report = new Report("Cairn: return of a replica that was away")
-                .fact("written meanwhile", text("%d MB in values of %d bytes", megabytes, size))
+        Report report = new Report("Cairn: partial resync of a reconnecting replica")
+                .fact("written while disconnected", text("%d MB in values of %d bytes", megabytes, size))
                 .fact("rounds", rounds)
-                .note(
-                        "Time runs until the replica has received (shipped; with Cairn: logged), and until it has executed (applied),"
-                                + " what the primary had logged at the return. After a kill it runs from when the replica answers"
-                                + " again.")
+                .note("Time runs until the replica has received (shipped; for Cairn, written to its WAL) and executed"
+                        + " (applied) the primary's offset at reconnect. After a kill, it starts when the replica"
+                        + " responds again.")
                 .note(text(
-                        "Redis as primary has a repl-backlog-size of %d MB in memory; with its 1 MB each return would be a"
-                                + " full synchronization. Cairn has its defaults.",
+                        "A Redis primary has an in-memory repl-backlog-size of %d MB, because the default of 1 MB would"
+                                + " force a full resync. Cairn uses its defaults.",
                         2 * megabytes));
-        Table table = new Table(
-                "Return",
+        ResultTable table = new ResultTable(
+                "Catch-up",
                 "primary -> replica",
                 "MB",
                 "shipped, s",
                 "shipped, MB/s",
                 "applied, s",
-                "lowest",
-                "highest",
+                "min",
+                "max",
                 "applied, MB/s",
                 "partial");
         List<Spread> shippedRates = new ArrayList<>();
@@ -329,11 +330,11 @@ public final class PartialSyncCommand implements Callable<Integer> {
     }
 
     private void growthTable(Report report, List<Growth> growths) {
-        Table table = new Table(
+        ResultTable table = new ResultTable(
                 "Memory of the primary with " + stopped + " stopped replicas",
                 "primary",
                 "MiB warm",
-                "growth, read",
+                "growth, running",
                 "growth, stopped",
                 "replicas still connected");
         for (Growth growth : growths) {
@@ -346,8 +347,9 @@ public final class PartialSyncCommand implements Callable<Integer> {
         }
         report.table(table);
         report.note(text(
-                "Memory is VmRSS: warm after %d writes of %d MB, then its growth over one that replicas read and one during"
-                        + " which they are stopped. Cairn has small caches and all of its heap from its start: these would grow with what is written.",
+                "Memory is VmRSS after %d warm-up writes of %d MB, then its growth during one write with replicas"
+                        + " running and one with replicas stopped. Cairn uses small caches and a preallocated heap, which"
+                        + " would otherwise grow with the data.",
                 WARMUP_WRITES, megabytes));
     }
 }

@@ -1,17 +1,17 @@
 package io.cairn.bench.recovery;
 
-import static io.cairn.bench.recovery.Link.secondsSince;
-import static io.cairn.bench.recovery.Link.text;
+import static io.cairn.bench.recovery.ReplicationPair.secondsSince;
+import static io.cairn.bench.recovery.ReplicationPair.text;
 
 import io.cairn.bench.load.AcknowledgedWriter;
-import io.cairn.bench.load.Loader;
+import io.cairn.bench.load.KeyLoader;
 import io.cairn.bench.process.Scratch;
 import io.cairn.bench.process.ServerProcess;
 import io.cairn.bench.report.Chart;
-import io.cairn.bench.report.Progress;
+import io.cairn.bench.report.ProgressOutput;
 import io.cairn.bench.report.Report;
+import io.cairn.bench.report.ResultTable;
 import io.cairn.bench.report.Spread;
-import io.cairn.bench.report.Table;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -24,7 +24,7 @@ import picocli.CommandLine.Spec;
 import redis.clients.jedis.Jedis;
 
 /**
- * {@code cairn-bench restart}: from the start of a process that was killed under load to its first answered GET.
+ * {@code cairn-bench restart}: the time from restarting a server that was killed under load to its first GET reply.
  *
  * <p><i>Confined to the main thread.</i>
  */
@@ -32,7 +32,7 @@ import redis.clients.jedis.Jedis;
         name = "restart",
         mixinStandardHelpOptions = true,
         sortOptions = false,
-        description = "Kills a loaded server while it writes, starts it again, and looks for every acknowledged write.")
+        description = "Kills a server under write load, restarts it, and verifies every acknowledged write.")
 public final class RestartCommand implements Callable<Integer> {
     private static final int WRITERS = 4;
 
@@ -46,10 +46,10 @@ public final class RestartCommand implements Callable<Integer> {
             description = "cairn, redis (AOF everysec). Default: ${DEFAULT-VALUE}")
     private List<String> servers = List.of();
 
-    @Option(names = "--keys", defaultValue = "3000000", description = "Keys loaded before. Default: ${DEFAULT-VALUE}")
+    @Option(names = "--keys", defaultValue = "3000000", description = "Preloaded keys. Default: ${DEFAULT-VALUE}")
     private long keys;
 
-    @Option(names = "--size", defaultValue = "100", description = "Bytes of a value. Default: ${DEFAULT-VALUE}")
+    @Option(names = "--size", defaultValue = "100", description = "Value size in bytes. Default: ${DEFAULT-VALUE}")
     private int size;
 
     @Option(names = "--rounds", defaultValue = "3", description = "Kills of each server. Default: ${DEFAULT-VALUE}")
@@ -58,17 +58,17 @@ public final class RestartCommand implements Callable<Integer> {
     @Option(
             names = "--write-millis",
             defaultValue = "3000",
-            description = "Time of writing before each kill. Default: ${DEFAULT-VALUE}")
+            description = "Write duration before each kill. Default: ${DEFAULT-VALUE}")
     private long writeMillis;
 
-    @Option(names = "--out", defaultValue = "bench-report.html", description = "The report. Default: ${DEFAULT-VALUE}")
+    @Option(names = "--out", defaultValue = "bench-report.html", description = "Report file. Default: ${DEFAULT-VALUE}")
     private Path out = Path.of("bench-report.html");
 
-    private final Progress progress = Progress.standard();
+    private final ProgressOutput progress = ProgressOutput.standard();
 
     private record Restart(double seconds, long acknowledged, long missing) {}
 
-    /** Runs the rounds; the exit status is 1 if Cairn misses an acknowledged write. */
+    /** Runs the rounds. The exit status is 1 if Cairn has lost an acknowledged write. */
     @Override
     public Integer call() throws IOException, InterruptedException {
         List<List<Restart>> found = new ArrayList<>();
@@ -100,7 +100,7 @@ public final class RestartCommand implements Callable<Integer> {
         report(found);
         boolean lost = false;
         for (int i = 0; i < servers.size(); i++) {
-            // Redis does lose some: it holds its file's writes back while a sync takes long.
+            // Redis is expected to lose some: it delays AOF writes during a slow fsync.
             lost |= Kind.of(servers.get(i)) == Kind.CAIRN
                     && found.get(i).stream().anyMatch(restart -> restart.missing() > 0);
         }
@@ -118,7 +118,7 @@ public final class RestartCommand implements Callable<Integer> {
                 "0");
         progress.status("loading " + keys + " keys into " + kind.text());
         server.start();
-        new Loader(size, 1).load("127.0.0.1", server.port(), 0, keys);
+        new KeyLoader(size, 1).load("127.0.0.1", server.port(), 0, keys);
         return server;
     }
 
@@ -139,7 +139,7 @@ public final class RestartCommand implements Callable<Integer> {
         double seconds;
         long missing = 0;
         try (Jedis jedis = server.client()) {
-            if (jedis.get(Loader.name("key:", keys / 2)) == null) {
+            if (jedis.get(KeyLoader.name("key:", keys / 2)) == null) {
                 missing++;
             }
             seconds = secondsSince(started);
@@ -147,7 +147,7 @@ public final class RestartCommand implements Callable<Integer> {
                 missing += writer.missing(jedis);
             }
         }
-        missing += Math.max(0, keys - Link.keys(server));
+        missing += Math.max(0, keys - ReplicationPair.keys(server));
         return new Restart(
                 seconds,
                 writers.stream().mapToLong(AcknowledgedWriter::acknowledged).sum(),
@@ -162,12 +162,10 @@ public final class RestartCommand implements Callable<Integer> {
                                 "%,d keys of %d bytes, and what %d writers added in %d ms before each kill",
                                 keys, size, WRITERS, writeMillis))
                 .fact("rounds", rounds)
-                .note(
-                        "Time runs from the start of the process, the launcher and the JVM's start included, to the first answered GET.")
-                .note(
-                        "A killed process loses nothing that it had handed to the kernel: this is no test of a power failure. Redis"
-                                + " misses what it held back while a sync of its file was under way.");
-        Table table = new Table("Restart", "server", "seconds", "lowest", "highest", "acknowledged", "missing");
+                .note("Time runs from process start, including the launcher and JVM startup, to the first GET reply.")
+                .note("A killed process loses nothing that it has passed to the kernel, so this does not test power"
+                        + " failure. Redis loses the writes that it delayed during an AOF fsync.");
+        ResultTable table = new ResultTable("Restart", "server", "seconds", "min", "max", "acknowledged", "missing");
         Chart chart = new Chart("Start to first GET (median, lowest and highest)", "seconds", servers);
         List<Spread> spreads = new ArrayList<>();
         for (int i = 0; i < servers.size(); i++) {

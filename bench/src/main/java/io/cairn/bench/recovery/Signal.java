@@ -3,7 +3,7 @@ package io.cairn.bench.recovery;
 import io.cairn.bench.process.ServerProcess;
 import java.io.IOException;
 
-/** What Java cannot send to a process by itself. */
+/** The signals that Java has no API for. */
 enum Signal {
     STOP("-STOP"),
     CONTINUE("-CONT");
@@ -20,7 +20,7 @@ enum Signal {
                 .start();
         int status = kill.waitFor();
         if (status != 0) {
-            throw new IOException("kill " + option + " of " + server.name() + " ended with status " + status);
+            throw new IOException("kill " + option + " of " + server.name() + " exited with status " + status);
         }
     }
 }

@@ -1,6 +1,6 @@
 /**
- * How long it takes until everything is well again: a restart after a kill, a full synchronization, the return of a replica
- * that was away. One command of the command line each; {@link io.cairn.bench.recovery.Link} is what they look at.
+ * Recovery benchmarks, one subcommand each: restart after a crash, full and partial resync, and backup and restore.
+ * {@link io.cairn.bench.recovery.ReplicationPair} monitors a primary and its replica for them.
  */
 @NullMarked
 package io.cairn.bench.recovery;

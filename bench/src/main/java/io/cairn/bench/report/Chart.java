@@ -4,7 +4,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Bars: one group for each category, in it one bar for each series, with a whisker from the lowest to the highest value.
+ * A grouped bar chart: one group per category and one bar per series, with whiskers from minimum to maximum.
  *
  * <p><i>Confined to the calling thread.</i>
  */
@@ -14,14 +14,14 @@ public final class Chart {
     final List<String> categories;
     final List<Series> series = new ArrayList<>();
 
-    /** Without series. */
+    /** Creates a chart without series. */
     public Chart(String title, String unit, List<String> categories) {
         this.title = title;
         this.unit = unit;
         this.categories = List.copyOf(categories);
     }
 
-    /** Adds a series, a value for each category; a category that was not measured is NaN. */
+    /** Adds a series with one value per category, using NaN for a category that was not measured. */
     public Chart series(String name, List<Spread> values) {
         if (values.size() != categories.size()) {
             throw new IllegalArgumentException(values.size() + " values for " + categories.size() + " categories");

@@ -5,7 +5,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Locale;
 
-/** What the numbers were measured on. */
+/** Describes the machine on which a benchmark runs. */
 final class Machine {
     private Machine() {}
 
@@ -43,7 +43,7 @@ final class Machine {
         try {
             return Files.readString(Path.of(file));
         } catch (IOException e) {
-            return "?"; // not Linux: the report does without
+            return "?"; // The report omits this on systems other than Linux.
         }
     }
 }

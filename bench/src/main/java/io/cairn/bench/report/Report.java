@@ -20,9 +20,9 @@ import java.util.Map;
 import java.util.Properties;
 
 /**
- * The outcome of one run: on what it was measured, notes, tables, charts.
+ * The report of one run: its setup, notes, tables and charts.
  *
- * <p>The HTML file carries the numbers as JSON, a script that draws them, and the charting library itself.
+ * <p>The HTML file embeds the data as JSON, the script that draws it, and the charting library.
  *
  * <p><i>Confined to the calling thread.</i>
  */
@@ -34,10 +34,10 @@ public final class Report {
     private final String title;
     private final Map<String, String> facts = new LinkedHashMap<>();
     private final List<String> notes = new ArrayList<>();
-    private final List<Table> tables = new ArrayList<>();
+    private final List<ResultTable> tables = new ArrayList<>();
     private final List<Chart> charts = new ArrayList<>();
 
-    /** Of a run that starts now, on this machine. */
+    /** Creates a report with the current date and machine. */
     public Report(String title) {
         this.title = title;
         fact(
@@ -47,20 +47,20 @@ public final class Report {
         fact("machine", Machine.describe());
     }
 
-    /** Says one thing about how it was measured. */
+    /** Records one property of the setup. */
     public Report fact(String name, Object value) {
         facts.put(name, String.valueOf(value));
         return this;
     }
 
-    /** Adds a sentence that a reader of the numbers should know. */
+    /** Adds a note on how to interpret the results. */
     public Report note(String text) {
         notes.add(text);
         return this;
     }
 
     /** Adds a table. */
-    public Report table(Table table) {
+    public Report table(ResultTable table) {
         tables.add(table);
         return this;
     }
@@ -82,7 +82,7 @@ public final class Report {
         out.flush();
     }
 
-    /** Writes the HTML file, prints the rest, and says where the file is. */
+    /** Writes the HTML file, then prints the results and the file's path. */
     public void publish(Path file, PrintWriter out) throws IOException {
         write(file);
         print(out);

@@ -4,12 +4,12 @@ import java.util.Arrays;
 import java.util.Collection;
 
 /**
- * The median of several measurements with the lowest and the highest.
+ * The median, minimum and maximum of several measurements.
  *
  * <p><i>Immutable.</i>
  */
 public record Spread(double median, double min, double max) {
-    /** Of at least one value. */
+    /** Summarizes one or more values. */
     public static Spread of(Collection<Double> values) {
         if (values.isEmpty()) {
             throw new IllegalArgumentException("no values");
@@ -21,7 +21,7 @@ public record Spread(double median, double min, double max) {
         return new Spread(median, sorted[0], sorted[sorted.length - 1]);
     }
 
-    /** Of at least one value. */
+    /** Summarizes one or more values. */
     public static Spread of(double... values) {
         return of(Arrays.stream(values).boxed().toList());
     }

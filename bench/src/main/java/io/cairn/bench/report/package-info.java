@@ -1,6 +1,6 @@
 /**
- * What a benchmark found: {@link io.cairn.bench.report.Report} holds tables and charts, prints the tables, and writes
- * everything as one HTML file that needs no network. {@link io.cairn.bench.report.Progress} is what is seen meanwhile.
+ * Benchmark output. {@link io.cairn.bench.report.Report} collects tables and charts, prints the tables, and writes a
+ * self-contained HTML file. {@link io.cairn.bench.report.ProgressOutput} shows progress during the run.
  */
 @NullMarked
 package io.cairn.bench.report;

@@ -9,8 +9,8 @@ import redis.clients.jedis.exceptions.JedisException;
 import redis.clients.jedis.params.SetParams;
 
 /**
- * Writes all the time, to the node that is the primary, as an application would: it reconnects when the connection breaks, and
- * remembers what was acknowledged.
+ * Writes continuously to the current primary like an application: it reconnects after a connection failure, and counts
+ * the acknowledged writes.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -30,17 +30,17 @@ final class BackgroundWriter implements AutoCloseable {
         thread.start();
     }
 
-    /** Writes go there from now on. */
+    /** Sends further writes to the given server. */
     void follow(ServerProcess next) {
         primary = next;
     }
 
-    /** Number of writes acknowledged: the list {@code journal} has at least as many items. */
+    /** Returns the number of acknowledged writes. The list {@code journal} must have at least that many items. */
     long acknowledged() {
         return acknowledged.get();
     }
 
-    /** No write is under way until {@link #resume}; same thread. */
+    /** Pauses writing until the same thread calls {@link #resume}. */
     void pause() {
         pause.lock();
     }
@@ -62,7 +62,7 @@ final class BackgroundWriter implements AutoCloseable {
                     }
                 }
             } catch (JedisException e) {
-                sleep(); // the primary is away: that is what the tour is about
+                sleep(); // Expected: the tour kills the primary.
             }
         }
     }

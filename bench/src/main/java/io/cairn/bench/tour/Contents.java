@@ -21,7 +21,7 @@ import redis.clients.jedis.resps.ScanResult;
 import redis.clients.jedis.resps.Tuple;
 
 /**
- * Reads everything that a server holds through a client, as any client could: every key, its type, its value, its expiry.
+ * Reads a server's entire dataset with ordinary commands: every key with its type, value and expiry time.
  *
  * <p><i>Confined to the calling thread.</i>
  */
@@ -84,11 +84,11 @@ final class Contents {
             case "set" -> pipeline.smembers(key);
             case "zset" -> pipeline.zrangeWithScores(key, 0, -1);
             case "hash" -> pipeline.hgetAll(key);
-            default -> throw new IllegalStateException("a key of type " + type);
+            default -> throw new IllegalStateException("unsupported key type " + type);
         };
     }
 
-    @SuppressWarnings("unchecked") // the type of the reply follows from the type of the key
+    @SuppressWarnings("unchecked") // The key's type determines the reply type.
     private static void send(Described key, Object value, EntrySink sink) throws IOException {
         long due = key.expireAtMillis().get();
         String type = key.type().get();
@@ -119,7 +119,7 @@ final class Contents {
         sink.end();
     }
 
-    /** Compares two servers key by key; returns the number of keys, or fails with the first that differ. */
+    /** Compares two servers key by key. Returns the number of keys, or fails with the first differences. */
     static long requireEqual(String left, Jedis ofLeft, String right, Jedis ofRight) throws IOException {
         DumpDiff diff = new DumpDiff();
         long keys = read(ofLeft, diff.left());

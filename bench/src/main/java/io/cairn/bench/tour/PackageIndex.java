@@ -13,7 +13,7 @@ import java.util.Map;
 import java.util.stream.Stream;
 
 /**
- * The package index of a Debian machine: the files {@code *_Packages*} under /var/lib/apt/lists, in whatever compression.
+ * Reads the Debian package index: the {@code *_Packages*} files in /var/lib/apt/lists, in any compression format.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -22,12 +22,12 @@ final class PackageIndex {
 
     private PackageIndex() {}
 
-    /** Receives a package as its fields, in the order of the file. */
+    /** Receives the fields of each package, in file order. */
     interface Visitor {
         void visit(Map<String, String> fields);
     }
 
-    /** The index files; an update is run first if there are none. */
+    /** Returns the index files, running apt-get update first if there are none. */
     static List<Path> files() throws IOException, InterruptedException {
         List<Path> files = find();
         if (files.isEmpty()) {
@@ -54,7 +54,7 @@ final class PackageIndex {
         }
     }
 
-    /** Reads a file; apt's own helper knows the compression. Returns the number of packages. */
+    /** Reads a file, which apt-helper decompresses. Returns the number of packages. */
     static int read(Path file, Visitor visitor) throws IOException, InterruptedException {
         Process helper = new ProcessBuilder("/usr/lib/apt/apt-helper", "cat-file", file.toString())
                 .redirectError(ProcessBuilder.Redirect.INHERIT)

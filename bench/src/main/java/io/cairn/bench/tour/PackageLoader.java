@@ -7,8 +7,8 @@ import redis.clients.jedis.Pipeline;
 import redis.clients.jedis.params.SetParams;
 
 /**
- * Puts packages into a server: a hash a package, sorted sets by installed size, sets by section and maintainer, lists of
- * dependencies, counters, some keys that expire.
+ * Loads packages into a server: one hash per package, sorted sets by installed size, sets by section and maintainer,
+ * dependency lists, counters, and some keys with a TTL.
  *
  * <p><i>Confined to the calling thread.</i>
  */

@@ -13,10 +13,10 @@ import redis.clients.jedis.args.ClientType;
 import redis.clients.jedis.params.ClientKillParams;
 
 /**
- * The tour: real data, real peers, and every kind of trouble that replication is made for, one printed step after another.
+ * A replication demo that uses real data and a real Redis server, and prints each failure scenario as it runs.
  *
- * <p>Nodes: {@code first} (Cairn), {@code redis} (redis-server), {@code second} (Cairn, replica of first), {@code third} (Cairn,
- * replica of second). Ends with status 0 only if every step held.
+ * <p>The nodes are {@code first} (Cairn), {@code redis} (redis-server), {@code second} (Cairn, a replica of first) and
+ * {@code third} (Cairn, a replica of second). The exit status is 0 only if every step passes.
  *
  * <p><i>Confined to the main thread.</i>
  */
@@ -33,7 +33,7 @@ public final class Tour {
         this.work = work;
     }
 
-    /** Runs the tour; {@code args[0]} is the checkout. Everything is kept in a temporary folder if it fails. */
+    /** Runs the tour; {@code args[0]} is the checkout. The temporary directory is kept on failure. */
     public static void main(String[] args) throws Exception {
         Path root = Path.of(args.length > 0 ? args[0] : ".").toAbsolutePath().normalize();
         Path work = Files.createTempDirectory("cairn-tour-");
@@ -50,13 +50,13 @@ public final class Tour {
         delete(work);
         System.out.printf(
                 Locale.ROOT,
-                "%nThe tour is done, every step held (%d s).%n",
+                "%nThe tour is done, every step passed (%d s).%n",
                 (System.nanoTime() - started) / 1_000_000_000);
         System.exit(0);
     }
 
-    private static void delete(Path folder) throws IOException {
-        try (Stream<Path> all = Files.walk(folder)) {
+    private static void delete(Path directory) throws IOException {
+        try (Stream<Path> all = Files.walk(directory)) {
             for (Path path : all.sorted(java.util.Comparator.reverseOrder()).toList()) {
                 Files.delete(path);
             }
@@ -86,7 +86,7 @@ public final class Tour {
         return ServerProcess.cairn(name, root, work.resolve(name), ServerProcess.freePort());
     }
 
-    /** Its backlog is in memory and 1 MB by default: less than the writer writes while a replica restarts. */
+    /** Enlarges the backlog, because the default of 1 MB is less than what is written while a replica restarts. */
     private ServerProcess redis(String name) throws IOException {
         return ServerProcess.redis(
                 name,
@@ -111,7 +111,7 @@ public final class Tour {
                 cairnsJoin(first, second, third, writer);
                 replicasAreKilled(first, second, third, redis, writer);
                 primaryIsKilled(first, second, third, redis, writer);
-                primaryIsGivenUp(first, second, third, redis, writer);
+                primaryIsReplaced(first, second, third, redis, writer);
             }
             cairnFollowsRedis(redis);
         }
@@ -131,15 +131,15 @@ public final class Tour {
             }
         }
         if (packages < 1000) {
-            throw new IOException("only " + packages + " packages: that is no index of a distribution");
+            throw new IOException("only " + packages + " packages: too few for a distribution's index");
         }
         try (Jedis jedis = first.client()) {
-            say("%d packages are %d keys", packages, jedis.dbSize());
+            say("%d packages stored in %d keys", packages, jedis.dbSize());
         }
     }
 
     private void redisJoins(ServerProcess first, ServerProcess redis, BackgroundWriter writer) throws Exception {
-        step("A real redis-server joins as a replica, while writes go on");
+        step("A real redis-server joins as a replica while writes continue");
         redis.start("--replicaof", "127.0.0.1 " + first.port());
         awaitOnline(redis);
         say("redis-server is online");
@@ -181,7 +181,7 @@ public final class Tour {
             jedis.clientKill(ClientKillParams.clientKillParams().type(ClientType.REPLICA));
         }
         Thread.sleep(1000);
-        say("they were away while %d writes went on", writer.acknowledged());
+        say("replicas disconnected; %d writes acknowledged so far", writer.acknowledged());
         second.start("--replicaof", "127.0.0.1 " + first.port());
         third.start("--replicaof", "127.0.0.1 " + second.port());
         awaitOnline(second);
@@ -212,12 +212,12 @@ public final class Tour {
             say("it serves again after %d ms with %d keys", millis, jedis.dbSize());
             if (journal < acknowledged) {
                 throw new IOException(
-                        "acknowledged writes are lost: " + acknowledged + " were, " + journal + " are there");
+                        "acknowledged writes were lost: " + acknowledged + " acknowledged, " + journal + " remain");
             }
-            say("all %d acknowledged writes are there", acknowledged);
+            say("all %d acknowledged writes are present", acknowledged);
         }
         if (!idBefore.equals(field(first, "master_replid2"))) {
-            throw new IOException("the primary does not know the replication id that it had");
+            throw new IOException("the primary has lost its previous replication ID");
         }
         awaitOnline(second);
         awaitOnline(redis);
@@ -228,14 +228,14 @@ public final class Tour {
         requireEqual(first, redis, writer);
     }
 
-    private void primaryIsGivenUp(
+    private void primaryIsReplaced(
             ServerProcess first,
             ServerProcess second,
             ServerProcess third,
             ServerProcess redis,
             BackgroundWriter writer)
             throws Exception {
-        step("The primary is given up: second is promoted, the others follow it under its second id");
+        step("Failover: second is promoted, and the others resume using its secondary replication ID");
         String oldId = field(first, "master_replid");
         writer.pause();
         try {
@@ -257,12 +257,12 @@ public final class Tour {
         awaitOnline(third);
         awaitOnline(first);
         if (!oldId.equals(field(second, "master_replid2"))) {
-            throw new IOException("the second id of the promoted node is not the id of the old primary");
+            throw new IOException("the promoted node's secondary replication ID is not the old primary's ID");
         }
         long previous = Long.parseLong(field(second, "psync_previous_id"));
-        say("%d replicas continued through the second id, %d full resynchronizations", previous, fulls(second));
+        say("%d replicas resumed using the secondary ID, %d full resynchronizations", previous, fulls(second));
         if (previous < 3 || fulls(second) > 0) {
-            throw new IOException("not everybody continued through the second id");
+            throw new IOException("not all replicas resumed using the secondary ID");
         }
         requireEqual(second, redis, writer);
         requireEqual(second, third, writer);
@@ -288,12 +288,12 @@ public final class Tour {
         }
     }
 
-    // ---- what is required
+    // ---- checks
 
     private static String field(ServerProcess server, String name) throws IOException {
         String value = server.info("replication", name);
         if (value == null) {
-            throw new IOException(server.name() + " tells no " + name);
+            throw new IOException(server.name() + " does not report " + name);
         }
         return value;
     }
@@ -310,13 +310,13 @@ public final class Tour {
         return sum;
     }
 
-    private void requirePartial(String who, ServerProcess primary, long partialsBefore, long fullsBefore, int least)
+    private void requirePartial(String who, ServerProcess primary, long partialsBefore, long fullsBefore, int min)
             throws IOException {
         long partials = partials(primary) - partialsBefore;
         long fulls = fulls(primary) - fullsBefore;
         say("%s: %d partial, %d full resynchronizations", who, partials, fulls);
-        if (partials < least || fulls > 0) {
-            throw new IOException(who + " should have resumed by " + least + " partial resynchronizations");
+        if (partials < min || fulls > 0) {
+            throw new IOException(who + " should have resumed by " + min + " partial resynchronizations");
         }
     }
 
@@ -345,14 +345,14 @@ public final class Tour {
         long deadline = System.currentTimeMillis() + SYNC_TIMEOUT_MILLIS;
         while (!field(primary, "master_repl_offset").equals(field(replica, "slave_repl_offset"))) {
             if (System.currentTimeMillis() > deadline) {
-                throw new IOException(replica.name() + " stays behind " + primary.name() + ": "
+                throw new IOException(replica.name() + " has not caught up with " + primary.name() + ": "
                         + field(replica, "slave_repl_offset") + " of " + field(primary, "master_repl_offset"));
             }
             Thread.sleep(20);
         }
     }
 
-    /** Compares every key, type, value and expiry, while no write is under way. */
+    /** Pauses writes and compares every key, type, value and expiry time. */
     private void requireEqual(ServerProcess primary, ServerProcess replica, BackgroundWriter writer)
             throws IOException, InterruptedException {
         writer.pause();

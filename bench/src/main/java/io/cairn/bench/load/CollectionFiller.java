@@ -7,12 +7,12 @@ import redis.clients.jedis.Connection;
 import redis.clients.jedis.Jedis;
 
 /**
- * Fills a server with collections whose elements are named as {@code redis-benchmark} names them
- * ({@code member:000000000042}), through one connection; what a key held before is deleted.
+ * Loads collections over one connection, replacing any existing value. Elements are named as in {@code redis-benchmark}
+ * ({@code member:000000000042}).
  *
  * <p><i>Confined to the calling thread.</i>
  */
-public final class CollectionLoader implements AutoCloseable {
+public final class CollectionFiller implements AutoCloseable {
     private static final int AT_ONCE = 100;
     private static final int UNANSWERED_MAX = 64;
 
@@ -27,14 +27,14 @@ public final class CollectionLoader implements AutoCloseable {
         void addTo(List<byte[]> arguments, long number);
     }
 
-    /** A loader whose values are of so many bytes. */
-    public CollectionLoader(Jedis client, int valueBytes) {
+    /** Creates a loader for values of the given size. */
+    public CollectionFiller(Jedis client, int valueBytes) {
         this.client = client;
         this.connection = client.getConnection();
         this.value = "x".repeat(valueBytes).getBytes(StandardCharsets.US_ASCII);
     }
 
-    /** Counters at zero. */
+    /** Loads counters with the value 0. */
     public void counters(String prefix, long count) {
         byte[] zero = bytes("0");
         for (long i = 0; i < count; i++) {
@@ -43,7 +43,7 @@ public final class CollectionLoader implements AutoCloseable {
         await(0);
     }
 
-    /** Strings. */
+    /** Loads strings. */
     public void strings(String prefix, long count) {
         for (long i = 0; i < count; i++) {
             send("SET", List.of(name(prefix, i), value));
@@ -51,7 +51,7 @@ public final class CollectionLoader implements AutoCloseable {
         await(0);
     }
 
-    /** Hashes of so many fields each. */
+    /** Loads hashes with the given number of fields each. */
     public void hashes(String prefix, long count, int fields) {
         for (long i = 0; i < count; i++) {
             List<byte[]> arguments = new ArrayList<>();
@@ -65,17 +65,17 @@ public final class CollectionLoader implements AutoCloseable {
         await(0);
     }
 
-    /** A list of values. */
+    /** Loads a list. */
     public void list(String key, long count) {
         fill("RPUSH", key, count, (arguments, i) -> arguments.add(value));
     }
 
-    /** A set of members whose numbers are multiples of {@code step}. */
+    /** Loads a set whose member numbers are multiples of {@code step}. */
     public void set(String key, long count, int step) {
         fill("SADD", key, count, (arguments, i) -> arguments.add(name("member:", i * step)));
     }
 
-    /** A hash. */
+    /** Loads a hash. */
     public void hash(String key, long count) {
         fill("HSET", key, count, (arguments, i) -> {
             arguments.add(name("field:", i));
@@ -83,7 +83,7 @@ public final class CollectionLoader implements AutoCloseable {
         });
     }
 
-    /** A sorted set whose members have their number as score. */
+    /** Loads a sorted set in which each member's score is its number. */
     public void scores(String key, long count) {
         fill("ZADD", key, count, (arguments, i) -> {
             arguments.add(bytes(Long.toString(i)));
@@ -91,7 +91,7 @@ public final class CollectionLoader implements AutoCloseable {
         });
     }
 
-    /** A stream of entries of one field. */
+    /** Loads a stream with one field per entry. */
     public void stream(String key, long count) {
         client.del(key);
         List<byte[]> arguments = List.of(bytes(key), bytes("*"), bytes("field"), value);
@@ -122,7 +122,7 @@ public final class CollectionLoader implements AutoCloseable {
         }
     }
 
-    /** Reads replies until only so many are missing. */
+    /** Reads replies until only the given number are outstanding. */
     private void await(int missing) {
         for (Object reply : connection.getMany(unanswered - missing)) {
             if (reply instanceof RuntimeException refusal) {
@@ -133,7 +133,7 @@ public final class CollectionLoader implements AutoCloseable {
     }
 
     private static byte[] name(String prefix, long number) {
-        return bytes(Loader.name(prefix, number));
+        return bytes(KeyLoader.name(prefix, number));
     }
 
     private static byte[] bytes(String text) {

@@ -17,26 +17,26 @@ import redis.clients.jedis.exceptions.JedisClusterException;
 import redis.clients.jedis.exceptions.JedisMovedDataException;
 
 /**
- * Two nodes of one kind, between which slots go there and back in one piece (CLUSTER MIGRATESLOTS), while a client writes to them, and
- * others to slots that stay.
+ * Two nodes of the same type that migrate slots back and forth with CLUSTER MIGRATESLOTS, while one client writes to
+ * those slots and others write to slots that stay.
  *
  * <p><i>Confined to the calling thread.</i>
  */
-final class SlotMoves implements AutoCloseable {
-    /** Slots with keys, and as many empty ones behind. */
+final class MigrationPair implements AutoCloseable {
+    /** The number of slots with keys. The same number of empty slots follows them. */
     static final int SLOTS = 1_000;
 
     private static final int VALUE_BYTES = 100;
-    private static final int KEYS_A_PIPELINE = 1_000;
+    private static final int KEYS_PER_PIPELINE = 1_000;
     private static final int HALF = 8_192;
 
     /**
-     * What was found.
+     * The result of a migration.
      *
-     * @param seconds from the command until both sides say that the slots have moved
-     * @param cpuSeconds processor time of both nodes meanwhile
-     * @param movedMillis the longest wait of a client on these slots
-     * @param otherMillis the longest wait of clients on other slots, one on either node
+     * @param seconds the time from the command until both nodes report success
+     * @param cpuSeconds the CPU time of both nodes in that period
+     * @param movedMillis the maximum latency of a client on the migrated slots
+     * @param otherMillis the maximum latency of the clients on other slots, one per node
      */
     record Outcome(double seconds, double cpuSeconds, double movedMillis, double otherMillis) {}
 
@@ -44,8 +44,10 @@ final class SlotMoves implements AutoCloseable {
     private final String[] ids = new String[2];
     private final String[] tags = new String[HALF];
 
-    /** @param program a real server's; empty for Cairn */
-    SlotMoves(String name, String program, Scratch scratch) throws IOException, InterruptedException {
+    /**
+     * @param program the executable of a Valkey server; empty for Cairn
+     */
+    MigrationPair(String name, String program, Scratch scratch) throws IOException, InterruptedException {
         for (int i = 0; i < 2; i++) {
             nodes[i] = SixNodes.start(program, name + "-" + i, scratch);
             SixNodes.cluster(nodes[i], "SET-CONFIG-EPOCH", Integer.toString(i + 1));
@@ -56,8 +58,7 @@ final class SlotMoves implements AutoCloseable {
         SixNodes.meet(List.of(nodes));
         for (ServerProcess node : nodes) {
             SixNodes.await(
-                    "a cluster that serves",
-                    () -> SixNodes.cluster(node, "INFO").contains("cluster_state:ok"));
+                    "cluster_state:ok", () -> SixNodes.cluster(node, "INFO").contains("cluster_state:ok"));
         }
         for (int i = 0, left = HALF; left > 0; i++) {
             int slot = KeySlot.of(Integer.toString(i).getBytes(StandardCharsets.US_ASCII));
@@ -75,7 +76,7 @@ final class SlotMoves implements AutoCloseable {
         try (Jedis jedis = nodes[0].client()) {
             for (int i = 0; i < keys; ) {
                 Pipeline pipeline = jedis.pipelined();
-                for (int end = Math.min(keys, i + KEYS_A_PIPELINE); i < end; i++) {
+                for (int end = Math.min(keys, i + KEYS_PER_PIPELINE); i < end; i++) {
                     random.nextBytes(value);
                     pipeline.set((tags[i % SLOTS] + i).getBytes(StandardCharsets.US_ASCII), value);
                 }
@@ -89,17 +90,17 @@ final class SlotMoves implements AutoCloseable {
         LargeMove.fill(nodes[0], tags[slot] + "hash", megabytes);
     }
 
-    /** Moves slots from one node to the other, or back, once nothing is left of the last time. */
+    /** Migrates slots in either direction, once the target has deleted their keys from the previous migration. */
     Outcome move(boolean isBack, int first, int last) throws IOException, InterruptedException {
         int from = isBack ? 1 : 0;
         SixNodes.await("an empty target", () -> areEmpty(nodes[1 - from], first, last));
         Client moved = new Client(tags[first] + "counter", from);
         Client other = new Client(tags[HALF - 1], 0);
-        Client third = new Client("a", 1); // its slot stays there
+        Client third = new Client("a", 1); // Its slot stays on the second node.
         List<Client> clients = List.of(moved, other, third);
         clients.forEach(Thread::start);
         TimeUnit.MILLISECONDS.sleep(500);
-        clients.forEach(Client::forget); // they have connected
+        clients.forEach(Client::forget); // Excludes the connection setup.
         long cpuNanos = cpuNanos();
         long started = System.nanoTime();
         SixNodes.cluster(
@@ -111,7 +112,7 @@ final class SlotMoves implements AutoCloseable {
                 "NODE",
                 ids[1 - from]);
         for (ServerProcess node : nodes) {
-            SixNodes.await("slots that have moved, see " + node.log(), () -> hasMoved(node));
+            SixNodes.await("the slot migration, see " + node.log(), () -> hasMoved(node));
         }
         double seconds = (System.nanoTime() - started) / 1e9;
         double cpuSeconds = (cpuNanos() - cpuNanos) / 1e9;
@@ -144,7 +145,7 @@ final class SlotMoves implements AutoCloseable {
         }
     }
 
-    /** Sends one request after another, goes where it is sent, and remembers how long the slowest took. */
+    /** Sends requests sequentially, follows redirections, and records the maximum latency. */
     private final class Client extends Thread {
         private final String key;
         private int node;
@@ -185,7 +186,7 @@ final class SlotMoves implements AutoCloseable {
                 node = 1 - node;
                 return false;
             } catch (JedisClusterException e) {
-                return false; // the node does not know its cluster yet
+                return false; // The node does not consider the cluster up yet.
             }
         }
 

@@ -4,23 +4,23 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Cells as text, the first column to the left and all others to the right.
+ * A text table. The first column is left-aligned and the others are right-aligned.
  *
  * <p><i>Confined to the calling thread.</i>
  */
-public final class Table {
+public final class ResultTable {
     private final String title;
     private final List<String> header;
     private final List<List<String>> rows = new ArrayList<>();
 
-    /** Without rows. */
-    public Table(String title, String... header) {
+    /** Creates a table without rows. */
+    public ResultTable(String title, String... header) {
         this.title = title;
         this.header = List.of(header);
     }
 
-    /** Adds a row of as many cells as the header has. */
-    public Table row(List<String> cells) {
+    /** Adds a row, which must have as many cells as the header. */
+    public ResultTable row(List<String> cells) {
         if (cells.size() != header.size()) {
             throw new IllegalArgumentException(cells.size() + " cells under a header of " + header.size());
         }
@@ -29,7 +29,7 @@ public final class Table {
     }
 
     /** Adds a row. */
-    public Table row(String... cells) {
+    public ResultTable row(String... cells) {
         return row(List.of(cells));
     }
 
@@ -45,7 +45,7 @@ public final class Table {
         return rows;
     }
 
-    /** As text in columns. */
+    /** Formats the table in aligned columns. */
     @Override
     public String toString() {
         int[] widths = new int[header.size()];

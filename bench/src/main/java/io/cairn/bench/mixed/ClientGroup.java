@@ -11,29 +11,30 @@ import org.jspecify.annotations.Nullable;
 import redis.clients.jedis.Jedis;
 
 /**
- * What clients of one kind do, over and over, each with a connection and a thread of its own; the time of each step is recorded.
+ * One kind of client workload. Each client repeats a step on its own connection and thread, and the latency of every
+ * step is recorded.
  *
- * <p>A step that fails, or sees a wrong reply, ends its client, and {@link #failure()} tells it.
+ * <p>A client stops if a step fails or gets a wrong reply, which {@link #failure()} reports.
  *
  * <p><i>Thread-safe.</i>
  */
-final class Activity {
+final class ClientGroup {
     /** One step of a client. */
     interface Step {
-        /** Returns false if what came back is wrong. */
+        /** Runs the step. Returns false if a reply is wrong. */
         boolean run(Jedis jedis, Random random);
     }
 
-    private static final long MOST_MICROS = 600_000_000;
+    private static final long MAX_MICROS = 600_000_000;
 
     private final String name;
     private final int clients;
     private final Step step;
-    private final Recorder micros = new Recorder(MOST_MICROS, 3);
+    private final Recorder micros = new Recorder(MAX_MICROS, 3);
     private final List<Thread> threads = new ArrayList<>();
     private final AtomicReference<@Nullable Throwable> failure = new AtomicReference<>();
 
-    Activity(String name, int clients, Step step) {
+    ClientGroup(String name, int clients, Step step) {
         this.name = name;
         this.clients = clients;
         this.step = step;
@@ -43,7 +44,7 @@ final class Activity {
         return name;
     }
 
-    /** Begins; ends by itself at {@code endNanos}. */
+    /** Starts the clients, which stop at {@code endNanos}. */
     void start(ServerProcess server, long endNanos) {
         for (int i = 0; i < clients; i++) {
             Random random = new Random(i);
@@ -61,27 +62,27 @@ final class Activity {
                 if (!step.run(jedis, random)) {
                     throw new IllegalStateException(name + ": a reply was wrong");
                 }
-                micros.recordValue(Math.min(MOST_MICROS, (System.nanoTime() - before) / 1000));
+                micros.recordValue(Math.min(MAX_MICROS, (System.nanoTime() - before) / 1000));
             }
         } catch (RuntimeException e) {
             failure.compareAndSet(null, e);
         }
     }
 
-    /** Waits until all its clients have ended. */
+    /** Waits until all clients have stopped. */
     void join() throws InterruptedException {
         for (Thread thread : threads) {
             thread.join();
         }
     }
 
-    /** What ended a client before its time, or null. */
+    /** Returns the first failure that stopped a client, or null. */
     @Nullable
     Throwable failure() {
         return failure.get();
     }
 
-    /** Times of the steps, in microseconds. */
+    /** Returns the step latencies, in microseconds. */
     Histogram times() {
         return micros.getIntervalHistogram();
     }

@@ -11,35 +11,38 @@ import java.nio.charset.StandardCharsets;
 import java.util.Random;
 
 /**
- * Fills a server with keys named as {@code redis-benchmark} names them ({@code key:000000000042}), through one connection,
- * {@value #BATCH} requests at a time.
+ * Loads string keys over one connection, in pipelines of {@value #BATCH} requests. Keys are named as in
+ * {@code redis-benchmark} ({@code key:000000000042}).
  *
- * <p>Values are letters and digits that do not repeat, so that compression neither finds nor hides anything unusual.
+ * <p>Values are random letters and digits, so that compression does not distort the results.
  *
  * <p><i>Immutable.</i>
  */
-public final class Loader {
+public final class KeyLoader {
     private static final int BATCH = 1000;
 
-    /** Values are cut from one text, at so many places: with few, those of a block would overlap, and take a third of their size on disk. */
+    /**
+     * The number of offsets at which values are cut from one random text. With too few, the values in a block would
+     * overlap and compress to a third of their size.
+     */
     private static final int PLACES = 4 << 20;
 
     private final int valueBytes;
     private final long seed;
     private final byte[] text;
 
-    public Loader(int valueBytes, long seed) {
+    public KeyLoader(int valueBytes, long seed) {
         this.valueBytes = valueBytes;
         this.seed = seed;
         this.text = letters(new Random(seed), valueBytes + PLACES);
     }
 
-    /** SETs the keys numbered from {@code from} up to, but without, {@code to}; returns the bytes of the requests. */
+    /** Sets the keys numbered {@code from} (inclusive) to {@code to} (exclusive). Returns the bytes sent. */
     public long load(String host, int port, long from, long to) throws IOException {
         return load(host, port, "key:", from, to);
     }
 
-    /** The same with another beginning of the names. */
+    /** Does the same with a different key prefix. */
     public long load(String host, int port, String prefix, long from, long to) throws IOException {
         try (Socket socket = new Socket(host, port)) {
             socket.setTcpNoDelay(true);
@@ -57,7 +60,7 @@ public final class Loader {
                 }
                 batch.writeTo(out);
                 sent += batch.size();
-                // One batch is on its way while the next is made.
+                // One batch stays in flight while the next is built.
                 expectOk(in, awaited);
                 awaited = count;
             }
@@ -66,7 +69,7 @@ public final class Loader {
         }
     }
 
-    /** A key's name. */
+    /** Returns the name of a numbered key. */
     public static String name(String prefix, long number) {
         String digits = Long.toString(number);
         return prefix + "0".repeat(12 - digits.length()) + digits;

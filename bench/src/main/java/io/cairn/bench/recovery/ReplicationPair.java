@@ -8,15 +8,15 @@ import org.jspecify.annotations.Nullable;
 import redis.clients.jedis.Jedis;
 
 /**
- * A primary and its replica, each a Cairn or a Redis.
+ * A primary and its replica, each of which is Cairn or Redis.
  *
  * <p><i>Confined to the calling thread.</i>
  */
-record Link(ServerProcess primary, ServerProcess replica) {
+record ReplicationPair(ServerProcess primary, ServerProcess replica) {
     private static final long TIMEOUT_NANOS = 900_000_000_000L;
     private static final long POLL_MILLIS = 5;
 
-    /** Has the replica follow the primary. */
+    /** Starts replication. */
     void attach() {
         try (Jedis jedis = replica.client()) {
             jedis.replicaof("127.0.0.1", primary.port());
@@ -27,32 +27,32 @@ record Link(ServerProcess primary, ServerProcess replica) {
         return "up".equals(replica.info("replication", "master_link_status"));
     }
 
-    /** Waits for the link and for as many keys as the primary has. */
+    /** Waits until the link is up and both servers have the same number of keys. */
     void awaitSameKeys() throws IOException, InterruptedException {
         await("the link", this::up);
         await("equal numbers of keys", () -> keys(primary) == keys(replica));
     }
 
-    /** Waits until the replica has received what the primary has logged so far, executed or not. */
+    /** Waits until the replica has received, but not necessarily applied, the primary's current offset. */
     void awaitShipped() throws IOException, InterruptedException {
         long offset = number(primary, "replication", "master_repl_offset");
         await("offset " + offset, () -> up() && number(replica, "replication", "slave_read_repl_offset") >= offset);
     }
 
-    /** Waits until the replica has executed what the primary has logged so far. */
+    /** Waits until the replica has applied the primary's current offset. */
     void awaitSameOffset() throws IOException, InterruptedException {
         long offset = number(primary, "replication", "master_repl_offset");
         await("offset " + offset, () -> up() && number(replica, "replication", "slave_repl_offset") >= offset);
     }
 
-    /** Partial resynchronizations that the primary has granted. */
+    /** Returns the number of partial resyncs that the primary has accepted. */
     long partials() {
         return number(primary, "replication", "psync_same_id")
                 + number(primary, "replication", "psync_previous_id")
                 + number(primary, "stats", "sync_partial_ok");
     }
 
-    /** Bytes that the primary has sent to replicas. */
+    /** Returns the bytes that the primary has sent to replicas. */
     long sentBytes() {
         return number(primary, "replication", "repl_sent_bytes")
                 + number(primary, "stats", "total_net_repl_output_bytes");
@@ -64,7 +64,7 @@ record Link(ServerProcess primary, ServerProcess replica) {
         }
     }
 
-    /** A number of INFO; 0 where the server does not tell it. */
+    /** Returns a numeric INFO field, or 0 if the server does not report it. */
     static long number(ServerProcess server, String section, String field) {
         String value = server.info(section, field);
         return value == null ? 0 : Long.parseLong(value);

@@ -4,29 +4,29 @@ import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
 
 /**
- * What a long run shows of itself: lines that stay, and on a terminal one line that changes.
+ * The progress output of a long run: permanent lines, plus one updating status line on a terminal.
  *
  * <p><i>Confined to the calling thread.</i>
  */
-public final class Progress {
+public final class ProgressOutput {
     private final PrintWriter out;
     private final boolean terminal;
     private int shown;
 
-    /** To a writer; {@code terminal} says whether a line of it can be written over. */
-    public Progress(PrintWriter out, boolean terminal) {
+    /** Creates an instance. {@code terminal} says whether the output supports overwriting a line. */
+    public ProgressOutput(PrintWriter out, boolean terminal) {
         this.out = out;
         this.terminal = terminal;
     }
 
-    /** To the standard error of this process. */
-    public static Progress standard() {
-        // A launcher's variable: System.console() says nothing of standard error, and differs between releases of Java.
+    /** Creates an instance that writes to standard error. */
+    public static ProgressOutput standard() {
+        // Set by the launcher, because System.console() ignores standard error and differs between Java releases.
         boolean terminal = "yes".equals(System.getProperty("cairn.terminal"));
-        return new Progress(new PrintWriter(System.err, true, StandardCharsets.UTF_8), terminal);
+        return new ProgressOutput(new PrintWriter(System.err, true, StandardCharsets.UTF_8), terminal);
     }
 
-    /** Shows where it is now; nothing where lines cannot be written over. */
+    /** Updates the status line. Does nothing unless the output is a terminal. */
     public void status(String text) {
         if (terminal) {
             out.print("\r" + text + " ".repeat(Math.max(0, shown - text.length())));
@@ -35,7 +35,7 @@ public final class Progress {
         }
     }
 
-    /** Adds a line. */
+    /** Prints a permanent line. */
     public void line(String text) {
         if (terminal && shown > 0) {
             out.print("\r" + " ".repeat(shown) + "\r");
