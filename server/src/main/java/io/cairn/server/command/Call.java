@@ -21,6 +21,7 @@ public final class Call {
     private final int db;
     private final byte[][] args;
     private final @Nullable Caller caller;
+    private byte @Nullable [][] respelled; // The arguments to log, if they differ from those received.
     private boolean changed;
     private boolean propagated;
     private long changes = -1;
@@ -72,6 +73,21 @@ public final class Call {
     /** An argument as an integer; Redis's error if it is none. */
     public long integer(int index) {
         return Numbers.parseLong(args[index]);
+    }
+
+    /**
+     * An argument as a double, or NaN if it is not one. A hexadecimal number is logged in decimal: Redis accepts both, but
+     * a Valkey 9.1 replica would reject the command and diverge.
+     */
+    public double doubleOrNan(int index) {
+        double value = Doubles.parseOrNan(args[index]);
+        if (!Doubles.isDecimal(args[index], 0)) {
+            if (respelled == null) {
+                respelled = args.clone();
+            }
+            respelled[index] = Doubles.format(value);
+        }
+        return value;
     }
 
     /** An argument as an integer that can be negated. Older servers accepted and logged the smallest long too. */
@@ -265,7 +281,7 @@ public final class Call {
             batch.changed(changes < 0 ? 1 : changes);
         }
         if (changed && !propagated) {
-            batch.effect(db, args);
+            batch.effect(db, respelled == null ? args : respelled);
         }
     }
 

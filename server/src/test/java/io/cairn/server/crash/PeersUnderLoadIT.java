@@ -4,6 +4,7 @@ import static io.cairn.snapshot.peer.Await.await;
 import static io.cairn.snapshot.peer.Await.awaitInStep;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.server.differential.NewerGenerator;
 import io.cairn.server.differential.RespClient;
@@ -50,7 +51,7 @@ final class PeersUnderLoadIT {
         follow(PeerServer.VALKEY_8_1, seed);
     }
 
-    @Seeded(runs = 1, longRuns = 20)
+    @Seeded(runs = 1, longRuns = 20, regressions = -5557079676836935722L)
     void valkey91(long seed) throws Exception {
         follow(PeerServer.VALKEY_9_1, seed);
     }
@@ -168,6 +169,9 @@ final class PeersUnderLoadIT {
             });
             String state = replica.info("replication");
             assertFalse(state.contains("diverged"), state);
+            // A real replica skips a command that it rejects, and later commands may overwrite the difference.
+            String rejected = Await.field(replica.info("stats"), "unexpected_error_replies");
+            assertTrue(rejected.equals("0") || rejected.isEmpty(), "the replica rejected commands: " + rejected);
         }
     }
 

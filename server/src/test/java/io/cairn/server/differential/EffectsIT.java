@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.cairn.engine.resp.RequestDecoder;
 import io.cairn.engine.rows.memory.MemoryRowStore;
+import io.cairn.server.command.Doubles;
 import io.cairn.wal.simulation.Seeded;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -30,6 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
  *       creation of a consumer.
  *   <li>A geo search that stores its result is logged as that result.
  *   <li>Cairn keeps the forms that Redis 7.0 can apply, as {@link #canonical} lists them.
+ *   <li>Hexadecimal numbers and RESTORE payloads without a checksum are logged in the form that Valkey 9.1 accepts.
  * </ul>
  */
 final class EffectsIT {
@@ -132,7 +134,13 @@ final class EffectsIT {
                 continue;
             }
             StringBuilder line = new StringBuilder(name);
-            for (byte[] arg : Arrays.copyOfRange(command, 1, command.length)) {
+            for (int i = 1; i < command.length; i++) {
+                byte[] arg = command[i];
+                if (name.equals("restore") && i == 3) {
+                    arg = Arrays.copyOf(arg, arg.length - Long.BYTES);
+                } else if (name.startsWith("z") && !Doubles.isDecimal(arg, 0)) {
+                    arg = Doubles.format(Doubles.parseOrNan(arg));
+                }
                 line.append(' ').append(isNear(arg) ? "soon" : Answers.text(arg));
             }
             lines.add(canonical(line.toString()));

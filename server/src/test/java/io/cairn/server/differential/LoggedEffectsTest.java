@@ -69,6 +69,26 @@ final class LoggedEffectsTest {
         }
     }
 
+    /** Valkey 9.1 rejects hexadecimal numbers, and the SORT of Redis 8 also those with leading blanks. */
+    @Test
+    void numbersAreLoggedInAFormThatEveryReplicaParses() throws IOException {
+        try (Node primary = node("primary", NOW)) {
+            call(primary, "rpush list 0x10 3");
+            long before = primary.position();
+            call(primary, "zadd zset 1.50 0x1 -0x1p4 b");
+            call(primary, "zincrby zset 0X.8 b");
+            call(primary, "zunionstore union 1 zset weights 0x2");
+            call(primary, "sort list store sorted");
+            assertEquals(
+                    List.of(
+                            "\"zadd\" \"zset\" \"1.50\" \"0x1\" \"-16\" \"b\"",
+                            "\"zincrby\" \"zset\" \"0.5\" \"b\"",
+                            "\"zunionstore\" \"union\" \"1\" \"zset\" \"weights\" \"2\"",
+                            "\"RPUSH\" \"sorted\" \"3\" \"0x10\""),
+                    primary.effects(before).stream().map(Answers::text).toList());
+        }
+    }
+
     @Test
     void placesThatAreStoredAreLoggedAsScores() throws IOException {
         try (Node primary = node("primary", NOW)) {

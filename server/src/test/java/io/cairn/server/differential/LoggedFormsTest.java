@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.engine.rows.memory.MemoryRowStore;
 import io.cairn.server.command.Command;
+import io.cairn.server.command.Doubles;
 import io.cairn.server.command.Flag;
 import io.cairn.wal.simulation.Seeded;
 import java.io.IOException;
@@ -15,6 +16,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 import java.util.Random;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -99,13 +101,22 @@ final class LoggedFormsTest {
     private static boolean isDeclared(byte[][] args, byte[][] effect) {
         for (String form : forms(args)) {
             boolean agrees = form.equals(Command.AS_CALLED)
-                    ? Arrays.deepEquals(args, effect)
+                    ? isAsCalled(args, effect)
                     : form.split(" ")[0].toLowerCase(Locale.ROOT).equals(word(effect[0]));
             if (agrees) {
                 return true;
             }
         }
         return false;
+    }
+
+    /** The same arguments, except that a hexadecimal number is logged in decimal. */
+    private static boolean isAsCalled(byte[][] args, byte[][] effect) {
+        return args.length == effect.length
+                && IntStream.range(0, args.length)
+                        .allMatch(i -> Arrays.equals(args[i], effect[i])
+                                || !Doubles.isDecimal(args[i], 0)
+                                        && Doubles.parseOrNan(args[i]) == Doubles.parseOrNan(effect[i]));
     }
 
     private static List<String> forms(byte[][] args) {

@@ -1,6 +1,7 @@
 package io.cairn.server.replication;
 
 import static io.cairn.snapshot.peer.Await.await;
+import static io.cairn.snapshot.peer.Await.awaitInStep;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.cairn.server.support.RawClient;
@@ -72,6 +73,36 @@ class NewerPeersIT {
                         List.of(4102444800000L, -1L),
                         replica.call("HPEXPIRETIME", key, "FIELDS", "2", "field", "other"));
             }
+        }
+    }
+
+    /** A real server rejects the DUMP payloads of newer versions and of the other fork. */
+    @ParameterizedTest
+    @CsvSource({"REDIS_8_6, VALKEY_9_1", "VALKEY_9_1, REDIS_8_6", "REDIS_8_6, INSTALLED"})
+    void restoredValuesReachAReplicaThatCannotReadTheirPayload(PeerServer from, PeerServer to) throws Exception {
+        try (RedisProcess origin = RedisProcess.start(from.program(), Files.createDirectory(path.resolve("origin")));
+                RespClient source = origin.client();
+                RunningServer cairn = RunningServer.start();
+                RespClient primary = new RespClient(cairn.port());
+                RedisProcess peer = RedisProcess.start(to.program(), path);
+                RespClient replica = peer.client()) {
+            replica.succeed("REPLICAOF", "127.0.0.1", cairn.port());
+            awaitInStep(primary, replica);
+            source.succeed("SET", "string", "value");
+            source.succeed("RPUSH", "list", "a", "b");
+            source.succeed("SADD", "set", "a", "b");
+            source.succeed("HSET", "hash", "a", "1", "b", "2");
+            source.succeed("ZADD", "zset", "1", "a", "2", "b");
+            source.succeed("XADD", "stream", "1-1", "a", "1");
+            source.succeed("XGROUP", "CREATE", "stream", "group", "0");
+            for (String key : List.of("string", "list", "set", "hash", "zset", "stream")) {
+                primary.succeed("RESTORE", key, 0, source.succeed("DUMP", key));
+            }
+            awaitInStep(primary, replica);
+            assertEquals(6L, replica.call("DBSIZE"), peer.logText());
+            assertEquals("value", replica.text("GET", "string"));
+            assertEquals(2L, replica.call("SCARD", "set"));
+            assertEquals(1, replica.list("XINFO", "GROUPS", "stream").size());
         }
     }
 

@@ -48,6 +48,12 @@ final class Dumps {
     private static final byte[] ABSTTL = "ABSTTL".getBytes(StandardCharsets.US_ASCII);
     private static final int NEWEST_VERSION = 13;
     private static final int VALKEY_VERSION = 80;
+
+    /** The newest RDB version and value type that Redis 7.0, and therefore every supported replica, reads. */
+    private static final short PORTABLE_VERSION = 10;
+
+    private static final int LAST_PORTABLE_TYPE = 19;
+
     private static final int FOOTER_BYTES = 10;
     private static final int CRC_BYTES = 8;
     private static final int BUFFER_BYTES = 8 << 10;
@@ -68,9 +74,10 @@ final class Dumps {
 
     static Reply dump(Call call) {
         byte[] row = call.batch().read(call.db(), call.arg(1));
-        if (row == null) {
-            return Reply.NULL;
-        }
+        return row == null ? Reply.NULL : Reply.bulk(encode(call, row));
+    }
+
+    private static byte[] encode(Call call, byte[] row) {
         Payload payload = Payload.upTo(call.batch(), row, SMALL_BYTES, false);
         if (payload == null) {
             if (!call.batch().mayWaitForDisk()) {
@@ -79,7 +86,7 @@ final class Dumps {
             call.batch().wants().requireHeap(COPIES * bytes(call.batch(), row));
             payload = Payload.of(call.batch(), row);
         }
-        return Reply.bulk(payload.toArray());
+        return payload.toArray();
     }
 
     /** About the bytes of a payload. That of a collection is made for it, and not kept, since nothing else tells. */
@@ -163,12 +170,34 @@ final class Dumps {
         call.notifyOverwritten(call.db(), key, before, MetaRow.type(row));
         if (MetaRow.fieldsExpireAtMillis(row) != MetaRow.NO_EXPIRY) {
             propagateTimed(call, row, dueMillis);
-        } else if (ttl != 0 && !options.absolute()) {
-            call.propagate(withAbsoluteTime(call.args(), dueMillis));
         } else {
-            call.changed();
+            byte[][] effect = call.args().clone();
+            effect[3] = batch.isStreaming() ? payload : portable(call, payload, row);
+            call.propagate(ttl != 0 && !options.absolute() ? withAbsoluteTime(effect, dueMillis) : effect);
         }
         return Reply.OK;
+    }
+
+    /**
+     * The payload to log. A replica rejects one of a newer RDB version or of the other fork, and Valkey 9.1 one without a
+     * checksum; it would then lack the key.
+     */
+    private static byte[] portable(Call call, byte[] payload, byte[] row) {
+        int footer = payload.length - FOOTER_BYTES;
+        int checksum = payload.length - CRC_BYTES;
+        ByteBuffer given = ByteBuffer.wrap(payload).order(ByteOrder.LITTLE_ENDIAN);
+        if (given.getShort(footer) <= PORTABLE_VERSION && given.getLong(checksum) != 0) {
+            return payload;
+        }
+        if ((payload[0] & 0xFF) > LAST_PORTABLE_TYPE) {
+            return encode(call, row);
+        }
+        call.batch().wants().requireHeap(payload.length);
+        byte[] copy = payload.clone();
+        ByteBuffer relabeled = ByteBuffer.wrap(copy).order(ByteOrder.LITTLE_ENDIAN);
+        relabeled.putShort(footer, PORTABLE_VERSION);
+        relabeled.putLong(checksum, Crc64.update(0, copy, 0, checksum));
+        return copy;
     }
 
     /** Logged is a hash without the times, which every replica loads, and then when its fields expire. */

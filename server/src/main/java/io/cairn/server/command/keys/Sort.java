@@ -55,6 +55,7 @@ final class Sort implements SortPattern.Values {
     private boolean descending;
     private boolean alpha;
     private boolean sorts = true;
+    private boolean hasUnportableNumber; // Hexadecimal, empty or padded: not every replica would parse it.
     private long limitStart;
     private long limitCount = -1;
     private @Nullable SortPattern by;
@@ -262,7 +263,7 @@ final class Sort implements SortPattern.Values {
     }
 
     /** A number as strtod reads it: blanks may come in front, a zero byte ends the text, no text at all is 0. */
-    private static double number(byte[] value) {
+    private double number(byte[] value) {
         int end = 0;
         while (end < value.length && value[end] != 0) {
             end++;
@@ -276,6 +277,7 @@ final class Sort implements SortPattern.Values {
         if (Double.isNaN(number) || subnormal) {
             throw new CommandException("ERR One or more scores can't be converted into double");
         }
+        hasUnportableNumber |= end == 0 || !Doubles.isDecimal(value, 0);
         return number;
     }
 
@@ -327,7 +329,7 @@ final class Sort implements SortPattern.Values {
         call.notify(Event.LIST, "sortstore", key);
         // Redis 7.0 refuses patterns in cluster mode, also from its primary.
         boolean hasPatternInCluster = batch.hasSlots() && (by != null || !gets.isEmpty());
-        if (sorts && alpha && by != null && type != ValueType.LIST || hasPatternInCluster) {
+        if (sorts && alpha && by != null && type != ValueType.LIST || hasPatternInCluster || hasUnportableNumber) {
             propagate(key, exists, items);
         }
         call.changed(items.size());

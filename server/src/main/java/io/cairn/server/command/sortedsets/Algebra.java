@@ -10,7 +10,6 @@ import io.cairn.engine.types.Scored;
 import io.cairn.server.command.Call;
 import io.cairn.server.command.Command;
 import io.cairn.server.command.CommandException;
-import io.cairn.server.command.Doubles;
 import io.cairn.server.command.Flag;
 import io.cairn.server.command.KeySpec;
 import io.cairn.server.command.Reply;
@@ -118,7 +117,7 @@ final class Algebra {
 
         private void weights(Call call, int at) {
             for (int i = 0; i < inputs.size(); i++) {
-                double weight = Doubles.parseOrNan(call.arg(at + i));
+                double weight = call.doubleOrNan(at + i);
                 if (Double.isNaN(weight)) {
                     throw new CommandException("ERR weight value is not a float");
                 }

@@ -11,7 +11,6 @@ import io.cairn.engine.types.SortedSetEdit;
 import io.cairn.server.command.Call;
 import io.cairn.server.command.Command;
 import io.cairn.server.command.CommandException;
-import io.cairn.server.command.Doubles;
 import io.cairn.server.command.ElementSpec;
 import io.cairn.server.command.Flag;
 import io.cairn.server.command.KeySpec;
@@ -100,7 +99,10 @@ final class ScoreChanges {
         Options options = new Options(call, increment);
         double[] scores = new double[(call.count() - options.first) / 2];
         for (int i = 0; i < scores.length; i++) {
-            scores[i] = Doubles.parse(call.arg(options.first + 2 * i));
+            scores[i] = call.doubleOrNan(options.first + 2 * i);
+            if (Double.isNaN(scores[i])) {
+                throw CommandException.notFloat();
+            }
         }
         byte[] row = call.write(1, ValueType.ZSET);
         if (row == null && options.xx) {
