@@ -57,7 +57,7 @@ public final class Evictor {
     private static final int KEYS_MAX = 256;
     private static final int MISSES_MAX = 64;
 
-    /** Random draws allpending per sample when only keys with a TTL are evicted. */
+    /** Random draws allowed per sample when only keys with a TTL are evicted. */
     private static final int DRAWS_PER_SAMPLE = 32;
 
     /** The most non-empty databases sampled for one eviction. The next eviction samples others. */

@@ -1,7 +1,7 @@
 package io.cairn.engine.keyspace;
 
 /**
- * Something that a batch tells others once it is committed, if it is: a {@link KeyEvent}, a published message.
+ * A notification that a batch publishes if and when it commits, such as a {@link KeyEvent} or a pub/sub message.
  *
  * <p><i>Immutable.</i>
  */

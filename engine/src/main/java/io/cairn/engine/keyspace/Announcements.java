@@ -3,21 +3,21 @@ package io.cairn.engine.keyspace;
 import java.util.List;
 
 /**
- * Takes what committed batches tell, in the order of their commits.
+ * Receives the announcements of committed batches in commit order.
  *
  * <p><i>Thread-safe.</i>
  */
 @FunctionalInterface
 public interface Announcements {
-    /** Nobody listens. */
+    /** Discards all announcements. */
     Announcements NONE = (all, offset) -> {};
 
     /**
-     * A batch was committed. Called on its thread, before its stripes are released and its replies are sent: must be
-     * cheap and must not wait. The list is the batch's own, and cleared afterwards.
+     * Called on the committing thread before the batch releases its stripes and sends its replies. It must be cheap and
+     * must not block. The list belongs to the batch and is cleared afterwards.
      *
-     * @param offset position of the log that covers the batch: nobody is to see anything before that is durable under
-     *     {@code appendfsync always}
+     * @param offset the WAL offset that covers the batch; under {@code appendfsync always}, nothing may be delivered
+     *     before it is durable
      */
     void announce(List<Announcement> all, long offset);
 }

@@ -15,8 +15,8 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the rows of a keyspace are the result of: replication ids, offset, stream db, key counts, version counter,
- * namespaces. Written with every batch, so rows and state are one atomic unit on disk.
+ * The metadata that ties a keyspace's rows to the WAL: replication IDs, applied offset, selected database, key counts,
+ * version counter and namespaces. It is written with every batch, so rows and state change atomically on disk.
  *
  * <pre>
  *   SYSTEM "applied":  format(1) offset(8) stream db(4) versions(8) n(1) n x ( db(1) keys(8) expires(8) )
@@ -24,14 +24,16 @@ import org.jspecify.annotations.Nullable;
  *                      next namespace(4) databases(4) databases x namespace(4) {@link SlotImports}
  * </pre>
  *
- * Integers are big endian. The applied row changes with each batch; the layout row is written only when it changes.
- * A database is a name for a <em>namespace</em>: FLUSHDB gives it a fresh one, SWAPDB swaps two.
+ * <p>Integers are big-endian. The applied row changes with every batch, and the layout row is written only when it
+ * changes. A database index refers to a <em>namespace</em>, the prefix of its keys: FLUSHDB assigns a new namespace,
+ * and SWAPDB swaps two.
  *
- * <p>With more than 255 databases the applied row has format 2 and ends behind the versions. Each database that was ever used has a row,
- * written when its counts change: {@link CountRows}, as for slots.
+ * <p>With more than 255 databases the applied row has format 2 and ends after the versions. Each database that was ever
+ * used then has its own count row ({@link CountRows}), written when its counts change.
  *
- * <p>In a cluster there is one database, and each of its slots is a namespace. Then the layout row has format 3 and a namespace a slot, the
- * applied row counts nothing (n = 0), and slots have rows of their own.
+ * <p>In cluster mode there is one database, and each hash slot is a namespace. The layout row then has format 3 and one
+ * namespace per slot, the applied row has no counts (n = 0), and each slot has a count row. A <em>space</em> is a slot
+ * in cluster mode and a database index otherwise.
  *
  * <p><i>Guarded by the commit lock; {@link #offset}, {@link #keys} and {@link #expires} may be read by any thread.</i>
  */
@@ -39,17 +41,20 @@ public final class AppliedState {
     static final byte[] APPLIED_KEY = "applied".getBytes(StandardCharsets.US_ASCII);
     static final byte[] LAYOUT_KEY = "layout".getBytes(StandardCharsets.US_ASCII);
 
-    /** So many databases can there be. */
+    /** The maximum number of databases. */
     public static final int DATABASES_MOST = 65_536;
 
     private static final byte FORMAT = 1;
 
     private static final byte MANY_FORMAT = 2;
 
-    /** So many databases can the applied row count. */
-    private static final int COUNTED_MOST = 255;
+    /** The maximum number of databases whose counts fit in the applied row. */
+    private static final int MAX_INLINE_COUNTS = 255;
 
-    /** Of the layout, and with it of all rows; 1 had long members of collections whole in keys. */
+    /**
+     * The format of the layout row and thereby of all rows. Format 1 stored long collection members in full in row
+     * keys.
+     */
     private static final byte LAYOUT_FORMAT = 2;
 
     private static final byte SLOTS_FORMAT = 3;
@@ -66,7 +71,7 @@ public final class AppliedState {
     private final AtomicLongArray keys;
     private final AtomicLongArray expires;
     private final boolean hasSlots;
-    private final @Nullable CountRows rows; // if the applied row does not have the counts
+    private final @Nullable CountRows rows; // null if the applied row holds the counts
     private boolean layoutChanged = true;
 
     private AppliedState(LogIdentity identity, int[] namespaces, int nextNamespace, boolean hasSlots) {
@@ -76,16 +81,16 @@ public final class AppliedState {
         keys = new AtomicLongArray(namespaces.length);
         expires = new AtomicLongArray(namespaces.length);
         this.hasSlots = hasSlots;
-        boolean areMany = namespaces.length > COUNTED_MOST;
+        boolean areMany = namespaces.length > MAX_INLINE_COUNTS;
         rows = hasSlots || areMany ? new CountRows(hasSlots ? SystemRows.SLOT : SystemRows.DATABASE) : null;
     }
 
-    /** The state of an empty keyspace whose log begins at {@code offset}. */
+    /** Returns the state of an empty keyspace whose WAL starts at {@code offset}. */
     public static AppliedState empty(LogIdentity identity, int databases, long offset, int streamDb) {
         return empty(identity, databases, false, offset, streamDb);
     }
 
-    /** The same; {@code inSlots}: of a node of a cluster, which has one database. */
+    /** Returns the state of an empty keyspace, in cluster mode (with one database) if {@code inSlots}. */
     public static AppliedState empty(LogIdentity identity, int databases, boolean inSlots, long offset, int streamDb) {
         int spaces = inSlots ? KeySlot.COUNT : databases;
         AppliedState state = new AppliedState(identity, numbers(0, spaces), spaces, inSlots);
@@ -99,7 +104,9 @@ public final class AppliedState {
         return numbers;
     }
 
-    /** The same position with slots in place of databases; their namespaces are the latest that were {@link #reserve reserved}. */
+    /**
+     * Returns a copy with slots instead of databases. They use the most recently {@link #reserve reserved} namespaces.
+     */
     AppliedState inSlots(int[] keysOf, int[] expiresOf) {
         AppliedState state =
                 new AppliedState(identity, numbers(nextNamespace - KeySlot.COUNT, KeySlot.COUNT), nextNamespace, true);
@@ -112,7 +119,7 @@ public final class AppliedState {
         return state;
     }
 
-    /** Keeps numbers from being used for namespaces by others; returns the first. */
+    /** Reserves a range of namespace numbers and returns the first. */
     int reserve(int count) {
         int first = nextNamespace;
         nextNamespace += count;
@@ -120,7 +127,7 @@ public final class AppliedState {
         return first;
     }
 
-    /** Ids; a store alone knows only the latest former one. */
+    /** Returns the replication IDs. The row store itself records only the most recent former ID. */
     public LogIdentity identity() {
         return identity;
     }
@@ -130,7 +137,7 @@ public final class AppliedState {
         layoutChanged = true;
     }
 
-    /** Log position up to which the rows include everything. */
+    /** Returns the applied offset: the WAL offset up to which the rows include all changes. */
     public long offset() {
         return offset;
     }
@@ -145,7 +152,7 @@ public final class AppliedState {
         streamDb = toStreamDb;
     }
 
-    /** Whether keys stand in the slots of a cluster. */
+    /** Returns whether keys are stored by cluster hash slot. */
     public boolean hasSlots() {
         return hasSlots;
     }
@@ -155,7 +162,7 @@ public final class AppliedState {
         return hasSlots ? 1 : keys.length();
     }
 
-    /** Keys in a database, those due but not yet deleted included. */
+    /** Returns the number of keys in a database, including expired keys that are not yet deleted. */
     public long keys(int db) {
         CountRows all = rows;
         return hasSlots && all != null ? all.keys() : keys.get(db);
@@ -180,12 +187,12 @@ public final class AppliedState {
         return hasSlots && all != null ? all.expires() : expires.get(db);
     }
 
-    /** Keys that clients may know of: without those of slots that are on their way here. */
+    /** Returns the number of keys visible to clients, which excludes slots that are being imported or were lost. */
     public long seenKeys(int db) {
         return keys(db) - arriving(keys);
     }
 
-    /** Such keys with an expiry. */
+    /** Returns the number of visible keys that have an expiry. */
     public long seenExpires(int db) {
         return expires(db) - arriving(expires);
     }
@@ -194,17 +201,17 @@ public final class AppliedState {
         return !hasSlots ? 0 : imports.slots().stream().mapToLong(counts::get).sum();
     }
 
-    /** Number of namespaces that are in use: one for each database, or for each slot. */
+    /** Returns the number of spaces: one per database, or one per slot. */
     int spaces() {
         return keys.length();
     }
 
-    /** Which of the namespaces in use has the key: the database's, or the slot's. */
+    /** Returns the space of a key: its database, or its slot in cluster mode. */
     int space(int db, byte[] key) {
         return hasSlots ? KeySlot.of(key) : db;
     }
 
-    /** Keys in one of the namespaces in use. */
+    /** Returns the number of keys in a space. */
     public long keysOf(int space) {
         return keys.get(space);
     }
@@ -228,36 +235,36 @@ public final class AppliedState {
         expires.addAndGet(space, moreExpires);
     }
 
-    /** States, before anybody else sees the keyspace, where a bulk load stands. */
+    /** Sets the offset and selected database of a bulk load, before the keyspace is published. */
     public void standsAt(long atOffset, int selectedDb) {
         advance(atOffset, selectedDb);
     }
 
-    /** Takes over, before anybody else sees the keyspace, the ids that the log has. */
+    /** Adopts the WAL's replication IDs, before the keyspace is published. */
     public void restored(LogIdentity ofLog) {
         byte[] stored = encodeLayout();
         identity = ofLog;
         layoutChanged |= !Arrays.equals(stored, encodeLayout());
     }
 
-    /** Slots that are on their way here, and not this node's yet. */
+    /** Returns the slots that have keys here but do not belong to this node. */
     public SlotImports imports() {
         return imports;
     }
 
-    /** Whether a key's slot is on its way here: another primary says what becomes of the key. */
+    /** Returns whether a key's slot is being imported or was lost, so that another primary controls the key. */
     public boolean isArriving(byte[] key) {
         SlotImports now = imports;
         return !now.isEmpty() && hasSlots && now.slots().get(KeySlot.of(key));
     }
 
-    /** Notes slots that a bulk load brings before they are this node's. */
+    /** Records slots that a bulk load contains although their import has not finished. */
     public void loading(String move, BitSet slots) {
         imports = imports.with(move, slots);
         layoutChanged = true;
     }
 
-    /** Counts a key that a bulk load has put. */
+    /** Counts a key written by a bulk load. */
     public void loaded(int db, byte[] key, boolean withExpiry) {
         count(db, key, 1, withExpiry ? 1 : 0);
     }
@@ -280,7 +287,7 @@ public final class AppliedState {
         versions = highWaterMark;
     }
 
-    /** Adds the counts that have changed and have rows of their own. */
+    /** Adds the changed count rows, if the counts are stored separately. */
     void writeCounts(RowBatch batch) {
         CountRows all = rows;
         if (all != null) {
@@ -288,7 +295,7 @@ public final class AppliedState {
         }
     }
 
-    /** One of the namespaces in use: of a database, or of a slot. */
+    /** Returns the current namespace of a database or slot. */
     public int namespace(int space) {
         return namespaces[space];
     }
@@ -298,7 +305,7 @@ public final class AppliedState {
         return namespaces[space(db, key)];
     }
 
-    /** The namespaces that have keys of a database. */
+    /** Returns the namespaces that hold a database's keys. */
     public int[] namespacesInUse(int db) {
         return !hasSlots
                 ? new int[] {namespace(db)}
@@ -308,7 +315,7 @@ public final class AppliedState {
                         .toArray();
     }
 
-    /** A namespace that has keys of a database, drawn at random. */
+    /** Returns a random namespace that holds keys of a database. */
     public int someNamespace(int db, RandomGenerator random) {
         if (!hasSlots) {
             return namespace(db);
@@ -320,12 +327,12 @@ public final class AppliedState {
         return namespaces[slot];
     }
 
-    /** Databases' namespaces; must not be changed. */
+    /** Returns the namespace of each space. The array must not be modified. */
     int[] namespaces() {
         return namespaces;
     }
 
-    /** Database of a key that was found in a namespace, or -1 if that is not in use any more. */
+    /** Returns the database of a key found in a namespace, or -1 if the namespace is no longer in use. */
     public int database(int namespace, byte[] key) {
         return database(namespaces, namespace, key);
     }
@@ -335,7 +342,7 @@ public final class AppliedState {
             return namespaces[KeySlot.of(key)] == namespace ? 0 : -1;
         }
         if (namespace >= 0 && namespace < namespaces.length && namespaces[namespace] == namespace) {
-            return namespace; // as long as no database is flushed or swapped
+            return namespace; // holds until a database is flushed or swapped
         }
         for (int db = 0; db < namespaces.length; db++) {
             if (namespaces[db] == namespace) {
@@ -349,7 +356,7 @@ public final class AppliedState {
         return nextNamespace;
     }
 
-    /** Makes count what a batch that commits now has done to whole databases: their namespaces, and what is in these. */
+    /** Applies a committing batch's changes to whole databases: their namespaces, counts and slot imports. */
     void take(int[] ofSpaces, int next, long[] keysOf, long[] expiresOf, SlotImports imported) {
         namespaces = ofSpaces;
         imports = imported;
@@ -411,9 +418,9 @@ public final class AppliedState {
     }
 
     /**
-     * The state of stored rows; more databases than were stored get fresh namespaces.
+     * Decodes the stored state. Databases beyond the stored number get new namespaces.
      *
-     * @throws StorageException if a row is of another format, or fewer databases are configured than hold keys
+     * @throws StorageException if a row has an unknown format, or a database beyond the configured number holds keys
      */
     static AppliedState read(RowView view, byte[] applied, byte[] layout, int databases) {
         AppliedState state = decodeLayout(ByteBuffer.wrap(layout), databases);
@@ -461,7 +468,7 @@ public final class AppliedState {
         }
         int nextNamespace = row.getInt();
         int stored = row.getInt();
-        // Databases beyond the configured number are kept while they are empty, so that no namespace is lost.
+        // Stored databases beyond the configured number are accepted only if they are empty (see stored()).
         int[] namespaces = new int[hasSlots ? stored : Math.max(databases, 1)];
         for (int db = 0; db < stored; db++) {
             int namespace = row.getInt();

@@ -5,7 +5,7 @@ import io.cairn.engine.rows.RowStore;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes of what a {@link CommandBatch} has done the {@link Commit} that its keyspace takes.
+ * Turns the changes of a {@link CommandBatch} into the {@link Commit} that its keyspace executes.
  *
  * <p><i>Confined to the owning batch's thread.</i>
  */
@@ -19,14 +19,14 @@ final class BatchCommit implements Commit {
     private final BatchLayout layout;
     private final BatchEvents events;
 
-    private @Nullable RowStore store; // of which the rows are
+    private @Nullable RowStore store; // the store that created the row batch
     private @Nullable RowBatch rows;
     private long replayedTo;
     private long nowMillis;
     private boolean exclusive;
     private boolean serves;
 
-    /** Takes from these parts of the batch with the number {@code owner}. */
+    /** Creates the commit for the given components of the batch with ID {@code owner}. */
     BatchCommit(
             EngineContext handle,
             int owner,
@@ -46,12 +46,12 @@ final class BatchCommit implements Commit {
         this.events = events;
     }
 
-    /** Says that the batch has served the clients that wait for its keys. */
+    /** Declares that the batch's owner serves the clients that are blocked on its keys. */
     void serves() {
         serves = true;
     }
 
-    /** All that the batch has now; {@code alone}: no other is under way. */
+    /** Serializes the batch's current changes. {@code alone} means that the batch runs in exclusive mode. */
     Commit of(Keyspace current, long replayed, long now, boolean alone) {
         replayedTo = replayed;
         nowMillis = now;
@@ -72,7 +72,7 @@ final class BatchCommit implements Commit {
         return exclusive && layout.database(state, entry.namespace, entry.key) < 0;
     }
 
-    /** Lets go of rows, which may be large, while the next batch is far. */
+    /** Releases the rows, which may be large, since the next batch may be a long time away. */
     void clear() {
         RowBatch used = rows;
         if (used != null && used.size() > 0) {
@@ -84,7 +84,7 @@ final class BatchCommit implements Commit {
     public RowBatch rows() {
         RowBatch made = rows;
         if (made == null) {
-            throw new IllegalStateException("nothing is to be committed");
+            throw new IllegalStateException("no commit has been prepared");
         }
         return made;
     }

@@ -6,17 +6,19 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * What a batch will append to the log: the effects of the unit under way, and the stream bytes of those that are closed.
+ * The commands that a batch will append to the WAL: the effects of the current atomic unit and the encoded bytes of the
+ * closed units.
  *
- * <p>A unit of more than one effect goes out in MULTI and EXEC. A database is selected where it changes; which one the
- * stream has selected before the batch is known only when the batch commits, so the first is told, not written.
+ * <p>A unit with more than one effect is wrapped in MULTI and EXEC. A SELECT is written wherever the database changes.
+ * The stream's database before the batch is known only at commit, so the first database is reported ({@link #firstDb})
+ * rather than written.
  *
  * <p><i>Confined to the owning batch's thread.</i>
  */
 final class BatchEffects {
     private record Effect(int db, byte[][] args) {}
 
-    /** Where the log stood. */
+    /** A savepoint for rollback. */
     record Mark(int bytes, int firstDb, int db, int effects, long changes) {
         static final Mark EMPTY = new Mark(0, -1, -1, 0, 0);
     }
@@ -27,22 +29,22 @@ final class BatchEffects {
     private int db = -1;
     private long changes;
 
-    /** Bytes of closed units. */
+    /** Returns the size of the closed units in bytes. */
     int size() {
         return bytes.size();
     }
 
-    /** The bytes of closed units, in parts that follow each other. */
+    /** Returns the bytes of the closed units as consecutive buffers. */
     List<ByteBuffer> parts() {
         return bytes.parts();
     }
 
-    /** Database of the first command, -1 if none is logged that has one. */
+    /** Returns the database of the first command, or -1 if no logged command has one. */
     int firstDb() {
         return firstDb;
     }
 
-    /** Database selected at the end, -1 as above. */
+    /** Returns the database selected at the end, or -1 if no logged command has one. */
     int db() {
         return db;
     }
@@ -55,7 +57,7 @@ final class BatchEffects {
         effects.add(new Effect(ofDb, args));
     }
 
-    /** How many changes the commands have made, as they count them. */
+    /** Returns the number of changes that the commands have reported. */
     long changes() {
         return changes;
     }
@@ -104,7 +106,7 @@ final class BatchEffects {
         bytes.append(args);
     }
 
-    /** States the database at the end without a byte. */
+    /** Sets the database selected at the end without writing a SELECT. */
     void selected(int dbAfter) {
         db = dbAfter;
     }

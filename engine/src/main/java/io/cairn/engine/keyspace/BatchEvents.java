@@ -6,10 +6,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What a batch will tell others when it is committed: events of keys, as far as anybody wants them, and messages.
+ * The announcements that a batch publishes when it commits: enabled keyspace events and pub/sub messages.
  *
- * <p>Rolled back with the command that caused them. A batch that applies the log again, up to where the log ended when
- * this process opened it, tells nothing: it has been told.
+ * <p>They are rolled back with the command that caused them. A batch that replays WAL written before this process
+ * opened it publishes nothing, because those announcements have already been delivered.
  *
  * <p><i>Confined to the owning batch's thread.</i>
  */
@@ -17,7 +17,7 @@ public final class BatchEvents {
     private static final Logger LOG = LoggerFactory.getLogger(BatchEvents.class);
 
     private final EngineContext handle;
-    private final List<Announcement> told = new ArrayList<>();
+    private final List<Announcement> queued = new ArrayList<>();
     private int wanted;
     private int expired;
     private int addedExpires;
@@ -26,78 +26,78 @@ public final class BatchEvents {
         this.handle = handle;
     }
 
-    /** Whether events of that class are wanted. */
+    /** Returns whether events of this class are enabled. */
     public boolean wants(Event kind) {
         return (wanted & kind.bit()) != 0;
     }
 
-    /** Tells an event, if events of its class are wanted. */
+    /** Queues an event if its class is enabled. */
     public void notify(Event kind, String name, int db, byte[] key) {
         if ((wanted & kind.bit()) != 0) {
-            told.add(new KeyEvent(kind, name, db, key));
+            queued.add(new KeyEvent(kind, name, db, key));
         }
     }
 
-    /** Tells, and counts, that a key was deleted because it was due. */
+    /** Counts an expired key and queues its event. */
     void expired(int db, byte[] key) {
         expired++;
         notify(Event.EXPIRED, "expired", db, key);
     }
 
-    /** Counts keys that expire and did not before the commit. */
+    /** Records how many keys gained a TTL in the commit. */
     void added(int expiring) {
         addedExpires = expiring;
     }
 
-    /** How many keys that expire the last commit with changes has added; 0 from then on. */
+    /** Returns and resets the number of keys that gained a TTL in the last commit with changes. */
     public int takeAddedExpires() {
         int added = addedExpires;
         addedExpires = 0;
         return added;
     }
 
-    /** Tells something else. */
+    /** Queues another kind of announcement. */
     public void announce(Announcement announcement) {
-        told.add(announcement);
+        queued.add(announcement);
     }
 
     void begin() {
         wanted = handle.wantedEvents();
     }
 
-    /** How much will be told. */
+    /** Returns the number of queued announcements. */
     public int size() {
-        return told.size();
+        return queued.size();
     }
 
-    /** What {@link #rollback} goes back to. */
+    /** Returns a savepoint for {@link #rollback}. */
     long mark() {
-        return (long) expired << Integer.SIZE | told.size();
+        return (long) expired << Integer.SIZE | queued.size();
     }
 
     void rollback(long mark) {
         expired = (int) (mark >>> Integer.SIZE);
         int size = (int) mark;
-        if (told.size() > size) {
-            told.subList(size, told.size()).clear();
+        if (queued.size() > size) {
+            queued.subList(size, queued.size()).clear();
         }
     }
 
-    /** The batch is committed; its stripes are still held. */
+    /** Publishes the announcements. Called after the commit, while the stripes are still held. */
     void committed(long offset, long replayedTo) {
         handle.expired(expired);
         expired = 0;
-        if (told.isEmpty()) {
+        if (queued.isEmpty()) {
             return;
         }
         if (replayedTo < 0 || replayedTo > handle.announcedTo()) {
             try {
-                handle.announcements().announce(told, offset);
+                handle.announcements().announce(queued, offset);
             } catch (RuntimeException | Error e) {
-                // The commit stands, and must not be taken for a failed one.
-                LOG.error("subscribers could not be told", e);
+                // The commit has succeeded and must not be reported as failed.
+                LOG.error("failed to notify subscribers", e);
             }
         }
-        told.clear();
+        queued.clear();
     }
 }

@@ -7,39 +7,40 @@ import io.cairn.engine.rows.WouldBlockException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a command comes to that it had not named: it gets it at once, or is abandoned, to be run again when it can be had.
+ * Resources that a command needs but did not declare: key locks, heap, exclusive mode, or a thread that may block. The
+ * command either gets the resource immediately or is aborted and retried once it is available.
  *
  * <p><i>Confined to the batch's thread.</i>
  */
 public final class BatchNeeds {
-    /** A value up to so many bytes is read, and so much changed, without asking. */
+    /** Up to this many bytes may be read, or changed, without a heap reservation. */
     static final int SMALL_BYTES = LargeRows.LEAST_BYTES;
 
-    /** How many rows a unit may go over on an event loop; more take long, even if all are in memory. */
+    /** The most rows that an atomic unit may visit on an event loop. More would take too long even in memory. */
     public static final int ROWS_ON_LOOP_MAX = 8192;
 
-    /** Heap that a change takes until the commit: what it sets, what would take it back, and its places in tables. */
+    /** The heap overhead of one uncommitted change: the new value, its undo record and its table entries. */
     private static final int CHANGE_BYTES = 105;
 
-    /** What a key takes besides, mostly with a command that is to be logged. */
+    /** The additional heap overhead of a changed key, which usually includes a command to log. */
     private static final int KEY_BYTES = 255;
 
-    /** A large row is in the heap as it was read, and what the command wants of it once more. */
+    /** A large row is on the heap twice: as it was read, and as the part that the command extracts. */
     private static final int ROW_COPIES = 2;
 
-    /** A key to be locked before. */
+    /** A key that must be locked before the command is retried. */
     public record Key(DbKey key) implements Need {}
 
-    /** Room for large values to be read, and for changes: more than was given for them. */
+    /** A larger heap reservation than the command was granted, for large values and changes. */
     public record Heap(long bytes) implements Need {}
 
     private final CommandBatch batch;
     private long heapBytes;
     private long givenHeapBytes = Long.MAX_VALUE;
-    private int rowsLeft = Integer.MAX_VALUE; // that the unit under way may go over where nobody must be held up
-    private long changedBytes; // of the heap, that what the batch has changed takes until it ends
-    private long coveredBytes = Long.MAX_VALUE; // so many of them may be, before more are asked for
-    private long sharedBytes; // that the batch has of what all batches share
+    private int rowsLeft = Integer.MAX_VALUE; // rows that the current unit may still visit on an event loop
+    private long changedBytes; // heap held by the batch's changes until it ends
+    private long coveredBytes = Long.MAX_VALUE; // changedBytes may grow to this before more is requested
+    private long sharedBytes; // taken from the shared heap
 
     BatchNeeds(CommandBatch batch) {
         this.batch = batch;
@@ -55,7 +56,7 @@ public final class BatchNeeds {
         rowsLeft = Integer.MAX_VALUE;
     }
 
-    /** What no command has {@linkplain #expectRows expected} is noticed when it comes. */
+    /** Counts a visited row, which catches long scans that were not {@linkplain #expectRows declared}. */
     void countRow() {
         if (--rowsLeft < 0 && !batch.mayWaitForDisk()) {
             rowsLeft = Integer.MAX_VALUE;
@@ -63,7 +64,7 @@ public final class BatchNeeds {
         }
     }
 
-    /** Counts a row of an element that is set or deleted, as {@link #countRow} and as a change. */
+    /** Counts an element row that is set or deleted, both as a visited row and as a change. */
     void countRowChange(byte[] key, byte[] row) {
         countRow();
         countChange(key.length + row.length);
@@ -74,7 +75,10 @@ public final class BatchNeeds {
         countChange(KEY_BYTES + key.length + (row == null ? 0 : row.length));
     }
 
-    /** Counts what a script has made and a command of it keeps until the commit: for a client's command the client has asked. */
+    /**
+     * Counts the arguments of a script's command, which are retained until the commit. A client's arguments have
+     * already been reserved by its connection.
+     */
     public void countBrought(byte[][] args) {
         long bytes = 0;
         for (byte[] arg : args) {
@@ -83,12 +87,17 @@ public final class BatchNeeds {
         count(bytes);
     }
 
-    /** Counts what waits in the heap for the commit. For a large value the command that brings it has asked. */
+    /**
+     * Counts heap that is held until the commit. A large value has already been reserved by the command that supplies
+     * it.
+     */
     private void countChange(long bytes) {
         count(CHANGE_BYTES + Math.min(bytes, SMALL_BYTES));
     }
 
-    /** Counts heap that the batch takes until it ends, or until the same is counted with a minus, for which nothing is asked. */
+    /**
+     * Counts heap that the batch holds until it ends. A negative amount releases it and never triggers a reservation.
+     */
     void count(long bytes) {
         changedBytes += bytes;
         if (changedBytes > coveredBytes && bytes > 0) {
@@ -97,26 +106,26 @@ public final class BatchNeeds {
     }
 
     /**
-     * Takes what the changes need of what all batches share, at once or not at all: the batch holds keys that others may wait for. What the server
-     * does by itself opens no unit, and asks for nothing.
+     * Reserves shared heap for the changes without waiting, because the batch holds keys that others may need. The
+     * server's own background work opens no unit and therefore reserves nothing.
      *
-     * @throws WouldBlockException if there is not enough now, or on an event loop: the command must be abandoned
-     * @throws StorageException if there never is so much
+     * @throws WouldBlockException if not enough is free now, or on an event loop; the command must be aborted
+     * @throws StorageException if the amount exceeds the total budget
      */
     private void requireHeapForChanges() {
-        boolean must = batch.isStreaming(); // it has been done elsewhere, and must be done here
+        boolean force = batch.isStreaming(); // a replayed command has already succeeded and cannot be refused
         long needed = heapBytes + changedBytes;
-        long most = heapBytesMost();
-        if (needed > most && !must) {
-            throw new StorageException("ERR too much is changed at once: the heap has room for " + (most >> 20)
+        long max = heapBytesMost();
+        if (needed > max && !force) {
+            throw new StorageException("ERR too much is changed at once: the heap has room for " + (max >> 20)
                     + " MB of changes. Do it in several steps");
         }
         if (!batch.mayWaitForDisk()) {
             throw WouldBlockException.INSTANCE;
         }
         long more = changedBytes - coveredBytes + SMALL_BYTES;
-        if (needed > givenHeapBytes || must) {
-            if (!batch.handle().sharedHeap().take(more, must)) {
+        if (needed > givenHeapBytes || force) {
+            if (!batch.handle().sharedHeap().take(more, force)) {
                 throw new WouldBlockException(new Heap(needed + SMALL_BYTES));
             }
             sharedBytes += more;
@@ -124,7 +133,7 @@ public final class BatchNeeds {
         coveredBytes += more;
     }
 
-    /** Whether the batch has changed so much that it should end before another command runs. */
+    /** Returns whether the batch has changed so much that it should commit before the next command. */
     public boolean isFull() {
         return changedBytes > SMALL_BYTES;
     }
@@ -133,16 +142,16 @@ public final class BatchNeeds {
         return changedBytes;
     }
 
-    /** What came since was taken back. */
+    /** Restores the counters after a rollback. */
     void rollback(long changed, long held) {
         changedBytes = changed;
         heapBytes = held;
     }
 
     /**
-     * Takes the stripe of a key.
+     * Locks the stripe of a key.
      *
-     * @throws WouldBlockException if another batch has it: the command must be abandoned
+     * @throws WouldBlockException if another batch holds it; the command must be aborted
      */
     public void require(int db, byte[] key) {
         if (!batch.tryLock(db, key)) {
@@ -151,9 +160,9 @@ public final class BatchNeeds {
     }
 
     /**
-     * Says how many rows the command is about to go over.
+     * Declares how many rows the command is about to visit.
      *
-     * @throws WouldBlockException if they are too many for an event loop: the command must be abandoned
+     * @throws WouldBlockException if that is too many for an event loop; the command must be aborted
      */
     public void expectRows(long count) {
         if (count > ROWS_ON_LOOP_MAX && !batch.mayWaitForDisk()) {
@@ -162,9 +171,9 @@ public final class BatchNeeds {
     }
 
     /**
-     * Insists that no other batch is under way.
+     * Requires exclusive mode.
      *
-     * @throws WouldBlockException if that is not so: the command must be abandoned
+     * @throws WouldBlockException if the batch is not exclusive; the command must be aborted
      */
     public void requireAlone() {
         if (!batch.isExclusive()) {
@@ -173,11 +182,11 @@ public final class BatchNeeds {
     }
 
     /**
-     * Asks for the heap that a value takes which is about to be read as a whole. None is given to event loops, which have
-     * better things to do.
+     * Reserves heap for a value that is about to be read in full. Event loops never get a reservation, since they
+     * should not spend time on large values.
      *
-     * @throws WouldBlockException if the command has not been given so much: it must be abandoned
-     * @throws StorageException if there never is so much
+     * @throws WouldBlockException if the command has not been granted enough; it must be aborted
+     * @throws StorageException if the amount exceeds the total budget
      */
     public void requireHeap(long bytes) {
         if (bytes <= SMALL_BYTES) {
@@ -188,35 +197,35 @@ public final class BatchNeeds {
             heapBytes = needed;
             return;
         }
-        long most = heapBytesMost();
-        if (needed > most) {
+        long max = heapBytesMost();
+        if (needed > max) {
             throw new StorageException(
-                    "OOM the heap has room for " + most + " bytes of large values, which is not enough");
+                    "OOM the heap has room for " + max + " bytes of large values, which is not enough");
         }
         throw new WouldBlockException(new Heap(needed));
     }
 
-    /** How much of the heap large values of a command may take. */
+    /** Returns the heap granted to each command for large values. */
     public long givenBytes() {
         return givenHeapBytes;
     }
 
-    /** Bytes of the heap that the command has asked for so far. */
+    /** Returns the heap bytes that the command has reserved so far. */
     public long heldBytes() {
         return heapBytes;
     }
 
-    /** Says that no more than so many of them are held any longer. */
+    /** Reduces the command's reservation to the given number of bytes. */
     public void heldBytes(long left) {
         heapBytes = left;
     }
 
-    /** Asks for what exactly so many small pieces take, as {@link #requireHeap} does. */
+    /** Reserves heap for exactly {@code pieces} small elements, as {@link #requireHeap} does. */
     public void requireHeapForPieces(long pieces) {
         requireHeap(pieces * Gathered.PIECE_BYTES);
     }
 
-    /** For what is gathered in pieces, of which so many are expected. */
+    /** Starts an incremental reservation for an expected number of small elements. */
     public Gathered gather(long pieces) {
         return new Gathered(this, pieces);
     }
@@ -225,12 +234,14 @@ public final class BatchNeeds {
         return batch.handle().heapBytesMost();
     }
 
-    /** Has the calling thread, which must be the batch's for good, ask like that for rows too. */
+    /**
+     * Makes large row reads on the calling thread reserve heap too. The thread must belong to this batch permanently.
+     */
     public void requireHeapForRows() {
         LargeRows.ask(bytes -> requireHeap(ROW_COPIES * bytes));
     }
 
-    /** Says how much of the heap large values of each of the following commands may take. */
+    /** Sets the heap that each of the following commands may use for large values. */
     public void giveHeap(long bytes) {
         givenHeapBytes = bytes;
         heapBytes = 0;

@@ -1,12 +1,13 @@
 package io.cairn.engine.keyspace;
 
 /**
- * Told of keys that were changed where no clients are served that wait: by a replica's applier, by expiry and eviction.
+ * Is notified of key changes made outside the code that serves blocked clients: by a replica's applier, by expiry and
+ * by eviction.
  *
  * <p><i>Thread-safe.</i>
  */
 public interface ChangeListener {
-    /** Nobody listens. */
+    /** Ignores all changes. */
     ChangeListener NONE = new ChangeListener() {
         @Override
         public boolean listens() {
@@ -15,21 +16,24 @@ public interface ChangeListener {
 
         @Override
         public void changed(int db, byte[] key) {
-            // nobody asked
+            // There is no listener.
         }
 
         @Override
         public void changedAll() {
-            // nobody asked
+            // There is no listener.
         }
     };
 
-    /** Whether it wants to be told now. */
+    /** Returns whether the listener currently wants notifications. */
     boolean listens();
 
-    /** A key was changed, or is when its stripe is free again; called under the commit lock, must be cheap. */
+    /**
+     * Reports a key that has changed, or will have by the time its stripe is released. Called under the commit lock, so
+     * it must be cheap.
+     */
     void changed(int db, byte[] key);
 
-    /** Databases were emptied or swapped, or the keyspace was replaced. */
+    /** Reports that databases were flushed or swapped, or that the keyspace was replaced. */
     void changedAll();
 }

@@ -13,29 +13,30 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The work of one thread between two commits: commands read the store through the batch's own uncommitted rows, and
- * everything becomes visible, logged and countable at once in {@link #commit()}.
+ * The uncommitted work of one thread. Commands read the store through the batch's own changes, and {@link #commit()}
+ * logs them, updates the counts and makes them visible atomically.
  *
- * <p>Life cycle, again and again: {@link #begin} - per command {@link #mark}, {@link #beginUnit}, reads and changes,
- * {@link #endUnit} (or {@link #rollback} to the mark when the command is abandoned) - {@link #commit()}.
+ * <p>A batch is reused. Each cycle is {@link #begin}; then for each command {@link #mark}, {@link #beginUnit}, reads
+ * and writes, and {@link #endUnit} (or {@link #rollback} to the mark if the command is aborted); then
+ * {@link #commit()}. An <em>atomic unit</em> is a command, transaction or script whose effects are logged together.
  *
- * <p>What must stay true:
+ * <p>Invariants:
  *
  * <ul>
- *   <li>A key is changed only while its stripe is held ({@link #tryLock}) or in exclusive mode. Stripes are held until
- *       the commit. So what {@link #write} returned is what the store holds, and counts are exact.
- *   <li>A handler states only what becomes of keys ({@link #set}) and rows. Counts, the expiry index and the garbage of
- *       dropped versions follow at commit from what each key was and is.
- *   <li>Reads take no locks, but wait while the key is being published, so a committed batch is seen whole. A collection
- *       whose elements stand in rows is read under its stripe, which {@link #read} takes.
+ *   <li>A key is changed only while its lock stripe is held ({@link #tryLock}) or in exclusive mode. Stripes are held
+ *       until the commit, so the row that {@link #write} returns matches the store, and counts are exact.
+ *   <li>A command handler specifies only the new state of keys ({@link #set}) and rows. Counts, the expiry index and
+ *       the garbage marks of dropped versions are derived at commit from each key's old and new state.
+ *   <li>Reads take no locks but wait while the key is being published, so a committed batch is seen atomically. A
+ *       collection stored in rows is read under its stripe, which {@link #read} takes.
  * </ul>
  *
- * <p>On the way of a write {@link Keyspace} is next.
+ * <p>The next class on the write path is {@link Keyspace}.
  *
  * <p><i>Confined to the owning thread.</i>
  */
 public final class CommandBatch {
-    /** Where the batch stood before a command: what {@link #rollback} goes back to. */
+    /** A savepoint taken before a command, for {@link #rollback}. */
     public record Mark(
             long cycle, int undo, BatchEffects.Mark log, int allocated, long told, long changedBytes, long heldBytes) {}
 
@@ -67,7 +68,10 @@ public final class CommandBatch {
     private long nowMillis;
     private long cycle;
 
-    /** A batch for one thread; on event loops, which may not wait, reads that need the disk throw WouldBlockException. */
+    /**
+     * Creates a batch for one thread. On event loops, which must not block, reads that need the disk throw
+     * WouldBlockException.
+     */
     public CommandBatch(EngineContext handle, boolean mayWaitForDisk) {
         this.handle = handle;
         this.mayWaitForDisk = mayWaitForDisk;
@@ -79,7 +83,7 @@ public final class CommandBatch {
 
     // ---- life cycle
 
-    /** Begins the batch if it has not begun; {@code nowMillis} is its wall clock from now on, for expiry and the log. */
+    /** Begins the batch if necessary, and sets the wall clock that it uses for expiry and for the WAL record. */
     public void begin(long nowMillis) {
         this.nowMillis = nowMillis;
         if (open) {
@@ -99,13 +103,13 @@ public final class CommandBatch {
     }
 
     /**
-     * Commits everything and releases all stripes. Without a change only the stripes.
+     * Commits all changes, if any, and releases all stripes.
      *
-     * @return position of the log up to which a reply to this batch's commands (reads too) must be durable under
-     *     {@code appendfsync always}
-     * @throws io.cairn.engine.rows.OutcomeUnknownException if it could not be committed, but the log has something of it
-     * @throws io.cairn.engine.rows.StorageException if it could not be committed: there is nothing of it; the message is the
-     *     error reply for the batch's writes
+     * @return the WAL offset that must be durable under {@code appendfsync always} before any of this batch's commands,
+     *     including reads, is answered
+     * @throws io.cairn.engine.rows.OutcomeUnknownException if the commit failed after part of it reached the WAL
+     * @throws io.cairn.engine.rows.StorageException if the commit failed without any effect; the message is the error
+     *     reply for the batch's writes
      */
     public long commit() {
         if (!open) {
@@ -118,7 +122,7 @@ public final class CommandBatch {
                 current.commit(changes.of(current, replayedTo, nowMillis, exclusive));
                 handle.counted(log.changes());
             } else {
-                metas.tell(handle.watches()); // LTRIM that trims nothing is a modification
+                metas.tell(handle.watches()); // even an LTRIM that trims nothing counts as a modification
                 events.committed(current.state().offset(), replayedTo);
             }
             offset = current.state().offset();
@@ -132,7 +136,7 @@ public final class CommandBatch {
         return offset;
     }
 
-    /** Drops everything uncommitted and releases all stripes. */
+    /** Discards all uncommitted changes and releases all stripes. */
     public void abandon() {
         if (open) {
             end();
@@ -142,7 +146,7 @@ public final class CommandBatch {
 
     private void end() {
         if (!rows.of(Family.SYSTEM).isEmpty()) {
-            handle.systemChanged(); // whatever came of it
+            handle.systemChanged(); // whether or not the batch committed
         }
         clear();
         held.release();
@@ -153,17 +157,19 @@ public final class CommandBatch {
         changes.clear();
     }
 
-    /** Says that the owner of the batch serves clients that wait: nothing else need look after them. */
+    /** Declares that this batch's owner serves blocked clients itself, so the change listener is not notified. */
     public void serves() {
         changes.serves();
     }
 
-    /** Has somebody told what becomes of what the batch has done so far. */
+    /** Registers a callback for the outcome of the batch's current changes. */
     public void whenEnded(Outcome outcome) {
         outcomes.add(outcome);
     }
 
-    /** Commits, runs {@code work} while no other batch is under way, and commits that. Reads inside wait for the disk. */
+    /**
+     * Commits, runs {@code work} in exclusive mode, and commits again. Reads in exclusive mode may wait for the disk.
+     */
     public void exclusively(long nowMillis, Runnable work) {
         if (exclusive) {
             begin(nowMillis);
@@ -175,7 +181,10 @@ public final class CommandBatch {
         runAlone(nowMillis, work);
     }
 
-    /** As {@link #exclusively}, but waits for other batches a moment only: returns one that lasts, and nothing was run. */
+    /**
+     * Like {@link #exclusively}, but waits only briefly for other batches. If one is long-running, returns it without
+     * running {@code work}.
+     */
     public @Nullable Obstacle tryExclusively(long nowMillis, Runnable work) {
         commit();
         Obstacle obstacle = handle.keyspaceLock.tryLockAlone();
@@ -198,7 +207,10 @@ public final class CommandBatch {
         }
     }
 
-    /** Lets other batches go on meanwhile, if the batch runs alone and has changed nothing; else false, and nothing is done. */
+    /**
+     * Runs {@code work} with the exclusive lock released. Does nothing and returns false unless the batch is exclusive
+     * and has no changes.
+     */
     public boolean runUnlocked(Runnable work) {
         if (!exclusive || (open && isDirty())) {
             return false;
@@ -209,7 +221,7 @@ public final class CommandBatch {
         return true;
     }
 
-    /** Whether the batch runs alone. */
+    /** Returns whether the batch is in exclusive mode, in which no other batch runs. */
     public boolean isExclusive() {
         return exclusive;
     }
@@ -236,7 +248,7 @@ public final class CommandBatch {
         wants.endBatch();
     }
 
-    // ---- what a command is told
+    // ---- context for commands
 
     /** Wall clock of the batch, Unix milliseconds. */
     public long nowMillis() {
@@ -244,8 +256,8 @@ public final class CommandBatch {
     }
 
     /**
-     * The time that stored expiry times are compared with. Nothing is expired for a replication stream or an import source: their
-     * commands ran earlier on another server, which also sends the deletions.
+     * The time that stored expiry times are compared with. Nothing is expired for a replication stream or an import
+     * source: their commands ran earlier on another server, which also sends the deletions.
      */
     public long expiryClockMillis() {
         return stream || importing ? Long.MIN_VALUE : nowMillis;
@@ -261,17 +273,17 @@ public final class CommandBatch {
         return handle.limits();
     }
 
-    /** Where the keyspace is, and what is set for it. */
+    /** Returns the context with the current keyspace and the engine's settings. */
     public EngineContext handle() {
         return handle;
     }
 
-    /** What the batch tells others when it is committed. */
+    /** Returns the announcements that the batch publishes when it commits. */
     public BatchEvents events() {
         return events;
     }
 
-    /** Databases as a whole, and the slots of a cluster. */
+    /** Returns the operations on whole databases and cluster slots. */
     public WholeDatabases whole() {
         return whole;
     }
@@ -281,7 +293,7 @@ public final class CommandBatch {
         return current().state().databases();
     }
 
-    /** Namespace of a database where there are no slots. */
+    /** Returns the namespace of a database, or of a slot in cluster mode. */
     public int namespace(int db) {
         return layout.namespace(current().state(), db);
     }
@@ -291,44 +303,52 @@ public final class CommandBatch {
         return layout.namespace(current().state(), hasSlots() ? slot(key) : db);
     }
 
-    /** Slot of a key, which is worked out once for a key that is asked for again and again. */
+    /** Returns a key's slot. The last result is cached, since the same key is often requested repeatedly. */
     public int slot(byte[] key) {
         return layout.slot(key);
     }
 
-    /** Whether keys stand in the slots of a cluster. */
+    /** Returns whether keys are stored by cluster hash slot. */
     public boolean hasSlots() {
         return current().state().hasSlots();
     }
 
-    /** Applying a stream (a primary's, or the log at recovery): expired keys count as alive, no effect is logged. */
+    /**
+     * Sets streaming mode, which applies a primary's stream or replays the WAL: expired keys count as live, and no
+     * effects are logged.
+     */
     public void streaming(boolean applying) {
         stream = applying;
     }
 
-    /** Sets whether the current command is an import source's (see {@link #expiryClockMillis}), and returns the previous value. */
+    /**
+     * Sets whether the current command is an import source's (see {@link #expiryClockMillis}), and returns the previous
+     * value.
+     */
     public boolean importing(boolean now) {
         boolean before = importing;
         importing = now;
         return before;
     }
 
-    /** Says whether looking at a key from now on is no use of it. */
+    /** Sets whether subsequent reads leave the keys' LRU and LFU state unchanged. */
     public void quiet(boolean now) {
         quiet = now || handle.usageForm().changesOnly();
     }
 
-    /** Whether the batch applies a stream. */
+    /** Returns whether the batch is in streaming mode. */
     public boolean isStreaming() {
         return stream;
     }
 
-    /** Whether a command that only reads may change on the side what it has read: a remembered result. */
+    /** Returns whether a read-only command may update a key as a side effect, such as to cache a result. */
     public boolean mayWrite() {
         return stream || handle.primary() && handle.writeError() == null;
     }
 
-    /** Whether what changes no data is logged for replicas: once one has followed this node. */
+    /**
+     * Returns whether commands that change no data are logged for replicas, which starts once a replica has connected.
+     */
     public boolean mayLogMessage() {
         return mayWrite() && (stream || handle.isFollowed());
     }
@@ -340,14 +360,20 @@ public final class CommandBatch {
         return exclusive || held.tryTake(KeyHash.of(namespace(db, key), key));
     }
 
-    /** Takes the stripes of keys, however long others have them. Only while this batch holds none, right after {@link #begin}. */
+    /**
+     * Locks the stripes of the keys, waiting as long as necessary. The batch must hold no stripes, as it does right
+     * after {@link #begin}.
+     */
     public void lockAll(List<DbKey> keys) {
         if (!exclusive) {
             held.takeAll(hashes(keys));
         }
     }
 
-    /** As {@link #lockAll}, but waits a moment only, on event loops hardly that: returns an owner that lasts, or null and holds them. */
+    /**
+     * Like {@link #lockAll}, but waits only briefly, and hardly at all on event loops. Returns null on success, or the
+     * long-running batch that holds a stripe.
+     */
     public @Nullable Obstacle tryLockAll(List<DbKey> keys) {
         return exclusive ? null : held.tryTakeAll(hashes(keys), !mayWaitForDisk);
     }
@@ -358,7 +384,7 @@ public final class CommandBatch {
                 .toArray();
     }
 
-    /** Number of the batch, as the owner of its keys; from any thread. */
+    /** Returns the batch's ID as an owner of stripes. May be called from any thread. */
     public int owner() {
         return owner;
     }
@@ -367,7 +393,7 @@ public final class CommandBatch {
         return exclusive || held.holds(hash);
     }
 
-    /** What the command under way comes to that it had not named. */
+    /** Returns the interface through which the current command requests resources that it did not declare. */
     public BatchNeeds wants() {
         return wants;
     }
@@ -375,11 +401,12 @@ public final class CommandBatch {
     // ---- keys
 
     /**
-     * The meta row of a key for reading, or null if there is none or it has expired (and expiry is this batch's to see).
-     * If the elements stand in rows, the key's stripe is held from then on.
+     * Returns a key's meta row for reading, or null if the key does not exist or has expired (except in streaming
+     * mode). If the value is stored in rows, the key's stripe is held from then on.
      *
-     * <p>A command that writes deletes an expired key whose stripe it holds here too, as {@link #write} does: what it writes
-     * may follow from there being no such key, and to a node that runs the log an expired key is there until it is deleted.
+     * <p>In a write command, this also deletes an expired key whose stripe is held, as {@link #write} does. The
+     * command's writes may depend on the key being absent, and a node that replays the WAL sees an expired key until it
+     * is deleted.
      */
     public byte @Nullable [] read(int db, byte[] key) {
         byte[] row = peek(db, key);
@@ -390,12 +417,12 @@ public final class CommandBatch {
         return row;
     }
 
-    /** Counts of what {@link #read} has found. */
+    /** Returns the hit and miss counts of {@link #read}. */
     public KeyLookups lookups() {
         return lookups;
     }
 
-    /** As {@link #read}, but nobody hears that there is no such key. */
+    /** Like {@link #read}, but does not count the lookup or emit a key-miss event. */
     public byte @Nullable [] peek(int db, byte[] key) {
         int namespace = namespace(db, key);
         int hash = KeyHash.of(namespace, key);
@@ -410,15 +437,15 @@ public final class CommandBatch {
         return writing && holds(hash) ? write(db, key) : null;
     }
 
-    /** As {@link #read}, but returns expired keys too. */
+    /** Like {@link #read}, but also returns expired keys. */
     public byte @Nullable [] readStored(int db, byte[] key) {
         int namespace = namespace(db, key);
         return lookup(namespace, key, KeyHash.of(namespace, key));
     }
 
     /**
-     * The meta row of a key for writing, or null. A key that has expired is deleted here, and logged so, before the
-     * command's own effects. The stripe must be held.
+     * Returns a key's meta row for writing, or null. An expired key is deleted here, and the deletion is logged before
+     * the command's own effects. The stripe must be held.
      */
     public byte @Nullable [] write(int db, byte[] key) {
         return loadAlive(db, key).row;
@@ -439,7 +466,10 @@ public final class CommandBatch {
         return metas.isTouched(namespace(db, key), key);
     }
 
-    /** Deletes a key that is due if that was to be at this time; false if it is gone, or expires at another. The stripe must be held. */
+    /**
+     * Deletes an expired key if its expiry time is {@code atMillis}. Returns false if the key does not exist or has a
+     * different expiry time. The stripe must be held.
+     */
     public boolean expire(int db, byte[] key, long atMillis) {
         byte[] row = load(db, key).row;
         if (row == null || MetaRow.expireAtMillis(row) != atMillis) {
@@ -454,19 +484,25 @@ public final class CommandBatch {
         return metas.isGone(namespace(db, key), key);
     }
 
-    /** Sets the meta row of a key, null to delete it; one that has expired is deleted before. The stripe must be held. */
+    /**
+     * Sets a key's meta row, or deletes the key if {@code row} is null. An expired key is deleted first. The stripe
+     * must be held.
+     */
     public void set(int db, byte[] key, byte @Nullable [] row) {
         change(loadAlive(db, key), row);
     }
 
-    /** As {@link #set}, where clients that read the value find it as it was: no modification for clients that watch the key. */
+    /**
+     * Like {@link #set}, for a change that readers of the value cannot see. It does not count as a modification for
+     * WATCH.
+     */
     public void amend(int db, byte[] key, byte[] row) {
         MetaOverlay.Entry entry = load(db, key);
         undo.amended(entry);
         entry.row = row;
     }
 
-    /** Marks a key as modified whose meta row stays the same (only rows of its own changed). */
+    /** Marks a key as modified when only its element rows have changed. */
     public void touch(int db, byte[] key) {
         undo.touch(load(db, key));
     }
@@ -504,11 +540,13 @@ public final class CommandBatch {
         return current().store().meta(hash, namespace, key, mode(quiet));
     }
 
-    /** Takes the stripe of a collection in rows for reading it; earlier commands of the batch are committed if need be. */
+    /**
+     * Locks the stripe of a collection in rows for reading, committing the batch's earlier commands if it has to wait.
+     */
     private void lockForRead(int hash) {
         if (!held.tryTake(hash)) {
             if (!undo.isEmpty() || log.effects() > 0) {
-                throw new IllegalStateException("a unit under way must have locked its keys before");
+                throw new IllegalStateException("a unit in progress must already have locked its keys");
             }
             commit();
             begin(nowMillis);
@@ -533,7 +571,10 @@ public final class CommandBatch {
         return row == RowChanges.DELETED ? null : row;
     }
 
-    /** A large row of ROWS that further commands of the batch are likely to ask for; {@code once}: and no other batch. */
+    /**
+     * Reads a large ROWS row and caches it in the batch, because later commands are likely to need it. {@code once}
+     * means that no other batch is likely to.
+     */
     public byte @Nullable [] keptRow(byte[] key, boolean once) {
         wants.countRow();
         byte[] known = rows.element(key);
@@ -541,17 +582,17 @@ public final class CommandBatch {
         return row == RowChanges.DELETED ? null : row;
     }
 
-    /** A hint of what will be read: {@link io.cairn.engine.rows.RowView#reading}. */
+    /** Gives a read-ahead hint, see {@link io.cairn.engine.rows.RowView#reading}. */
     public void reading(Family family, byte[] key, byte[] last, boolean missed) {
         current().store().reading(family, key, last, missed);
     }
 
-    /** Sets a row of ROWS or SCORES, or in an exclusive batch of SYSTEM. */
+    /** Sets a row of ROWS or SCORES, or of SYSTEM in an exclusive batch. */
     public void putRow(Family family, byte[] key, byte[] value) {
         changeRow(family, key, value, false);
     }
 
-    /** Sets a row that is known not to be there. If it is deleted again soon, nothing of it reaches the disk. */
+    /** Sets a row that is known not to exist. If it is deleted again soon, it never reaches the disk. */
     public void putNewRow(Family family, byte[] key, byte[] value) {
         changeRow(family, key, value, true);
     }
@@ -561,7 +602,9 @@ public final class CommandBatch {
         changeRow(family, key, RowChanges.DELETED, false);
     }
 
-    /** Changes something within a row that {@link #row} returned: where it stands, if the row is the batch's own already. */
+    /**
+     * Modifies part of a row that {@link #row} returned. The edit is in place if the batch already has its own copy.
+     */
     public void editRow(Family family, byte[] key, byte[] row, RowEdit edit) {
         undo.edit(rows.of(family), key, row, edit);
     }
@@ -583,23 +626,26 @@ public final class CommandBatch {
         return mayWaitForDisk() ? seen : new CountedCursor(seen, wants::countRow);
     }
 
-    /** As {@link RowStore#random}, but one row, of those as the batch sees them; null if none is to be had so. */
+    /**
+     * Like {@link RowStore#random}, but draws one row as the batch sees them. Returns null if none can be drawn this
+     * way.
+     */
     public RowCursor.@Nullable Pick random(Family family, byte[] from, byte[] to, long count, RandomGenerator random) {
         return rows.random(
                 family, from, wanted -> current().store().random(family, from, to, count, wanted, mode(), random));
     }
 
-    /** What types have read ahead, by version; empty again as soon as the batch ends or takes something back. */
+    /** Returns the value types' read-ahead buffers by version. The map is cleared when the batch ends or rolls back. */
     public Map<Long, Object> ahead() {
         return rows.ahead();
     }
 
-    /** A version for a new collection in rows: unique for ever in this keyspace. */
+    /** Allocates a version for a new collection in rows. Versions are never reused within a keyspace. */
     public long newVersion() {
         return trash.allocated(current().newVersion());
     }
 
-    /** As {@link #newVersion}, where the code that adds a row has looked for it before, and says that it is new. */
+    /** Like {@link #newVersion}, for a collection whose code looks up each row before adding it and declares it new. */
     public long newVersionOfElements() {
         return trash.ofElements(newVersion());
     }
@@ -612,14 +658,14 @@ public final class CommandBatch {
         return once ? mode().once() : mode();
     }
 
-    /** Whether the thread may be held up: it is no event loop's. */
+    /** Returns whether the thread may block, which an event loop may do only in exclusive mode. */
     public boolean mayWaitForDisk() {
         return mayWaitForDisk || exclusive;
     }
 
     // ---- units and effects
 
-    /** Where the batch stands now. */
+    /** Returns a savepoint at the batch's current state. */
     public Mark mark() {
         return new Mark(
                 cycle,
@@ -631,12 +677,15 @@ public final class CommandBatch {
                 wants.heldBytes());
     }
 
-    /** How often the batch was committed or abandoned so far: tells whether a command caused a commit ({@link #read}). */
+    /**
+     * Returns how often the batch has committed or been abandoned, which shows whether a command caused a commit (see
+     * {@link #read}).
+     */
     public long cycle() {
         return cycle;
     }
 
-    /** Takes back everything since the mark, or since the last commit if that came later. Stripes stay held. */
+    /** Undoes everything since the mark, or since the last commit if that is later. Stripes stay held. */
     public void rollback(Mark mark) {
         Mark to = mark.cycle() == cycle ? mark : new Mark(cycle, 0, BatchEffects.Mark.EMPTY, 0, 0, 0, 0);
         rows.ahead().clear();
@@ -648,52 +697,56 @@ public final class CommandBatch {
     }
 
     /**
-     * Opens a unit: what is logged until {@link #endUnit} goes out together, in MULTI and EXEC if more than one.
-     * {@code writes}: a command that writes is among it, so expired keys are deleted that it reads.
+     * Opens an atomic unit. The effects up to {@link #endUnit} are logged together, in MULTI and EXEC if there are
+     * several.
+     *
+     * @param writes whether the unit includes a write command, in which case expired keys that it reads are deleted
      */
     public void beginUnit(boolean writes) {
         writing = writes;
         wants.beginUnit();
         if (log.effects() > 0) {
-            throw new IllegalStateException("unit in unit");
+            throw new IllegalStateException("units cannot be nested");
         }
     }
 
-    /** Adds a command to the unit, as replicas and recovery shall run it: deterministic, absolute. */
+    /**
+     * Adds a command to the unit in the form that replicas and recovery execute: deterministic, with absolute times.
+     */
     public void effect(int db, byte[]... args) {
         if (!stream) {
             log.effect(db, args);
         }
     }
 
-    /** Adds a command of another primary's stream to the unit, as it came: this node logs it as a write of its own. */
+    /** Adds a command from another primary's stream to the unit unchanged. This node logs it as its own write. */
     public void passOn(int db, byte[]... args) {
         log.effect(db, args);
     }
 
-    /** Counts what commands have changed, in a stream, too. */
+    /** Counts the changes that commands have made, also in streaming mode. */
     public void changed(long changes) {
         log.changed(changes);
     }
 
-    /** Closes the unit, so that another one follows; both can be rolled back until {@link #endUnit}. */
+    /** Closes the unit and starts another. Both can be rolled back until {@link #endUnit}. */
     public void nextUnit() {
         log.close();
     }
 
-    /** Keys set since the mark, which is of this unit, in the order in which each came to be of the type it has now. */
+    /** Returns the keys set since a mark of this unit, in the order in which they got their current type. */
     public List<DbKey> changedKeys(Mark since) {
         return undo.changedKeys(since.undo());
     }
 
-    /** Closes the unit; it can no longer be rolled back. */
+    /** Closes the unit, after which it can no longer be rolled back. */
     public void endUnit() {
         wants.endUnit();
-        log.close(); // may run out of memory: until it is done the unit can be rolled back
+        log.close(); // may run out of memory, so the undo log is cleared afterwards
         undo.clear();
     }
 
-    /** Says that the batch is what the log holds up to {@code position}: it is not appended again. */
+    /** Declares that the batch has replayed the WAL up to {@code position}, so that nothing is appended. */
     public void replayed(long position, int dbAfter) {
         replayedTo = position;
         log.selected(dbAfter);
@@ -706,7 +759,7 @@ public final class CommandBatch {
 
     // ---- commit
 
-    /** What the batch has for the log so far. */
+    /** Returns what the batch will append to the WAL so far. */
     BatchEffects log() {
         return log;
     }
@@ -714,7 +767,7 @@ public final class CommandBatch {
     Keyspace current() {
         Keyspace now = keyspace;
         if (now == null || !open) {
-            throw new IllegalStateException("turn has not begun");
+            throw new IllegalStateException("batch has not begun");
         }
         return now;
     }

@@ -3,38 +3,42 @@ package io.cairn.engine.keyspace;
 import io.cairn.engine.rows.RowBatch;
 
 /**
- * What a batch hands to its {@link Keyspace}: rows, what is logged for them, and what follows when both are written.
+ * What a batch passes to its {@link Keyspace} to commit: the rows, the WAL record, and callbacks for the steps of the
+ * commit.
  *
  * <p><i>Confined to the committing thread.</i>
  */
 interface Commit {
-    /** Rows to be written. */
+    /** Returns the rows to write. */
     RowBatch rows();
 
-    /** What is to be appended to the log. */
+    /** Returns the commands to append to the WAL. */
     BatchEffects log();
 
-    /** Position up to which the batch ran what the log has already, so that nothing is appended; -1 if it ran no log. */
+    /**
+     * Returns the offset up to which the batch replayed the WAL, in which case nothing is appended, or -1 if it
+     * replayed nothing.
+     */
     long replayedTo();
 
     /** Wall clock of the batch. */
     long nowMillis();
 
-    /** Whether the log is this node's to write. */
+    /** Returns whether this node is a primary and may append its own writes. */
     boolean isPrimary();
 
-    /** Is told of each step. */
+    /** Returns the observer of the commit's steps. */
     StepObserver steps();
 
-    /** Adds what the batch does to databases and numbers of keys. */
+    /** Applies the batch's changes to databases and key counts. */
     void count(AppliedState state);
 
-    /** Holds up those that read the batch's keys while its rows are written. */
+    /** Blocks readers of the batch's keys while its rows are written. */
     void begins();
 
-    /** The rows are written, or never will be: tells those that watch keys. */
+    /** Called once the rows are written or have failed. Unblocks readers and notifies watchers. */
     void ends();
 
-    /** Tells subscribers; it stands, up to {@code offset} of the log. */
+    /** Notifies subscribers that the batch has committed at WAL offset {@code offset}. */
     void committed(long offset);
 }

@@ -11,8 +11,8 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicLongArray;
 
 /**
- * Counts of keys that stand in a row each: of a cluster's slots, or of databases where there are many. Knows the sums, and which rows
- * do not say what is true now.
+ * Key counts stored in one row per cluster slot, or per database when there are many. Tracks the totals and which rows
+ * are out of date.
  *
  * <pre>
  *   SYSTEM prefix(1) number(2):  keys(8) expires(8)
@@ -21,7 +21,7 @@ import java.util.concurrent.atomic.AtomicLongArray;
  * <p><i>Guarded by the commit lock; {@link #keys} and {@link #expires} may be read by any thread.</i>
  */
 final class CountRows {
-    /** Takes what a row says. */
+    /** Receives the counts of one row. */
     @FunctionalInterface
     interface Visitor {
         void counts(int number, long keys, long expires);
@@ -67,12 +67,15 @@ final class CountRows {
         changed.clear();
     }
 
-    /** Says that the rows have all counts. */
+    /** Marks all rows as up to date. */
     void written() {
         changed.clear();
     }
 
-    /** Says that rows may be of a time when these counts stood elsewhere. */
+    /**
+     * Marks the first {@code rows} rows as out of date, since they may predate a period when the counts were in the
+     * applied row.
+     */
     void outdated(int rows) {
         changed.set(0, rows);
     }

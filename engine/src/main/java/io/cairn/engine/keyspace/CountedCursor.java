@@ -3,7 +3,7 @@ package io.cairn.engine.keyspace;
 import io.cairn.engine.rows.RowCursor;
 
 /**
- * A cursor that says how many rows a command goes over.
+ * A cursor that counts the rows a command visits.
  *
  * <p><i>Confined to the calling thread.</i>
  */
@@ -11,7 +11,9 @@ final class CountedCursor implements RowCursor {
     private final RowCursor rows;
     private final Runnable each;
 
-    /** @param each called for each row; ends the command by an exception if these are too many */
+    /**
+     * @param each called for every row; throws to abort the command if there are too many
+     */
     CountedCursor(RowCursor rows, Runnable each) {
         this.rows = rows;
         this.each = each;

@@ -14,20 +14,21 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Whether a replica's data differs from its primary's, since commands failed here that had succeeded there and were passed over.
+ * Records that a replica's data differs from its primary's, because it skipped commands that succeeded on the primary
+ * but failed here.
  *
- * <p>The first one is recorded in a file beside the rows, durably, before anything behind it is applied. From then on every command that
- * fails is passed over, whatever is configured: so a restart runs the log to the same result. The file goes with the rows, when
- * everything is taken anew.
+ * <p>The first such command is recorded durably in a file next to the rows, before anything after it is applied. From
+ * then on every failing command is skipped regardless of the configuration, so a restart replays the WAL to the same
+ * result. A full resync removes the file together with the rows.
  *
  * <p><i>Thread-safe.</i>
  */
 public final class Divergence {
     /**
-     * The first command that was passed over.
+     * The first skipped command.
      *
-     * @param offset position of the stream before its unit
-     * @param command its name
+     * @param offset the stream offset before its atomic unit
+     * @param command the command's name
      * @param reason the error reply
      */
     public record First(long offset, String command, String reason) {}
@@ -36,13 +37,13 @@ public final class Divergence {
     public static final String FILE = "diverged";
 
     private static final Logger LOG = LoggerFactory.getLogger(Divergence.class);
-    private static final int LOGGED_MOST = 100;
+    private static final int MAX_LOGGED = 100;
 
     private final @Nullable Path file;
     private final LongAdder errors = new LongAdder();
     private volatile @Nullable First first;
 
-    /** Reads what was recorded; without a file nothing is. */
+    /** Loads the record from the file if it exists. With a null file, nothing is persisted. */
     public Divergence(@Nullable Path file) throws IOException {
         this.file = file;
         if (file != null && Files.exists(file)) {
@@ -54,7 +55,7 @@ public final class Divergence {
         this.file = null;
     }
 
-    /** For a keyspace whose rows do not outlast the process. */
+    /** Returns an instance for a keyspace whose rows are not persistent. */
     static Divergence unrecorded() {
         return new Divergence();
     }
@@ -63,23 +64,23 @@ public final class Divergence {
         String[] words = line.strip().split(" ", 3);
         if (words.length < 3 || !words[0].matches("[0-9]{1,18}")) {
             throw new IOException(
-                    file + " does not say an offset, a command and an error: delete it if the data is right, or"
-                            + " synchronize this node anew");
+                    file + " does not contain an offset, a command and an error: delete it if the data is correct, or"
+                            + " run a full resync of this node");
         }
         return new First(Long.parseLong(words[0]), words[1], words[2]);
     }
 
-    /** The first command that was passed over; null if the data does not differ for all that is known. */
+    /** Returns the first skipped command, or null if no divergence is known. */
     public @Nullable First first() {
         return first;
     }
 
-    /** Commands that were passed over since the start. */
+    /** Returns the number of commands skipped since the start. */
     public long errors() {
         return errors.sum();
     }
 
-    /** Notes that a command is passed over. */
+    /** Records that a command is being skipped. */
     public void passOver(long offset, String command, String reason) {
         errors.increment();
         String oneLine = reason.replaceAll("\\s+", " ");
@@ -88,12 +89,12 @@ public final class Divergence {
             record(found);
             first = found;
             LOG.error(
-                    "this replica differs from its primary from now on; REPLICAOF host port, the same or another, has"
-                            + " everything synchronized anew offset={}",
+                    "this replica has diverged from its primary; REPLICAOF host port with the same or another primary"
+                            + " starts a full resync offset={}",
                     offset);
         }
-        if (errors.sum() <= LOGGED_MOST) {
-            LOG.error("command of the stream failed offset={} command={} reason=\"{}\"", offset, command, oneLine);
+        if (errors.sum() <= MAX_LOGGED) {
+            LOG.error("replicated command failed offset={} command={} reason=\"{}\"", offset, command, oneLine);
         }
     }
 
@@ -117,11 +118,11 @@ public final class Divergence {
                 channel.force(true);
             }
             Files.move(unfinished, to, StandardCopyOption.ATOMIC_MOVE);
-            try (FileChannel folder = FileChannel.open(to.resolveSibling("."), StandardOpenOption.READ)) {
-                folder.force(true);
+            try (FileChannel directory = FileChannel.open(to.resolveSibling("."), StandardOpenOption.READ)) {
+                directory.force(true);
             }
         } catch (IOException e) {
-            throw new io.cairn.engine.rows.StorageException("it could not be recorded that this node differs", e);
+            throw new io.cairn.engine.rows.StorageException("failed to record the divergence", e);
         }
     }
 }

@@ -9,7 +9,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The versions and namespaces that a batch leaves without an owner: their rows are collected in the background.
+ * Tracks the versions and namespaces that a batch leaves unreferenced. Their rows are garbage-collected in the
+ * background.
  *
  * <p><i>Confined to the owning batch's thread.</i>
  */
@@ -17,33 +18,36 @@ final class DroppedVersions {
     private final List<Long> allocated = new ArrayList<>();
     private final List<Long> early = new ArrayList<>();
     private final List<Long> ofElements = new ArrayList<>();
-    private @Nullable Set<Long> dropped; // of the batch that is being written
+    private @Nullable Set<Long> dropped; // filled while the batch is serialized
     private @Nullable Set<Long> kept;
 
-    /** A version was made for a collection that may come to be. */
+    /** Records a version allocated for a collection that may or may not be committed. */
     long allocated(long version) {
         allocated.add(version);
         return version;
     }
 
-    /** The same, but the store has a mark already that the version is garbage: it is taken back if a key has it in the end. */
+    /**
+     * Records an allocated version that is already marked as garbage in the store. The mark is removed if a key refers
+     * to the version at commit.
+     */
     long allocatedEarly(long version) {
         early.add(version);
         return allocated(version);
     }
 
-    /** Rows of a version that was made come as elements of a collection do, which are looked for before they are added. */
+    /** Records that an allocated version holds collection elements, which are looked up before they are added. */
     long ofElements(long version) {
         ofElements.add(version);
         return version;
     }
 
-    /** Versions made so far. */
+    /** Returns the number of versions allocated so far. */
     int allocated() {
         return allocated.size();
     }
 
-    /** Takes back all versions but the first {@code size}. */
+    /** Drops all allocations but the first {@code size}. */
     void rollback(int size) {
         allocated.subList(size, allocated.size()).clear();
     }
@@ -56,7 +60,7 @@ final class DroppedVersions {
         kept = null;
     }
 
-    /** A key's row was replaced; null for none. */
+    /** Records that a key's meta row was replaced. Null means that the key is absent. */
     void replaced(byte @Nullable [] before, byte @Nullable [] after) {
         if (before != null && MetaRow.inRows(before)) {
             dropped = with(dropped, MetaRow.version(before));
@@ -72,7 +76,7 @@ final class DroppedVersions {
         return all;
     }
 
-    /** Writes what is garbage, the namespaces {@code emptied} among it. */
+    /** Writes the garbage marks, including those of the {@code emptied} namespaces. */
     void writeTo(RowBatch into, List<Integer> emptied) {
         Set<Long> garbage = dropped == null ? new HashSet<>() : dropped;
         garbage.addAll(allocated);

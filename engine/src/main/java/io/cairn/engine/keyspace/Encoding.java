@@ -3,10 +3,11 @@ package io.cairn.engine.keyspace;
 import io.cairn.engine.entry.ValueType;
 
 /**
- * How a value is encoded, under the names that OBJECT ENCODING gives; the ordinal is stored on disk and never changes.
+ * The encoding of a value, named as in OBJECT ENCODING. The ordinal is stored on disk and must never change.
  *
- * <p>Whether the elements are packed in the meta row or have rows of their own is a separate bit ({@link MetaRow#inRows}). A packed
- * list is stored as {@link #QUICKLIST} and a packed set of words as {@link #HASHTABLE}; clients see both as {@code listpack}.
+ * <p>Whether the elements are packed in the meta row or have rows of their own is a separate bit
+ * ({@link MetaRow#inRows}). A packed list is stored as {@link #QUICKLIST} and a packed set of strings as
+ * {@link #HASHTABLE}; clients see both as {@code listpack}.
  *
  * <p><i>Immutable.</i>
  */

@@ -12,11 +12,11 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What all batches share, and what outlives a keyspace when a full resynchronization replaces it: the current keyspace,
- * the stripes, the watches, the exclusive mode, the reason why writes are refused.
+ * The state that all batches share and that survives when a full resync replaces the keyspace: the current keyspace,
+ * the lock stripes, the watches, the keyspace lock and the reason why writes are refused.
  *
- * <p>Every batch holds the {@code keyspaceLock} shared from its first command to its commit; an exclusive batch (FLUSHALL,
- * SWAPDB, the swap of the keyspace itself) holds it alone.
+ * <p>Every batch holds {@code keyspaceLock} in shared mode from its first command to its commit. An exclusive batch
+ * (FLUSHALL, SWAPDB, replacing the keyspace) holds it exclusively.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -58,17 +58,17 @@ public final class EngineContext {
     /** Owner id of the batch whose rows are being published; 0 for none. */
     volatile int publishing;
 
-    /** Without an observer of the steps. */
+    /** Creates a context without a step observer. */
     public EngineContext() {
         this(StepObserver.NONE);
     }
 
-    /** With an observer of the steps of commits and of changes of the data directory. */
+    /** Creates a context with an observer of the steps of commits and data directory changes. */
     public EngineContext(StepObserver steps) {
         this.steps = steps;
     }
 
-    /** Is told of each step. */
+    /** Returns the step observer. */
     public StepObserver steps() {
         return steps;
     }
@@ -82,15 +82,18 @@ public final class EngineContext {
         return now;
     }
 
-    /** Sets the first keyspace, or, in an exclusive batch or before any batch began, replaces it. */
+    /**
+     * Sets the first keyspace or replaces the current one. Replacing requires an exclusive batch, unless no batch has
+     * begun yet.
+     */
     public void keyspace(Keyspace next) {
         current = next;
         systemChanged();
-        watches.modifiedAll(); // any key may have another value there
+        watches.modifiedAll(); // any key may have a different value now
         changes.changedAll();
     }
 
-    /** Changes whenever what stands beside all databases (libraries of functions) may have changed. */
+    /** Returns a counter that changes whenever data outside the databases (function libraries) may have changed. */
     public long systemChanges() {
         return systemChanges.get();
     }
@@ -104,12 +107,15 @@ public final class EngineContext {
         return watches;
     }
 
-    /** Is told of keys that change where no client is served. */
+    /** Returns the listener for key changes made outside client commands. */
     public ChangeListener changes() {
         return changes;
     }
 
-    /** Tells of a key that a client's batch deletes beside commands: it serves clients that wait for what commands change, not for this. */
+    /**
+     * Reports a key that a client's batch deletes by expiry or eviction. The batch serves blocked clients only for
+     * changes made by its commands.
+     */
     public void changedAside(int db, byte[] key) {
         ChangeListener listener = changes;
         if (listener.listens()) {
@@ -117,7 +123,7 @@ public final class EngineContext {
         }
     }
 
-    /** Sets what is told of keys that change where no client is served. */
+    /** Sets the listener for key changes made outside client commands. */
     public void changes(ChangeListener listener) {
         changes = listener;
     }
@@ -131,21 +137,21 @@ public final class EngineContext {
         return failure();
     }
 
-    /** Why writes are refused, or the last one was, as an error reply, or null: for figures. */
+    /** Returns why writes are refused, or why the last one was, as an error reply or null. For metrics. */
     public @Nullable String refusal() {
         String reason = writeError;
         return reason == null ? keyspace().refusal() : reason;
     }
 
     /**
-     * Why nothing is written any more, whatever it is, or null. While writes are refused for want of space, those that only take
-     * away are accepted: what is left of the disk is kept for them.
+     * Returns the storage failure that prevents all writes, or null. A nearly full disk is not such a failure:
+     * deletions are still accepted, and the remaining space is reserved for them.
      */
     public @Nullable String failure() {
         return keyspace().failure();
     }
 
-    /** Refuses (or, with null, accepts again) writes, for a reason that may pass, such as a full disk. */
+    /** Refuses writes for a temporary reason such as a full disk, or accepts them again if {@code reason} is null. */
     public void writeError(@Nullable String reason) {
         writeError = reason;
     }
@@ -155,32 +161,32 @@ public final class EngineContext {
         return limits;
     }
 
-    /** Changes the thresholds; values that are stored change their encoding when they are next written. */
+    /** Sets the thresholds. Stored values change their encoding when they are next written. */
     public void limits(Limits next) {
         limits = next;
     }
 
-    /** Bytes of large values that there is heap for at the same time. */
+    /** Returns the total heap budget for large values in bytes. */
     public long heapBytesMost() {
         return heapBytesMost;
     }
 
-    /** Says for how many bytes of large values there is heap at the same time. */
+    /** Sets the total heap budget for large values in bytes. */
     public void heapBytesMost(long bytes) {
         heapBytesMost = bytes;
     }
 
-    /** What all batches share of the heap for their changes. */
+    /** Returns the heap budget that all batches share for uncommitted changes. */
     SharedHeap sharedHeap() {
         return sharedHeap;
     }
 
-    /** Sets what all batches share of the heap for their changes. */
+    /** Sets the heap budget that all batches share for uncommitted changes. */
     public void sharedHeap(SharedHeap shared) {
         sharedHeap = shared;
     }
 
-    /** How many changes commands have made since the start, of clients or out of a stream: elements that came, went or have another value. */
+    /** Returns the number of elements added, removed or modified since the start, by clients or by a stream. */
     public long changeCount() {
         return changeCount.sum();
     }
@@ -189,7 +195,7 @@ public final class EngineContext {
         changeCount.add(moreChanges);
     }
 
-    /** Keys deleted because they were due. */
+    /** Returns the number of keys deleted by expiry. */
     public long expiredKeys() {
         return expiredKeys.sum();
     }
@@ -200,12 +206,12 @@ public final class EngineContext {
         }
     }
 
-    /** Has somebody told of a keyspace in use that another one is about to replace, and whose log is deleted then. */
+    /** Registers a listener that is called with the current keyspace before it is replaced and its WAL is deleted. */
     public void onReplacement(Consumer<Keyspace> listener) {
         onReplacement = listener;
     }
 
-    /** Says that another keyspace is complete and durable beside the one in use. */
+    /** Signals that a replacement keyspace is complete and durable. */
     public void staged() {
         steps.at(Step.STAGED);
         onReplacement.accept(keyspace());
@@ -221,7 +227,7 @@ public final class EngineContext {
         lazyExpire = unlink;
     }
 
-    /** Whether this node decides that keys expire; a replica only hides them. */
+    /** Returns whether this node is a primary and so deletes expired keys. A replica only hides them. */
     public boolean primary() {
         return primary;
     }
@@ -231,7 +237,7 @@ public final class EngineContext {
         primary = isPrimary;
     }
 
-    /** Whether this node now deletes keys that nobody asked it to: those that are due, or too many for the memory. */
+    /** Returns whether this node currently deletes keys on its own, by expiry or eviction. */
     public boolean deletesByItself() {
         return primary && !isHeldStill();
     }
@@ -241,7 +247,10 @@ public final class EngineContext {
         return deletesByItself() && !importMode;
     }
 
-    /** Whether a tool is importing the data of another server, which then decides when keys expire ({@code import-mode}). */
+    /**
+     * Whether a tool is importing the data of another server, which then decides when keys expire
+     * ({@code import-mode}).
+     */
     public boolean importMode() {
         return importMode;
     }
@@ -251,17 +260,17 @@ public final class EngineContext {
         importMode = on;
     }
 
-    /** Whether the data is held still; for as long as a batch is open, if it was so when that began. */
+    /** Returns whether writes are paused. A pause that was in effect when a batch began lasts until it ends. */
     public boolean isHeldStill() {
         return heldStill.getAsBoolean();
     }
 
-    /** Sets what says whether the data is held still: its clients are, so that a replica can be as far. */
+    /** Sets the check for a write pause, during which clients are paused so that a replica can catch up. */
     public void heldStill(BooleanSupplier still) {
         heldStill = still;
     }
 
-    /** Is told what committed batches tell. */
+    /** Returns the receiver of committed batches' announcements. */
     public Announcements announcements() {
         return announcements;
     }
@@ -271,27 +280,33 @@ public final class EngineContext {
         announcements = next;
     }
 
-    /** Classes of key events that somebody may want, as {@link Event#bit bits}. */
+    /** Returns the enabled classes of keyspace events as {@link Event#bit bits}. */
     public int wantedEvents() {
         return wantedEvents;
     }
 
-    /** Sets {@link #wantedEvents()}; counts from the next turn on. */
+    /** Sets {@link #wantedEvents()}, effective from the next batch. */
     public void wantedEvents(int bits) {
         wantedEvents = bits;
     }
 
-    /** Whether a replica has followed this node since the process began: before, messages need not be logged. */
+    /**
+     * Returns whether a replica has connected since the process started. Until then, pub/sub messages need not be
+     * logged.
+     */
     public boolean isFollowed() {
         return followed;
     }
 
-    /** Says that a replica follows this node. */
+    /** Records that a replica has connected. */
     public void followed() {
         followed = true;
     }
 
-    /** Position up to which the log was told before this process began: replaying it tells nothing; -1 for none. */
+    /**
+     * Returns the WAL offset up to which announcements were published before this process started, or -1. Replaying
+     * that part publishes nothing.
+     */
     public long announcedTo() {
         return announcedTo;
     }
@@ -301,19 +316,19 @@ public final class EngineContext {
         announcedTo = position;
     }
 
-    /** What is kept about how keys are used, where rows are in memory. */
+    /** Returns which access statistics (LRU or LFU) the memory engine keeps. */
     public UsageClock.Form usageForm() {
         return usageForm;
     }
 
-    /** Sets {@link #usageForm()}; counts from the janitor's next round on. */
+    /** Sets {@link #usageForm()}, effective from the janitor's next round. */
     public void usageForm(UsageClock.Form next) {
         usageForm = next;
     }
 
     /**
-     * Runs {@code work} while no batch is under way; may be nested, also in an exclusive batch of this thread. For changes of role and
-     * keyspace: it {@link #preempt preempts} what lasts.
+     * Runs {@code work} while no batch is in progress. Calls may be nested, also within this thread's exclusive batch.
+     * Intended for role and keyspace changes, it {@link #preempt preempts} long-running work.
      */
     public void alone(Runnable work) {
         preempt(keyspaceLock::lockAlone);
@@ -325,16 +340,16 @@ public final class EngineContext {
     }
 
     /**
-     * Waits until all batches have ended that are under way now, so that none is left which knows only what was before. Others go on
-     * meanwhile. Not from within a batch.
+     * Waits for all batches now in progress to end, so that none is left with an outdated view. New batches may run
+     * meanwhile. Must not be called from within a batch.
      *
-     * @return false if one of them lasts longer than that
+     * @return false if a batch is still running after {@code millis}
      */
     public boolean awaitBatches(long millis) {
         return keyspaceLock.awaitInside(TimeUnit.MILLISECONDS.toNanos(millis));
     }
 
-    /** Has whatever may last for ever end while {@code work} runs, which waits for other batches. */
+    /** Asks potentially endless work to stop while {@code work}, which waits for other batches, is running. */
     public void preempt(Runnable work) {
         boolean outermost = preempting.add(Thread.currentThread());
         try {
@@ -346,12 +361,15 @@ public final class EngineContext {
         }
     }
 
-    /** Whether another thread must not be kept waiting: what may last for ever is to end. */
+    /** Returns whether another thread is waiting in {@link #preempt}, so that potentially endless work must stop. */
     public boolean isPreempted() {
         return !preempting.isEmpty() && (preempting.size() > 1 || !preempting.contains(Thread.currentThread()));
     }
 
-    /** Runs {@code work} while no batch runs alone and no role or keyspace changes; not from within a batch. */
+    /**
+     * Runs {@code work} under the shared keyspace lock, which excludes exclusive batches and role or keyspace changes.
+     * Must not be called from within a batch.
+     */
     public <E extends Exception> void shared(SharedWork<E> work) throws E {
         keyspaceLock.enter();
         try {
@@ -361,10 +379,10 @@ public final class EngineContext {
         }
     }
 
-    /** Work that other batches may run beside. */
+    /** Work that may run concurrently with batches. */
     @FunctionalInterface
     public interface SharedWork<E extends Exception> {
-        /** Does it. */
+        /** Runs the work. */
         void run() throws E;
     }
 

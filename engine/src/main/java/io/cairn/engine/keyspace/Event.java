@@ -6,27 +6,27 @@ package io.cairn.engine.keyspace;
  * <p><i>Immutable.</i>
  */
 public enum Event {
-    /** Of whatever type: del, rename_from, expire. */
+    /** Type-independent events such as del, rename_from and expire. */
     GENERIC('g'),
     STRING('$'),
     LIST('l'),
     SET('s'),
     HASH('h'),
     SORTED_SET('z'),
-    /** A key was deleted because its time had come. */
+    /** A key expired. */
     EXPIRED('x'),
-    /** A key was deleted to make room. */
+    /** A key was evicted. */
     EVICTED('e'),
     STREAM('t'),
-    /** A read found no key; not one of those that {@code A} stands for. */
+    /** A read found no key. Not included in {@code A}. */
     KEY_MISS('m'),
-    /** Of modules: nothing here ever happens under it. */
+    /** Module events, which Cairn never emits. */
     MODULE('d'),
-    /** A key came into being; not one of those that {@code A} stands for. */
+    /** A key was created. Not included in {@code A}. */
     NEW('n'),
-    /** A new value replaced the value of a key; not one of those that {@code A} stands for. */
+    /** A new value replaced the value of a key. Not included in {@code A}. */
     OVERWRITTEN('o'),
-    /** The new value has another type than the one that it replaced; not one of those that {@code A} stands for. */
+    /** The new value has a different type from the one it replaced. Not included in {@code A}. */
     TYPE_CHANGED('c');
 
     private final char letter;
@@ -35,12 +35,12 @@ public enum Event {
         this.letter = letter;
     }
 
-    /** Its letter in the configuration. */
+    /** Returns the class's letter in the configuration. */
     public char letter() {
         return letter;
     }
 
-    /** A set of classes with this one alone, as bits. */
+    /** Returns the class's bit in a set of classes. */
     public int bit() {
         return 1 << ordinal();
     }

@@ -1,49 +1,51 @@
 package io.cairn.engine.keyspace;
 
 /**
- * What a command gathers in the heap piece by piece, for its reply or to compute with: a million small elements take as much
- * as a large value, and are asked for like one.
+ * An incremental heap reservation for the elements that a command collects for its reply or for a computation. A
+ * million small elements use as much heap as one large value and are reserved in the same way.
  *
  * <p><i>Confined to the batch's thread.</i>
  */
 public final class Gathered {
-    /** Heap that a piece takes besides its bytes: heads of arrays, references, its place in a list that grows. */
+    /** The heap overhead of one element: array headers, references and its slot in a growing list. */
     static final int PIECE_BYTES = 80;
 
     private final BatchNeeds wants;
     private long expected;
-    private long unaskedBytes;
+    private long unreservedBytes;
 
     /**
-     * For some {@code pieces}, which are asked for at once: a command that must be begun again should not have come far. If there may be so many
-     * that they would take more than half of what there is, the rest is asked for when they come.
+     * Reserves the overhead of {@code pieces} elements up front, so that a command that must be retried fails early. At
+     * most half of the budget is reserved this way, and the rest as the elements arrive.
      */
     Gathered(BatchNeeds wants, long pieces) {
         this.wants = wants;
         this.expected = Math.min(pieces, wants.heapBytesMost() / 2 / PIECE_BYTES);
-        ask(expected * PIECE_BYTES);
+        reserve(expected * PIECE_BYTES);
     }
 
     /**
-     * Counts a piece of so many bytes that was read from rows. For a large one its reader has asked.
+     * Counts an element of {@code bytes} bytes that was read from rows. A large one has already been reserved by its
+     * reader.
      *
-     * @throws io.cairn.engine.rows.WouldBlockException if the command has not been given so much heap: it must be abandoned
-     * @throws io.cairn.engine.rows.StorageException if there never is so much
+     * @throws io.cairn.engine.rows.WouldBlockException if the command has not been granted enough heap; it must be
+     *     aborted
+     * @throws io.cairn.engine.rows.StorageException if the amount exceeds the total budget
      */
     public void add(long bytes) {
         addNew(bytes > BatchNeeds.SMALL_BYTES ? 0 : bytes);
     }
 
-    /** The same for a piece that comes from elsewhere. */
+    /** Like {@link #add}, for an element that was not read from rows. */
     public void addNew(long bytes) {
-        ask(--expected >= 0 ? bytes : PIECE_BYTES + bytes);
+        reserve(--expected >= 0 ? bytes : PIECE_BYTES + bytes);
     }
 
-    private void ask(long bytes) {
-        unaskedBytes += bytes;
-        if (unaskedBytes > BatchNeeds.SMALL_BYTES) {
-            long due = unaskedBytes;
-            unaskedBytes = 0;
+    private void reserve(long bytes) {
+        unreservedBytes += bytes;
+        if (unreservedBytes > BatchNeeds.SMALL_BYTES) {
+            long due = unreservedBytes;
+            unreservedBytes = 0;
             wants.requireHeap(due);
         }
     }

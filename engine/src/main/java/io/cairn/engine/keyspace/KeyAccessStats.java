@@ -6,7 +6,7 @@ import io.cairn.engine.rows.UsageClock;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How keys are used, as far as it is known: only where rows are in memory.
+ * The LRU and LFU statistics of keys. They are available only with the memory engine.
  *
  * <p><i>Confined to the batch's thread.</i>
  */
@@ -15,19 +15,19 @@ public final class KeyAccessStats {
     private final CommandBatch batch;
     private final @Nullable KeyUsage usage;
 
-    /** As the keyspace of a batch knows it. */
+    /** Creates a view of the statistics of a batch's keyspace. */
     public KeyAccessStats(CommandBatch batch) {
         this.handle = batch.handle();
         this.batch = batch;
         this.usage = handle.keyspace().store().usage();
     }
 
-    /** Whether anything is known. */
+    /** Returns whether statistics are available. */
     public boolean isKnown() {
         return usage != null;
     }
 
-    /** Whether it is known how often keys are used; else when they were last. */
+    /** Returns whether the statistics are access frequencies (LFU) rather than last access times (LRU). */
     public boolean isFrequency() {
         return handle.usageForm().frequency();
     }
@@ -39,7 +39,7 @@ public final class KeyAccessStats {
         return known == null || found == null ? 0 : known.clock().idleSeconds(found);
     }
 
-    /** How often the key is used, 0 to 255. */
+    /** Returns the key's access frequency counter, 0 to 255. */
     public int frequency(int db, byte[] key) {
         KeyUsage known = usage;
         Integer found = find(db, key);
@@ -53,7 +53,9 @@ public final class KeyAccessStats {
         return usage == null ? null : usage.usage(KeyHash.of(namespace, key), namespace, key);
     }
 
-    /** Says how a key that the batch sets was used so far: so many seconds ago, or, if that is negative, so often. */
+    /**
+     * Sets the statistics of a key that the batch is restoring: its idle time or, if that is negative, its frequency.
+     */
     public void restored(int db, byte[] key, long idleSeconds, int frequency) {
         KeyUsage known = usage;
         if (known == null || isFrequency() == (idleSeconds >= 0)) {
@@ -70,7 +72,7 @@ public final class KeyAccessStats {
 
             @Override
             public void failed(StorageException failure) {
-                // there is no such key
+                // The key was not created.
             }
         });
     }

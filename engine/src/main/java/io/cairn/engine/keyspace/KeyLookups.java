@@ -1,7 +1,7 @@
 package io.cairn.engine.keyspace;
 
 /**
- * How many keys a batch has read since it was asked last, and how many of those were not there.
+ * The keyspace hits and misses of a batch since they were last collected.
  *
  * <p><i>Confined to the batch's thread.</i>
  */
@@ -9,14 +9,14 @@ public final class KeyLookups {
     private int hits;
     private int misses;
 
-    /** Takes the counts. */
+    /** Receives the counts. */
     @FunctionalInterface
     public interface Counter {
         /** Adds to the counts. */
         void lookedUp(int hits, int misses);
     }
 
-    /** Counts a key that was looked for. */
+    /** Counts one lookup. */
     public void add(boolean found) {
         if (found) {
             hits++;
@@ -25,13 +25,13 @@ public final class KeyLookups {
         }
     }
 
-    /** Hands the counts to {@code to}, and begins anew. */
+    /** Passes the counts to {@code to} and resets them. */
     public void countInto(Counter to) {
         to.lookedUp(hits, misses);
         clear();
     }
 
-    /** Forgets what was counted: the command reads its keys again. */
+    /** Resets the counts, for a command that will be retried. */
     public void clear() {
         hits = 0;
         misses = 0;

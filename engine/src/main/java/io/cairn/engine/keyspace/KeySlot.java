@@ -6,16 +6,16 @@ import java.lang.invoke.VarHandle;
 import java.nio.ByteOrder;
 
 /**
- * The slot of a key in a cluster: the CRC16 of its tag, which is what stands between the first brace and the next closing one, or the
- * whole key if there is nothing of that kind.
+ * Computes a key's cluster hash slot from the CRC16 of its hash tag. The tag is the text between the first opening
+ * brace and the next closing one. If it is missing or empty, the whole key is used.
  *
- * <p>CRC16 is the variant that is called XMODEM: polynomial 1021, beginning with 0, bits not reversed. Each request needs it, so eight bytes are
- * looked up side by side.
+ * <p>The CRC is the XMODEM variant: polynomial 0x1021, initial value 0, no bit reflection. Every request needs it, so
+ * it is computed eight bytes at a time.
  *
  * <p><i>Immutable.</i>
  */
 public final class KeySlot {
-    /** How many slots there are. */
+    /** The number of hash slots. */
     public static final int COUNT = SlotRanges.SLOTS;
 
     private static final int POLYNOMIAL = 0x1021;
@@ -24,7 +24,7 @@ public final class KeySlot {
     private static final long EACH_BYTE = 0x0101_0101_0101_0101L;
     private static final VarHandle LONG = MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.LITTLE_ENDIAN);
 
-    /** The CRCs of each byte alone, then of each byte and one zero, and so on up to seven zeros. */
+    /** The CRC of each byte followed by zero to seven zero bytes. */
     private static final char[] TABLE = table();
 
     private KeySlot() {}
@@ -52,7 +52,9 @@ public final class KeySlot {
         return (close <= open + 1 ? crc(key, 0, key.length) : crc(key, open + 1, close)) & COUNT - 1;
     }
 
-    /** Whether the slot of all keys that begin so is known: the tag is among these bytes. */
+    /**
+     * Returns whether the prefix contains a complete hash tag, which determines the slot of all keys with that prefix.
+     */
     public static boolean isTagged(byte[] prefix) {
         int open = find(prefix, '{', 0);
         return open >= 0 && find(prefix, '}', open + 1) > open + 1;
@@ -72,7 +74,7 @@ public final class KeySlot {
     }
 
     private static boolean isIn(long bytes, char wanted) {
-        long others = bytes ^ EACH_BYTE * wanted; // 0 where it is
+        long others = bytes ^ EACH_BYTE * wanted; // matching bytes become 0
         return (others - EACH_BYTE & ~others & EACH_BYTE << 7) != 0;
     }
 

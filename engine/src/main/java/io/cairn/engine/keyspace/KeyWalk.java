@@ -8,10 +8,10 @@ import java.util.BitSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A walk through the keys of a database in a steady order: that of their bytes, or in a cluster slot by slot and in each slot that of their
- * bytes. So a walk can go on behind any key, whatever was added, deleted or dropped meanwhile.
+ * A cursor over a database's keys in a stable order: byte order, or in cluster mode by slot and then byte order. A scan
+ * can therefore resume after any key, whatever was added, deleted or dropped meanwhile.
  *
- * <p>Where it starts is left open: call one of the seeks first. Must be closed.
+ * <p>The initial position is undefined, so call a seek method first. The cursor must be closed.
  *
  * <p><i>Confined to the batch's thread.</i>
  */
@@ -19,12 +19,12 @@ public final class KeyWalk implements AutoCloseable {
     private static final byte[] ALL = new byte[0];
 
     private final CommandBatch batch;
-    private final BitSet spaces; // databases or slots to be walked through
+    private final BitSet spaces; // the databases or slots to scan
     private final byte[] prefix;
     private final RowCursor rows;
     private int space;
     private int namespace;
-    private byte @Nullable [] at; // namespace and key of the row that the walk is on
+    private byte @Nullable [] at; // namespace and key of the current row
 
     private KeyWalk(CommandBatch batch, BitSet spaces, byte[] prefix, byte[] from, byte @Nullable [] to) {
         this.batch = batch;
@@ -42,8 +42,8 @@ public final class KeyWalk implements AutoCloseable {
             int slot = KeySlot.of(prefix);
             return ofSpace(batch, slot, prefix, !batch.whole().isArriving(slot));
         }
-        byte[] behind = SystemRows.namespaceStart(Integer.MAX_VALUE);
-        return new KeyWalk(batch, batch.whole().seen(), prefix, ALL, behind);
+        byte[] end = SystemRows.namespaceStart(Integer.MAX_VALUE);
+        return new KeyWalk(batch, batch.whole().seen(), prefix, ALL, end);
     }
 
     /** The keys of a slot. */
@@ -55,11 +55,11 @@ public final class KeyWalk implements AutoCloseable {
         BitSet only = new BitSet();
         only.set(space, isSeen);
         byte[] from = SystemRows.meta(batch.namespace(space), prefix);
-        return new KeyWalk(batch, only, prefix, from, behind(from));
+        return new KeyWalk(batch, only, prefix, from, prefixEnd(from));
     }
 
-    /** The first key behind all that begin with {@code prefix}, or null if none can be. */
-    private static byte @Nullable [] behind(byte[] prefix) {
+    /** Returns the first key after all keys with this prefix, or null if there is none. */
+    private static byte @Nullable [] prefixEnd(byte[] prefix) {
         for (int at = prefix.length - 1; at >= 0; at--) {
             if (prefix[at] != -1) {
                 byte[] end = Arrays.copyOf(prefix, at + 1);
@@ -76,7 +76,7 @@ public final class KeyWalk implements AutoCloseable {
         enter(spaces.nextSetBit(0));
     }
 
-    /** Moves to the first key that comes behind this one, which need not be there. */
+    /** Moves to the first key after the given one, which need not exist. */
     public void seekBehind(byte[] key) {
         int of = batch.hasSlots() ? KeySlot.of(key) : spaces.nextSetBit(0);
         if (!spaces.get(of)) {
@@ -87,7 +87,7 @@ public final class KeyWalk implements AutoCloseable {
         namespace = batch.namespace(of);
         byte[] target = SystemRows.meta(namespace, key);
         rows.seek(target);
-        look();
+        readKey();
         if (Arrays.equals(at, target)) {
             next();
         } else {
@@ -97,11 +97,11 @@ public final class KeyWalk implements AutoCloseable {
 
     /** Moves to the first key of a slot, or of the next one that has any. */
     public void seekToSlot(int slot) {
-        rows.seek(SystemRows.namespaceStart(Integer.MAX_VALUE)); // from wherever it was
+        rows.seek(SystemRows.namespaceStart(Integer.MAX_VALUE)); // discard the previous position
         enter(spaces.nextSetBit(slot));
     }
 
-    /** Whether the walk is on a key. */
+    /** Returns whether the cursor is on a key. */
     public boolean valid() {
         return at != null;
     }
@@ -109,7 +109,7 @@ public final class KeyWalk implements AutoCloseable {
     /** Moves to the next key; only when {@link #valid()}. */
     public void next() {
         rows.next();
-        look();
+        readKey();
         settle();
     }
 
@@ -118,7 +118,7 @@ public final class KeyWalk implements AutoCloseable {
         return Arrays.copyOfRange(row(), Integer.BYTES, row().length);
     }
 
-    /** Its row, which must not be changed. */
+    /** Returns the key's meta row, which must not be modified. */
     public byte[] value() {
         return rows.value();
     }
@@ -126,12 +126,12 @@ public final class KeyWalk implements AutoCloseable {
     private byte[] row() {
         byte[] row = at;
         if (row == null) {
-            throw new IllegalStateException("the walk is at its end");
+            throw new IllegalStateException("cursor is exhausted");
         }
         return row;
     }
 
-    private void look() {
+    private void readKey() {
         at = rows.valid() ? rows.key() : null;
     }
 
@@ -144,7 +144,7 @@ public final class KeyWalk implements AutoCloseable {
         return differs < 0 || differs == prefix.length;
     }
 
-    /** Goes on with the next database or slot if there is nothing left of the one that the walk is in. */
+    /** Moves on to the next database or slot if the current one is exhausted. */
     private void settle() {
         if (!isWithin()) {
             enter(spaces.nextSetBit(space + 1));
@@ -155,10 +155,10 @@ public final class KeyWalk implements AutoCloseable {
         for (int next = from; next >= 0; next = spaces.nextSetBit(next + 1)) {
             space = next;
             namespace = batch.namespace(next);
-            look();
-            if (!isWithin()) { // it mostly is: namespaces of slots stand in a row until one was dropped
+            readKey();
+            if (!isWithin()) { // rarely needed: slot namespaces are consecutive until one is dropped
                 rows.seek(SystemRows.meta(namespace, prefix));
-                look();
+                readKey();
             }
             if (isWithin()) {
                 return;

@@ -24,24 +24,25 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One generation of data: a row store, the log that leads to it, and the applied state that ties them.
+ * One generation of data: a row store, its WAL, and the applied state that ties them together.
  *
- * <p>On a primary the log's end and the applied offset move together. On a replica the log comes first: its primary's
- * bytes are appended as they arrive ({@link #receive}), and batches that say how far they replayed the log
- * follow behind.
+ * <p>On a primary the end of the WAL and the applied offset advance together. On a replica the WAL is ahead: the
+ * primary's bytes are appended as they arrive ({@link #receive}), and batches that replay them advance the applied
+ * offset later.
  *
- * <p>The commit path, the same for every writer:
+ * <p>Every writer uses the same commit path:
  *
  * <ol>
- *   <li>the batch serialises its rows into a write batch (no lock);
- *   <li>under the commit lock: append to the log (one record), advance the applied state, write batch and state as one
- *       unit, tell watchers, release stripes;
- *   <li>the caller replies (with {@code appendfsync always} once the log is durable up to the batch's end): {@code ReplyGate} in the
- *       server.
+ *   <li>The batch serializes its rows into a write batch, without a lock.
+ *   <li>Under the commit lock, one record is appended to the WAL, the applied state advances, the rows and the state
+ *       are written atomically, and watchers are notified. The batch then releases its stripes.
+ *   <li>The caller replies. Under {@code appendfsync always} the server's {@code ReplyGate} first waits until the WAL
+ *       is durable up to the end of the batch.
  * </ol>
  *
- * The first failure behind the append latches: nothing more is written to this keyspace, reads go on, and what becomes of the batch shows only
- * the next opening of rows and log. A log that is merely full refuses the batch and leaves nothing of it behind.
+ * <p>The first failure after the append is latched: this keyspace accepts no more writes, reads continue, and the
+ * batch's outcome is known only when the store and the WAL are reopened. A WAL that is merely full rejects the batch
+ * without leaving any part of it.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -49,24 +50,25 @@ public final class Keyspace implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Keyspace.class);
     private static final ByteBuffer NOTHING = ByteBuffer.allocate(0);
     private static final long BEHIND_NANOS = 1_000_000;
-    private static final String RENEWABLE = ". Reads go on, and writes come back by themselves when the cause is gone.";
-    private static final String LASTING = ". Reads go on. See the log of the server and the disk, then restart.";
+    private static final String RENEWABLE =
+            ". Reads continue, and writes resume automatically once the cause is fixed.";
+    private static final String PERMANENT = ". Reads continue. Check the server log and the disk, then restart.";
 
     private final RowStore store;
     private final @Nullable Wal wal;
     private final AppliedState state;
     private final Versions versions;
     private final ReentrantLock commitLock;
-    private final ReentrantLock appendLock = new ReentrantLock(); // taken last; the log wants one append at a time
-    private long identityChanges; // since the start; guarded by commitLock, as the next one
-    private long identityDurable; // so many of them the rows have durably
-    private boolean selects; // the next record that needs a database selects it; guarded by commitLock
+    private final ReentrantLock appendLock = new ReentrantLock(); // taken last; serializes WAL appends
+    private long identityChanges; // since the start; this and the next are guarded by commitLock
+    private long identityDurable; // how many of those changes the rows have persisted
+    private boolean selects; // forces a SELECT in the next record that needs one; guarded by commitLock
     private volatile @Nullable StorageException failure;
-    private volatile @Nullable StorageException refused; // what the last commit was, where the next one may succeed
+    private volatile @Nullable StorageException refused; // why the last commit was refused, if the next may succeed
 
     private volatile Divergence divergence = Divergence.unrecorded();
 
-    /** A keyspace over open parts; {@code wal} is null where memory mode runs without a log. */
+    /** Creates a keyspace over an open store and WAL. {@code wal} is null if the memory engine runs without one. */
     public Keyspace(RowStore store, @Nullable Wal wal, AppliedState state) {
         this(store, wal, state, new Versions(state.versions()), new ReentrantLock());
         markUnknown();
@@ -84,33 +86,36 @@ public final class Keyspace implements AutoCloseable {
         }
     }
 
-    /** Else a power cut could leave rows ahead of the log, which would have to begin anew behind them. */
+    /** Syncs the WAL before a flush. Otherwise a power failure could leave the rows ahead of it and force a new WAL. */
     private static void sync(Wal log) {
         try {
             log.sync();
         } catch (IOException e) {
-            LOG.debug("rows are flushed ahead of a log that is closed, or has said why it failed", e);
+            LOG.debug("flushing without a WAL sync: the WAL is closed or has already failed", e);
         }
     }
 
-    /** What is known of commands that failed here and not on the primary. */
+    /** Returns the record of commands that failed here but not on the primary. */
     public Divergence divergence() {
         return divergence;
     }
 
-    /** Sets {@link #divergence()}, before anything is run. */
+    /** Sets {@link #divergence()}, before any command is executed. */
     public void divergence(Divergence known) {
         divergence = known;
     }
 
-    /** The same rows with another log. A collector that still deletes garbage through this one does not write beside it. */
+    /**
+     * Returns a keyspace with the same rows and another WAL. Both share the commit lock, so a garbage collector that
+     * still uses this one cannot write concurrently.
+     */
     public Keyspace with(Wal other) {
         Keyspace same = new Keyspace(store, other, state, versions, commitLock);
         same.divergence = divergence;
         return same;
     }
 
-    /** Keeps numbers from being used for namespaces by others; returns the first. */
+    /** Reserves a range of namespace numbers and returns the first. */
     public int reserveNamespaces(int count) {
         commitLock.lock();
         try {
@@ -121,9 +126,10 @@ public final class Keyspace implements AutoCloseable {
     }
 
     /**
-     * The same rows and log with slots in place of databases; this keyspace must not be used any more.
+     * Returns a keyspace with the same rows and WAL, and slots instead of databases. This keyspace must no longer be
+     * used.
      *
-     * @param keys how many stand in each slot's namespace, which are those that were reserved last
+     * @param keys the key count of each slot; the slots use the most recently reserved namespaces
      */
     public Keyspace inSlots(int[] keys, int[] expires) {
         Keyspace same = new Keyspace(store, wal, state.inSlots(keys, expires), versions, commitLock);
@@ -151,7 +157,10 @@ public final class Keyspace implements AutoCloseable {
         return applied == null ? -1 : ByteBuffer.wrap(applied).getLong(1);
     }
 
-    /** Offset up to which a restart would have everything, also after a power cut; -1 if that is nothing. */
+    /**
+     * Returns the offset up to which a restart would recover everything, even after a power failure, or -1 without a
+     * WAL.
+     */
     public long safe() {
         Wal log = wal;
         return log == null ? -1 : Math.min(state.offset(), log.durable());
@@ -162,28 +171,28 @@ public final class Keyspace implements AutoCloseable {
         return store;
     }
 
-    /** Has the store bring rows back into its caches, in the background. */
+    /** Starts warming the store's caches in the background. */
     public void refillCaches() {
         store.refillCaches(MetaRow::versionOfElements);
     }
 
-    /** The log, or null where memory mode runs without one. */
+    /** Returns the WAL, or null if the memory engine runs without one. */
     public @Nullable Wal wal() {
         return wal;
     }
 
-    /** What the rows are the result of. */
+    /** Returns the applied state. */
     public AppliedState state() {
         return state;
     }
 
-    /** Position of the stream: end of the log, or of what would be in it. */
+    /** Returns the replication offset: the end of the WAL, or the applied offset if there is no WAL. */
     public long end() {
         Wal log = wal;
         return log == null ? state.offset() : log.end();
     }
 
-    /** Stream bytes that are in the log and not applied yet. */
+    /** Returns the number of bytes that are in the WAL but not yet applied. */
     public long lagBytes() {
         return Math.max(0, end() - state.offset());
     }
@@ -196,7 +205,7 @@ public final class Keyspace implements AutoCloseable {
         cause = cause == null && log != null ? log.failure() : cause;
         return cause == null
                 ? null
-                : Refusal.STORAGE_FAILURE.text() + ": " + cause.getMessage() + (isRenewable() ? RENEWABLE : LASTING);
+                : Refusal.STORAGE_FAILURE.text() + ": " + cause.getMessage() + (isRenewable() ? RENEWABLE : PERMANENT);
     }
 
     /** Why the last write was refused, as an error reply, or null if it was not; the next one may succeed. */
@@ -205,12 +214,14 @@ public final class Keyspace implements AutoCloseable {
         return last == null ? failure() : last.getMessage();
     }
 
-    /** Whether the rows are those of the last commit, whatever has become of the log. */
+    /** Returns whether the rows reflect the last commit, regardless of the WAL's state. */
     public boolean hasSoundRows() {
         return failure == null && store.failure() == null;
     }
 
-    /** Whether what stopped writes may be over when rows and log are opened anew, as by a restart. */
+    /**
+     * Returns whether reopening the store and the WAL, as a restart would, may clear the failure that stopped writes.
+     */
     public boolean isRenewable() {
         Throwable cause = failure;
         cause = cause == null ? store.failure() : cause;
@@ -218,15 +229,15 @@ public final class Keyspace implements AutoCloseable {
     }
 
     /**
-     * Whether the disk does not keep up with what is written: the row store has too much that waits, or the log too much that
-     * is not synced. Commits do not wait for it, since they hold locks; a writer does, before it takes any.
+     * Returns whether the disk is falling behind: the store has too much unflushed data or the WAL too much unsynced
+     * data. Commits do not wait for this because they hold locks. Writers wait before they take any.
      */
     public boolean isBehind() {
         Wal log = wal;
         return store.isBehind() || log != null && log.isBehind();
     }
 
-    /** Waits until the row store keeps up again and has some room for clients; for threads that hold nothing. */
+    /** Waits until the store has caught up and has headroom for clients. The caller must hold no locks. */
     public void awaitRows() {
         while (store.isNearlyBehind()) {
             LockSupport.parkNanos(this, BEHIND_NANOS);
@@ -238,8 +249,9 @@ public final class Keyspace implements AutoCloseable {
     }
 
     /**
-     * A version whose rows are written before the commit that makes them reachable. Until then it is marked as garbage: whatever state a crash
-     * leaves knows the mark, or not even the number ({@link #markUnknown}).
+     * Allocates an <em>early</em> version, whose rows are written before the commit that makes them reachable. Until
+     * then it is marked as garbage. After a crash, the recovered state either has the mark or does not know the version
+     * at all (see {@link #markUnknown}).
      */
     long newEarlyVersion() {
         RowBatch rowBatch = store.newBatch();
@@ -255,19 +267,22 @@ public final class Keyspace implements AutoCloseable {
         }
     }
 
-    /** Says that the commit of an early version has come, or never will. */
+    /** Records that an early version has been committed or abandoned. */
     void ended(long earlyVersion) {
         versions.ended(earlyVersion);
     }
 
-    /** Whether a version that was found marked is garbage indeed. */
+    /** Returns whether a version that was found marked as garbage really is garbage. */
     public boolean isGarbage(long version) {
-        // In this order: a commit first takes back the mark, then says that it has come.
+        // The order matters: a commit first removes the mark and then ends the early version.
         return !versions.isEarly(version)
                 && store.get(Family.SYSTEM, SystemRows.trashedVersion(version), ReadOptions.DISK) != null;
     }
 
-    /** Marks rows that came early, right before a crash that took their mark and the number of their version: it must not be given again. */
+    /**
+     * Marks as garbage the rows of early versions whose mark and version number were lost in a crash, and ensures that
+     * those numbers are not reused.
+     */
     private void markUnknown() {
         byte[] from = SystemRows.versionStart(state.versions() + 1);
         byte[] to = SystemRows.versionStart(Long.MAX_VALUE);
@@ -284,19 +299,19 @@ public final class Keyspace implements AutoCloseable {
             }
         }
         if (marks.size() > 0) {
-            writeState(marks); // with the numbers: a mark must never meet a version that is given later
+            writeState(marks); // includes the version counter, so a marked version is never allocated again
         }
     }
 
     /**
-     * Replaces the replication ids, durably, between two commits. The rows have them durably a little later, by {@link #flush}, since
-     * clients wait here.
+     * Durably replaces the replication IDs between two commits. Clients are blocked meanwhile, so only the WAL is
+     * synced here, and the rows persist the IDs at the next {@link #flush}.
      */
     public void identity(LogIdentity next) {
         identity(next, StepObserver.NONE);
     }
 
-    /** The same, observed. */
+    /** Replaces the replication IDs and reports the steps to an observer. */
     public void identity(LogIdentity next, StepObserver steps) {
         commitLock.lock();
         try {
@@ -316,8 +331,8 @@ public final class Keyspace implements AutoCloseable {
     }
 
     /**
-     * Writes ids that the rows do not have yet, durably. The ids of log and rows may be one change apart, since a crash
-     * may come between the two, but never two: then they would not be known to belong together.
+     * Persists IDs that the rows do not have yet. A crash may leave the WAL and the rows one ID change apart, but never
+     * two, because recovery could then not tell that they belong together.
      */
     private void persistIdentity() {
         if (state.layoutChanged()) {
@@ -330,7 +345,7 @@ public final class Keyspace implements AutoCloseable {
             store.flush();
             identityDurable = identityChanges;
         } catch (StoreFullException e) {
-            throw e; // the same works when there is room
+            throw e; // can be retried once there is space
         } catch (StorageException e) {
             throw latch("row store could not be flushed", e);
         }
@@ -341,7 +356,7 @@ public final class Keyspace implements AutoCloseable {
         writeState(store.newBatch());
     }
 
-    /** Whether the rows have the ids durably that the log has. */
+    /** Returns whether the rows have persisted the WAL's replication IDs. */
     public boolean isIdentityDurable() {
         commitLock.lock();
         try {
@@ -351,7 +366,7 @@ public final class Keyspace implements AutoCloseable {
         }
     }
 
-    /** Makes durable what is committed, ids and rows, while others write. */
+    /** Persists the committed rows and IDs. Writes may continue meanwhile. */
     public void flush() {
         long changes;
         commitLock.lock();
@@ -369,7 +384,7 @@ public final class Keyspace implements AutoCloseable {
         }
     }
 
-    /** Takes over the ids that the log has, before anybody else sees the keyspace. */
+    /** Adopts the WAL's replication IDs, before the keyspace is published. */
     public void restored(LogIdentity ofLog) {
         commitLock.lock();
         try {
@@ -381,9 +396,9 @@ public final class Keyspace implements AutoCloseable {
     }
 
     /**
-     * Says that the rows are those of another position than they said, while nobody else writes them.
+     * Overrides the applied offset. There must be no concurrent writer.
      *
-     * @param streamDb database that the stream has selected there, -1 for none
+     * @param streamDb the database that the stream has selected there, or -1 for none
      */
     public void standsAt(long offset, int streamDb) {
         commitLock.lock();
@@ -396,8 +411,8 @@ public final class Keyspace implements AutoCloseable {
     }
 
     /**
-     * Makes the next logged command select its database, whatever the stream has selected. What it has selected stays known: if nothing
-     * is logged before this node follows a primary again, the stream goes on with that.
+     * Forces a SELECT before the next logged command. The currently selected database is retained, because the stream
+     * continues with it if this node becomes a replica again before logging anything.
      */
     public void forceSelect() {
         commitLock.lock();
@@ -408,7 +423,7 @@ public final class Keyspace implements AutoCloseable {
         }
     }
 
-    /** Writes rows that no command stands for (garbage collection); the applied offset stays. */
+    /** Writes rows that correspond to no command, as in garbage collection. The applied offset is unchanged. */
     public void maintain(Consumer<RowBatch> changes) {
         RowBatch rowBatch = store.newBatch();
         changes.accept(rowBatch);
@@ -440,7 +455,7 @@ public final class Keyspace implements AutoCloseable {
             try {
                 publish(commit);
             } catch (RuntimeException | Error e) {
-                // The log has what the rows lack: whatever went wrong, nothing may be written behind it.
+                // The WAL has changes that the rows lack, so nothing more may be written, whatever the cause.
                 StorageException known =
                         failure != null && e instanceof StorageException latched ? latched : latch("commit failed", e);
                 throw wal != null && commit.log().size() > 0 ? new OutcomeUnknownException(known) : known;
@@ -474,7 +489,7 @@ public final class Keyspace implements AutoCloseable {
         if (commit.log().size() == 0) {
             return;
         }
-        if (!commit.isPrimary()) { // on a replica the log is its primary's to write
+        if (!commit.isPrimary()) { // a replica's WAL holds only its primary's stream
             throw new StorageException("READONLY You can't write against a read only replica.");
         }
         int firstDb = commit.log().firstDb();
@@ -492,7 +507,7 @@ public final class Keyspace implements AutoCloseable {
         try {
             if (log.end() != state.offset()) {
                 throw new StorageException(
-                        "MISCONF the log goes on to " + log.end() + ", but the keyspace stands at " + state.offset());
+                        "MISCONF the WAL ends at " + log.end() + ", but the applied offset is " + state.offset());
             }
             state.advance(append(log, prefix, commit.log(), dbAfter, commit.nowMillis()), dbAfter);
             selects &= firstDb < 0;
@@ -503,7 +518,7 @@ public final class Keyspace implements AutoCloseable {
         }
     }
 
-    /** Appends one record; a large value is not put together with the rest of it before. */
+    /** Appends one record, without first copying large values into a single buffer. */
     private static long append(Wal log, ByteBuffer prefix, BatchEffects units, int dbAfter, long nowMillis)
             throws IOException {
         List<ByteBuffer> parts = units.parts();
@@ -530,26 +545,26 @@ public final class Keyspace implements AutoCloseable {
     // ---- a primary's stream, which is logged before it is applied
 
     /**
-     * Appends whole units of a primary's stream, as one record.
+     * Appends complete atomic units of a primary's stream as one record.
      *
-     * @param dbAfter database that the stream has selected after them
-     * @throws StorageException if they could not be appended: nothing of them is in the log
+     * @param dbAfter the database that the stream has selected after them
+     * @throws StorageException if the append fails; none of the units is in the WAL then
      */
     public void receive(ByteBuffer units, int dbAfter, long wallMillis) {
         toLog(log -> log.append(units, dbAfter, wallMillis));
     }
 
-    /** Appends a part of a unit that is too large to be held until it is whole; see {@link Wal#appendPart}. */
+    /** Appends part of a unit that is too large to buffer, see {@link Wal#appendPart}. */
     public void receivePart(ByteBuffer part, long moreAtLeast) {
         toLog(log -> log.appendPart(part, moreAtLeast));
     }
 
-    /** Appends what came in parts as one record. */
+    /** Completes the parts as one record. */
     public void completeParts(int dbAfter, long wallMillis) {
         toLog(log -> log.completeParts(dbAfter, wallMillis));
     }
 
-    /** Forgets what came in parts. */
+    /** Discards the parts of an incomplete record. */
     public void dropParts() {
         toLog(Wal::dropParts);
     }
@@ -561,13 +576,13 @@ public final class Keyspace implements AutoCloseable {
     private void toLog(LogWork work) {
         Wal log = wal;
         if (log == null) {
-            throw new IllegalStateException("there is no log");
+            throw new IllegalStateException("WAL is required");
         }
         requireSound();
         appendLock.lock();
         try {
             if (log.isBehind()) {
-                log.sync(); // a primary sends more, and nobody else appends
+                log.sync(); // throttles the primary; there are no other appenders to block
             }
             work.on(log);
         } catch (IOException e) {
@@ -601,7 +616,7 @@ public final class Keyspace implements AutoCloseable {
 
     private StorageException latch(String what, Throwable cause) {
         LOG.error(
-                "writes stop reason={} what=\"{}\" offset={}",
+                "writes stopped reason={} what=\"{}\" offset={}",
                 Refusal.STORAGE_FAILURE.code(),
                 what,
                 state.offset(),
@@ -610,7 +625,7 @@ public final class Keyspace implements AutoCloseable {
         return new StorageException(String.valueOf(failure()), cause);
     }
 
-    /** Closes the store, then the log. */
+    /** Closes the store and then the WAL. */
     @Override
     public void close() {
         store.close();
@@ -619,7 +634,7 @@ public final class Keyspace implements AutoCloseable {
             try {
                 log.close();
             } catch (IOException e) {
-                throw new StorageException("the log could not be closed cleanly", e);
+                throw new StorageException("the WAL could not be closed cleanly", e);
             }
         }
     }

@@ -10,30 +10,30 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The lock that batches hold shared, and that one thread may have alone.
+ * A shared/exclusive lock on the keyspace. Batches hold it shared, and one thread at a time may hold it exclusively.
  *
- * <p>Each batch says in a place of its own whether it is under way, so batches of several threads write nothing in common. A thread that wants to be
- * alone closes the gate, through which batches enter, and waits for those inside.
+ * <p>Each batch records whether it is active in its own counter, so batches on different threads share no written
+ * memory. A thread that wants exclusive access closes the <em>gate</em> through which batches enter, and waits for
+ * those inside.
  *
- * <p>A batch inside may be a script that never ends. So the gate is closed for a moment only; a thread that did not get alone then learns
- * which batch lasts, opens, and tries again when that is gone. Each failure in a row allows more patience, so a lasting batch
- * that follows upon another keeps nobody waiting for ever; but the gate is open for at least {@value #OPEN_SHARE} times as long as it was
- * closed in vain.
+ * <p>A batch inside may be a script that never ends, and a fair read-write lock would block everything for that long.
+ * The gate is therefore closed only briefly. On a timeout the thread learns which batch is long-running, reopens the
+ * gate, and retries when that batch has ended. The timeout grows with each consecutive failure, so a succession of long
+ * batches cannot starve the thread, but after a failed attempt the gate stays open at least {@value #OPEN_SHARE} times
+ * as long as it was closed.
  *
- * <p>A batch that was kept waiting by a closed gate enters before it is closed again.
- *
- * <p>(Rejected: a fair read-write lock, which keeps all others out for as long as the longest script lasts.)
+ * <p>A batch that waited at a closed gate enters before the gate is closed again.
  *
  * <p><i>Thread-safe.</i>
  */
 final class KeyspaceLock {
     private static final int OPEN_SHARE = 4;
-    private static final long LEAST_PATIENCE_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
-    private static final long MOST_PATIENCE_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+    private static final long MIN_TIMEOUT_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
+    private static final long MAX_TIMEOUT_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
     private static final long SLEEP_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
     private static final long SHORT_SLEEP_NANOS = TimeUnit.MICROSECONDS.toNanos(50);
 
-    /** Longs from one batch's place to the next: processors pass on whole cache lines. */
+    /** The spacing of the batches' counters in longs, which avoids false sharing. */
     private static final int DISTANCE = 16;
 
     private static final VarHandle ENTRIES = MethodHandles.arrayElementVarHandle(long[].class);
@@ -43,33 +43,33 @@ final class KeyspaceLock {
 
     private final AtomicInteger owners = new AtomicInteger();
 
-    /** For each batch how often it has entered and left: odd while it is under way. */
+    /** For each batch, the number of times it has entered or left. The count is odd while it is inside. */
     private final long[] entries = new long[(OWNERS_MAX + 1) * DISTANCE];
 
-    private final ReentrantLock order = new ReentrantLock(true); // of the threads that want to be alone
-    private volatile @Nullable Thread closer; // has closed the gate
-    private long patienceNanos = LEAST_PATIENCE_NANOS; // guarded by order
-    private volatile @Nullable Obstacle lasting; // the last one found
+    private final ReentrantLock order = new ReentrantLock(true); // queues the threads that want exclusive access
+    private volatile @Nullable Thread closer; // the thread that has closed the gate
+    private long timeoutNanos = MIN_TIMEOUT_NANOS; // guarded by order
+    private volatile @Nullable Obstacle longRunning; // the last long-running batch found
     private int atGate; // guarded by this
-    private int owed; // of the batches at the gate, which may enter before it is closed again; guarded by this
+    private int owed; // waiting batches that must enter before the gate closes again; guarded by this
     private int guests; // guarded by guestsLock
     private final Object guestsLock = new Object();
 
-    /** Without batches. */
+    /** Creates a lock with no batches. */
     KeyspaceLock() {}
 
-    /** The number of a new batch, from 1 to {@value #OWNERS_MAX}. */
+    /** Allocates the ID of a new batch, from 1 to {@value #OWNERS_MAX}. */
     int newOwner() {
         int owner = owners.incrementAndGet();
         if (owner > OWNERS_MAX) {
-            throw new IllegalStateException("more than " + OWNERS_MAX + " turns");
+            throw new IllegalStateException("more than " + OWNERS_MAX + " batches");
         }
         return owner;
     }
 
     // ---- shared
 
-    /** Has the batch enter, when nobody else is alone. */
+    /** Acquires the shared lock for a batch, waiting while another thread has the gate closed. */
     void enter(int owner) {
         count(owner);
         if (isClosed()) {
@@ -78,7 +78,7 @@ final class KeyspaceLock {
         }
     }
 
-    /** Has the batch leave. */
+    /** Releases a batch's shared lock. */
     void leave(int owner) {
         count(owner);
         Thread waiting = closer;
@@ -89,7 +89,7 @@ final class KeyspaceLock {
 
     private void count(int owner) {
         int at = owner * DISTANCE;
-        ENTRIES.setVolatile(entries, at, entries[at] + 1); // seen before it is asked whether the gate is closed
+        ENTRIES.setVolatile(entries, at, entries[at] + 1); // must be visible before the gate is checked
     }
 
     private long counted(int owner) {
@@ -105,7 +105,7 @@ final class KeyspaceLock {
         atGate++;
         await(this::isClosed);
         atGate--;
-        count(owner); // the gate is closed under the same monitor, so it is open still
+        count(owner); // the gate closes only under this monitor, so it is still open
         if (owed > 0 && --owed == 0) {
             notifyAll();
         }
@@ -116,7 +116,7 @@ final class KeyspaceLock {
         return atGate > 0;
     }
 
-    /** Has a thread enter that has no batch. */
+    /** Acquires the shared lock for a thread that has no batch. */
     void enter() {
         if (!isAlone()) {
             synchronized (guestsLock) {
@@ -139,60 +139,64 @@ final class KeyspaceLock {
     }
 
     /**
-     * Waits until all batches have left that are inside now; others may enter meanwhile. Not from inside.
+     * Waits until all batches that are inside now have left. Others may enter meanwhile. Must not be called from
+     * inside.
      *
-     * @return whether they have; false if one of them lasts longer than that
+     * @return false if a batch is still inside after {@code nanos}
      */
     boolean awaitInside(long nanos) {
         long begunNanos = System.nanoTime();
         boolean interrupted = false;
-        boolean lasts = false;
+        boolean timedOut = false;
         for (int owner = 1; owner <= owners.get(); owner++) {
             long entry = counted(owner);
-            while ((entry & 1) != 0 && isUnderWay(owner, entry) && !lasts) {
+            while ((entry & 1) != 0 && isUnderWay(owner, entry) && !timedOut) {
                 LockSupport.parkNanos(this, SHORT_SLEEP_NANOS);
                 interrupted |= Thread.interrupted();
-                lasts = System.nanoTime() - begunNanos > nanos;
+                timedOut = System.nanoTime() - begunNanos > nanos;
             }
         }
         if (interrupted) {
             Thread.currentThread().interrupt();
         }
-        return !lasts;
+        return !timedOut;
     }
 
-    /** Whether the batch has not left since it entered for the {@code entry}-th time. */
+    /** Returns whether the batch is still inside with the counter value {@code entry}. */
     boolean isUnderWay(int owner, long entry) {
         return counted(owner) == entry;
     }
 
-    /** The batch as an obstacle to others that want its keys; gone at once if it has just ended. */
+    /**
+     * Returns a handle for waiting on a batch that holds needed keys. It is over immediately if the batch has just
+     * ended.
+     */
     Obstacle obstacle(int owner) {
         return new Obstacle(this, owner, counted(owner) - 1 | 1, System.nanoTime());
     }
 
-    // ---- alone
+    // ---- exclusive
 
-    /** Whether the calling thread is alone. */
+    /** Returns whether the calling thread holds the lock exclusively. */
     boolean isAlone() {
         return closer == Thread.currentThread();
     }
 
-    /** Waits until the calling thread is alone; may be nested. */
+    /** Acquires the exclusive lock, which is reentrant. */
     void lockAlone() {
         for (Obstacle obstacle = tryLockAlone(); obstacle != null; obstacle = tryLockAlone()) {
             obstacle.awaitEnd();
         }
     }
 
-    /** Waits a moment to be alone; returns a batch that lasts if that was in vain. */
+    /** Waits briefly for the exclusive lock. Returns null on success, or the long-running batch that prevented it. */
     @Nullable
     Obstacle tryLockAlone() {
         Obstacle found = null;
         order.lock();
         try {
             if (order.getHoldCount() == 1) {
-                Obstacle known = lasting;
+                Obstacle known = longRunning;
                 found = known != null && !known.isOver() ? known : close();
             }
         } finally {
@@ -211,7 +215,7 @@ final class KeyspaceLock {
         order.unlock();
     }
 
-    /** Lets others in while {@code work} runs, if the calling thread is alone. */
+    /** Releases the calling thread's exclusive lock, if it holds it, while {@code work} runs. */
     void runUnlocked(Runnable work) {
         int holds = order.getHoldCount();
         for (int i = 0; i < holds; i++) {
@@ -226,7 +230,9 @@ final class KeyspaceLock {
         }
     }
 
-    /** Closes the gate and waits for those inside; opens it again if one of them lasts, and returns that. */
+    /**
+     * Closes the gate and waits for the batches inside. On a timeout, reopens it and returns the long-running batch.
+     */
     private @Nullable Obstacle close() {
         synchronized (this) {
             await(() -> owed > 0);
@@ -235,7 +241,7 @@ final class KeyspaceLock {
         long closedNanos = System.nanoTime();
         boolean interrupted = false;
         int inside = inside();
-        while (inside >= 0 && System.nanoTime() - closedNanos < patienceNanos) {
+        while (inside >= 0 && System.nanoTime() - closedNanos < timeoutNanos) {
             LockSupport.parkNanos(this, SLEEP_NANOS);
             interrupted |= Thread.interrupted();
             inside = inside();
@@ -244,16 +250,16 @@ final class KeyspaceLock {
             Thread.currentThread().interrupt();
         }
         if (inside < 0) {
-            patienceNanos = LEAST_PATIENCE_NANOS;
-            lasting = null;
+            timeoutNanos = MIN_TIMEOUT_NANOS;
+            longRunning = null;
             return null;
         }
         long entry = counted(inside);
         open();
-        patienceNanos = Math.min(2 * patienceNanos, MOST_PATIENCE_NANOS);
+        timeoutNanos = Math.min(2 * timeoutNanos, MAX_TIMEOUT_NANOS);
         long now = System.nanoTime();
         Obstacle found = new Obstacle(this, inside, entry - 1 | 1, now + OPEN_SHARE * (now - closedNanos));
-        lasting = found;
+        longRunning = found;
         return found;
     }
 
@@ -263,7 +269,7 @@ final class KeyspaceLock {
         notifyAll();
     }
 
-    /** A batch that is under way, or -1. */
+    /** Returns the ID of a batch that is inside, or -1. */
     private int inside() {
         for (int owner = 0; owner <= owners.get(); owner++) {
             if ((counted(owner) & 1) != 0) {

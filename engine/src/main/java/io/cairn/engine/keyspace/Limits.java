@@ -1,12 +1,12 @@
 package io.cairn.engine.keyspace;
 
 /**
- * Thresholds above which a value leaves its packed encoding, and the longest string that commands may make, under the
- * names of redis.conf.
+ * The thresholds above which a value leaves its packed encoding, and the maximum string length, named as in redis.conf.
  *
- * <p>Negative {@code listMaxListpackSize} is a size class as in Redis (-1 to -5: 4, 8, 16, 32, 64 KiB).
- * {@code streamNodeMaxEntries} are the entries of a stream that an approximate trimming takes together, {@code streamIdmp...} how
- * new streams remember messages of producers: for so many seconds, and so many of each.
+ * <p>A negative {@code listMaxListpackSize} is a size class as in Redis (-1 to -5 for 4, 8, 16, 32 and 64 KiB).
+ * {@code streamNodeMaxEntries} is the number of entries that approximate trimming removes together.
+ * {@code streamIdmpDuration} (seconds) and {@code streamIdmpMaxsize} (per producer) limit how new streams track
+ * idempotent messages.
  *
  * <p><i>Immutable.</i>
  */
@@ -27,7 +27,7 @@ public record Limits(
     /** The defaults of Redis 7.0. */
     public static final Limits DEFAULT = new Limits(512, 64, 512, 128, 64, -2, 3000, STRING_MAX_BYTES, 100, 100, 100);
 
-    /** Thresholds of collections, beside the defaults for HyperLogLogs, strings and streams. */
+    /** Creates limits with the given collection thresholds and the defaults for HyperLogLogs, strings and streams. */
     public Limits(
             int hashMaxListpackEntries,
             int hashMaxListpackValue,
@@ -49,7 +49,7 @@ public record Limits(
                 100);
     }
 
-    /** The same with other blocks of entries. */
+    /** Returns a copy with a different {@code streamNodeMaxEntries}. */
     public Limits withStreamNodeMaxEntries(int entries) {
         return new Limits(
                 hashMaxListpackEntries,

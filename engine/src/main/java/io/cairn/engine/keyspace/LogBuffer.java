@@ -7,9 +7,9 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * Stream bytes of a batch: commands encoded as RESP arrays of bulk strings, one behind the other.
+ * The WAL bytes of a batch: consecutive commands encoded as RESP arrays of bulk strings.
  *
- * <p>Large arguments are referred to, not copied, so they must not change until the batch has ended.
+ * <p>Large arguments are referenced rather than copied, so they must not change until the batch ends.
  *
  * <p><i>Confined to the owning batch's thread.</i>
  */
@@ -18,13 +18,13 @@ final class LogBuffer {
     private static final int KEPT =
             (int) Math.min(1 << 20, Runtime.getRuntime().maxMemory() / 1024); // there are dozens of batches
     private static final int REFERRED_BYTES = 16 << 10;
-    private static final int FRAME_BYTES = 16; // of an argument: its length, and ends of lines
+    private static final int FRAME_BYTES = 16; // per argument: its length prefix and line terminators
     private static final int FEW = 64;
     private static final byte[] MULTI = "*1\r\n$5\r\nMULTI\r\n".getBytes(StandardCharsets.US_ASCII);
     private static final byte[] EXEC = "*1\r\n$4\r\nEXEC\r\n".getBytes(StandardCharsets.US_ASCII);
     private static final byte[] SELECT = "SELECT".getBytes(StandardCharsets.US_ASCII);
 
-    /** An argument that belongs between the bytes before {@code at} and those behind. */
+    /** A large argument that belongs at index {@code at} of the buffer. */
     private record Referred(int at, byte[] arg) {}
 
     private final List<Referred> referred = new ArrayList<>(0);
@@ -43,7 +43,7 @@ final class LogBuffer {
         return size + referredBytes;
     }
 
-    /** All bytes, in parts that follow each other. */
+    /** Returns all bytes as consecutive buffers. */
     List<ByteBuffer> parts() {
         if (referred.isEmpty()) {
             return List.of(ByteBuffer.wrap(bytes, 0, size));
@@ -59,7 +59,7 @@ final class LogBuffer {
         return parts;
     }
 
-    /** About how many bytes are copied when a command is appended. */
+    /** Estimates the bytes that are copied when a command is appended. */
     static long copiedBytes(byte[][] args) {
         long copied = FRAME_BYTES;
         for (byte[] arg : args) {
@@ -68,7 +68,7 @@ final class LogBuffer {
         return copied;
     }
 
-    /** Makes place for so many bytes at once: an array that has to grow again and again is in the heap several times. */
+    /** Reserves capacity in one step, because repeated growth keeps several copies of the array on the heap. */
     void expect(long copied) {
         reserve((int) Math.min(copied, 1 << 30));
     }
@@ -110,7 +110,7 @@ final class LogBuffer {
         append(new byte[][] {SELECT, Integer.toString(db).getBytes(StandardCharsets.US_ASCII)});
     }
 
-    /** Takes back what was appended since {@link #size} was so much. */
+    /** Truncates the buffer to an earlier {@link #size}. */
     void truncate(int to) {
         while (!referred.isEmpty() && size() > to && startOfLastReferred() >= to) {
             referredBytes -= referred.remove(referred.size() - 1).arg.length;

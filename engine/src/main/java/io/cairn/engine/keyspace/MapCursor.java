@@ -6,7 +6,7 @@ import java.util.NavigableMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A cursor over rows of a batch, to be laid over those of the store. Rows may come and go meanwhile.
+ * A cursor over a batch's uncommitted rows, to be merged with the store's. Rows may be added and removed meanwhile.
  *
  * <p><i>Confined to the owning batch's thread.</i>
  */
@@ -66,7 +66,7 @@ final class MapCursor implements RowCursor {
     private Map.Entry<byte[], byte[]> entry() {
         Map.Entry<byte[], byte[]> entry = at;
         if (entry == null) {
-            throw new IllegalStateException("cursor is on no row");
+            throw new IllegalStateException("cursor is not on a row");
         }
         return entry;
     }

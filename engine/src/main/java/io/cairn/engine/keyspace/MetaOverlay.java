@@ -18,12 +18,12 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The keys that a batch has loaded for writing: an open-addressing table that also keeps them in order of loading.
+ * The keys that a batch has loaded for writing, in an open-addressing hash table that also keeps their load order.
  *
  * <p><i>Confined to the owning batch's thread.</i>
  */
 final class MetaOverlay {
-    /** One key: what the store holds, and what the batch makes of it. */
+    /** One key with its stored meta row and its current row in the batch. */
     static final class Entry {
         final int hash;
         final int db;
@@ -47,14 +47,14 @@ final class MetaOverlay {
         }
 
         void become(byte @Nullable [] next) {
-            touches++; // first: a change that fails below is taken back too
+            touches++; // first, because the rollback also undoes a change that fails below
             if (next != null) {
                 RowLimits.requireKey(key);
             }
             row = next;
         }
 
-        /** Takes back a {@link #become}. */
+        /** Undoes a {@link #become}. */
         void becomeAgain(byte @Nullable [] before) {
             row = before;
             touches--;
@@ -64,7 +64,7 @@ final class MetaOverlay {
             return touches > 0;
         }
 
-        /** The change as rows, {@code left} being what becomes of the key: the meta row, and the index entries of its expiry. */
+        /** Writes the change to the meta row and the expiry index. {@code left} is the key's final row, or null. */
         void writeTo(RowBatch into, byte @Nullable [] left) {
             if (left != null && original != null) {
                 into.replaceMeta(hash, namespace, key, left);
@@ -100,12 +100,12 @@ final class MetaOverlay {
             }
         }
 
-        /** By how much the change changes the count of keys. */
+        /** Returns the change in the number of keys. */
         int addedKeys() {
             return (row != null ? 1 : 0) - (original != null ? 1 : 0);
         }
 
-        /** By how much the change changes the count of keys that expire. */
+        /** Returns the change in the number of keys with a TTL. */
         int addedExpires() {
             return (expireAtMillis(row) != MetaRow.NO_EXPIRY ? 1 : 0)
                     - (expireAtMillis(original) != MetaRow.NO_EXPIRY ? 1 : 0);
@@ -118,7 +118,7 @@ final class MetaOverlay {
 
     private static final int INITIAL = 256;
 
-    /** Random keys that the batch itself has deleted before it gives up. */
+    /** The most random draws that may hit keys deleted by this batch before the search stops. */
     private static final int DRAWS_MAX = 100;
 
     private static final int KEPT = 2 * RowChanges.KEPT;
@@ -157,7 +157,7 @@ final class MetaOverlay {
         place(entry);
     }
 
-    /** What changed, in key order, as rows of META from {@code from} to {@code to}. */
+    /** Returns the changed META rows from {@code from} to {@code to}, in key order. */
     NavigableMap<byte[], byte[]> changes(byte[] from, byte @Nullable [] to) {
         NavigableMap<byte[], byte[]> changes = new TreeMap<>(Arrays::compareUnsigned);
         for (int i = 0; i < size; i++) {
@@ -170,7 +170,7 @@ final class MetaOverlay {
         return to == null ? changes.tailMap(from, true) : changes.subMap(from, true, to, false);
     }
 
-    /** Tells the listener, if it listens, of every key that was touched. */
+    /** Notifies an active listener of every touched key. */
     void tell(ChangeListener listener) {
         if (!listener.listens()) {
             return;
@@ -212,8 +212,8 @@ final class MetaOverlay {
     }
 
     /**
-     * Writes what changed. Keys of databases that were emptied after are deleted: a collection that was moved away before must not be
-     * found where it was, or it would be collected with the rest.
+     * Writes the changes. Keys in databases that the batch later flushed are deleted explicitly: a collection that was
+     * moved out first must not remain in the old namespace, or it would be garbage-collected with it.
      */
     void writeTo(RowBatch into, DroppedVersions trash, Predicate<Entry> isFlushed) {
         for (int i = 0; i < size; i++) {
@@ -227,9 +227,9 @@ final class MetaOverlay {
     }
 
     /**
-     * Adds how many keys are more or less; {@code swapped} if a namespace may belong to another database by now.
+     * Updates the key counts. {@code swapped} means that a namespace may now belong to a different database.
      *
-     * @return how many keys expire that did not before
+     * @return the number of keys that gained a TTL
      */
     int countInto(AppliedState state, boolean swapped, Predicate<Entry> isFlushed) {
         int addedExpires = 0;
@@ -245,7 +245,7 @@ final class MetaOverlay {
         return addedExpires;
     }
 
-    /** By how many keys those have become more that {@code counts}. */
+    /** Returns the net number of added keys among the entries that {@code counts} accepts. */
     long addedKeys(Predicate<Entry> counts) {
         long added = 0;
         for (int i = 0; i < size(); i++) {
@@ -258,11 +258,11 @@ final class MetaOverlay {
     }
 
     /**
-     * A row drawn from keys as the batch sees them; null if there is none, or next to none.
+     * Draws a random meta row from the keys as the batch sees them. Returns null if there are no keys or almost none.
      *
-     * @param counts whether a key is one of them
-     * @param stored how many the store has
-     * @param draw draws one of those
+     * @param counts selects the eligible keys
+     * @param stored the number of eligible keys in the store
+     * @param draw draws one of the stored keys
      */
     RowCursor.@Nullable Pick random(
             Predicate<Entry> counts, long stored, RandomGenerator random, Supplier<RowCursor.@Nullable Pick> draw) {
@@ -288,7 +288,7 @@ final class MetaOverlay {
         return new RowCursor.Pick(1, SystemRows.meta(entry.namespace, entry.key), Objects.requireNonNull(entry.row));
     }
 
-    /** Keys that are there and were not before. */
+    /** Returns the keys that the batch has created. */
     private List<Entry> added(Predicate<Entry> counts) {
         List<Entry> added = new ArrayList<>(0);
         for (int i = 0; i < size; i++) {
@@ -329,7 +329,7 @@ final class MetaOverlay {
         return false;
     }
 
-    /** Tells the watchers, if there are any, of keys that were modified. */
+    /** Notifies the watchers, if any, of the modified keys. */
     void tell(Watches watches) {
         if (watches.none()) {
             return;

@@ -8,23 +8,23 @@ import java.nio.ByteOrder;
 import java.util.Arrays;
 
 /**
- * The row of a key in the META family, read in place from its bytes.
+ * Accessors for a key's row in the META family, which is read in place from its bytes.
  *
  * <pre>
  *   byte 0      format version (high 4 bits, now 1), type code (low 4 bits)
- *   byte 1      bit 7: has expiry, bit 6: elements in rows of their own, bit 5: fields expire, bits 0-3: encoding
- *   8 bytes     expiry, Unix milliseconds, big endian; only if bit 7
- *   8 bytes     when the first of a hash's fields expires, likewise; only if bit 5
- *   payload     string: its bytes; packed collection: its elements; in rows: version (8 bytes, big endian),
- *               then what the type keeps (counts, list ends)
+ *   byte 1      bit 7: has expiry, bit 6: elements in their own rows, bit 5: fields expire, bits 0-3: encoding
+ *   8 bytes     expiry in Unix milliseconds, big-endian; only if bit 7 is set
+ *   8 bytes     earliest expiry of a hash's fields, likewise; only if bit 5 is set
+ *   payload     string: its bytes; packed collection: its elements; in rows: the version (8 bytes, big-endian)
+ *               followed by type-specific data (counts, list ends)
  * </pre>
  *
- * Rows are never changed in place: a change makes a new array, so a row that was read once stays valid.
+ * <p>Rows are never modified in place. A change creates a new array, so a row stays valid once it has been read.
  *
  * <p><i>Immutable.</i>
  */
 public final class MetaRow {
-    /** Expiry of a key without one. */
+    /** The expiry time of a key that does not expire. */
     public static final long NO_EXPIRY = -1;
 
     private static final int FORMAT = 1;
@@ -55,12 +55,12 @@ public final class MetaRow {
         return row;
     }
 
-    /** The same value with another expiry ({@link #NO_EXPIRY} for none). */
+    /** Returns a copy with a different expiry time ({@link #NO_EXPIRY} for none). */
     public static byte[] withExpiry(byte[] row, long expireAtMillis) {
         return with(row, expireAtMillis, fieldsExpireAtMillis(row));
     }
 
-    /** The same hash with another time at which the first of its fields expires ({@link #NO_EXPIRY} for none). */
+    /** Returns a copy of a hash's row with a different earliest field expiry ({@link #NO_EXPIRY} for none). */
     public static byte[] withFieldsExpiry(byte[] row, long firstMillis) {
         return with(row, expireAtMillis(row), firstMillis);
     }
@@ -103,7 +103,7 @@ public final class MetaRow {
         return encoding(row).objectEncoding(type(row), inRows(row));
     }
 
-    /** Whether the elements stand in rows of their own (ROWS, SCORES) under {@link #version}. */
+    /** Returns whether the elements are stored in their own rows (ROWS, SCORES) under {@link #version}. */
     public static boolean inRows(byte[] row) {
         return (row[1] & IN_ROWS) != 0;
     }
@@ -113,12 +113,12 @@ public final class MetaRow {
         return (row[1] & HAS_EXPIRY) != 0 ? (long) LONG.get(row, 2) : NO_EXPIRY;
     }
 
-    /** When the first of a hash's fields expires, Unix milliseconds, or {@link #NO_EXPIRY} if none does. */
+    /** Returns the earliest expiry of a hash's fields in Unix milliseconds, or {@link #NO_EXPIRY}. */
     public static long fieldsExpireAtMillis(byte[] row) {
         return (row[1] & FIELDS_EXPIRE) != 0 ? (long) LONG.get(row, payloadStart(row) - 8) : NO_EXPIRY;
     }
 
-    /** Index of the first byte of the payload; it reaches to the end of the row. */
+    /** Returns the index of the payload, which extends to the end of the row. */
     public static int payloadStart(byte[] row) {
         return 2 + ((row[1] & HAS_EXPIRY) >>> 4) + ((row[1] & FIELDS_EXPIRE) >>> 2);
     }
@@ -128,12 +128,12 @@ public final class MetaRow {
         return Arrays.copyOfRange(row, payloadStart(row), row.length);
     }
 
-    /** Version under which the elements stand; only if {@link #inRows}. */
+    /** Returns the version under which the elements are stored. Valid only if {@link #inRows}. */
     public static long version(byte[] row) {
         return (long) LONG.get(row, payloadStart(row));
     }
 
-    /** The same of a set, a hash or a sorted set in rows; -1 of any other value. */
+    /** Returns the version of a set, hash or sorted set in rows, or -1 for any other value. */
     public static long versionOfElements(byte[] row) {
         return switch (type(row)) {
             case SET, HASH, ZSET -> inRows(row) ? version(row) : -1;
@@ -141,12 +141,12 @@ public final class MetaRow {
         };
     }
 
-    /** Reads a big-endian long of the payload, {@code at} bytes behind its start. */
+    /** Reads a big-endian long at offset {@code at} of the payload. */
     public static long payloadLong(byte[] row, int at) {
         return (long) LONG.get(row, payloadStart(row) + at);
     }
 
-    /** Writes a big-endian long of the payload of a row that nobody else has seen yet. */
+    /** Writes a big-endian long into the payload of a row that has not been shared yet. */
     public static void payloadLong(byte[] row, int at, long value) {
         LONG.set(row, payloadStart(row) + at, value);
     }

@@ -6,28 +6,32 @@ import io.cairn.engine.rows.StorageException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where the rows of a new collection go that is built as a whole: into the batch, or, if they are many, into files that the store
- * takes in at once, before the commit that makes the collection reachable.
+ * The destination for the rows of a new collection that is built all at once. A few rows go into the batch. Many go
+ * into SST files, which the store ingests immediately, before the commit that makes the collection reachable.
  *
- * <p>Rows are put under {@link #newVersion}, each once, and are readable after {@link #finish}.
+ * <p>Each row is put once under {@link #newVersion} and is readable after {@link #finish}.
  *
- * <p>Rows in files are there whatever becomes of the batch. So their version is marked as garbage from the start, and the commit takes the mark
- * back. {@link Keyspace#isGarbage} tells the collector of versions that are still under way.
+ * <p>Ingested rows exist whether or not the batch commits. Their version is therefore marked as garbage from the start,
+ * and the commit removes the mark. {@link Keyspace#isGarbage} keeps the collector away from versions that are still
+ * being built.
  *
- * <p>A start marks all versions with rows that the applied state does not know: a crash may take the mark, but not the files. (Rejected:
- * deleting these rows in one range, which needs room on a disk that they may have filled.)
+ * <p>A crash may lose the mark but not the files, so at startup every version with rows that the applied state does not
+ * know is marked. Deleting those rows with a range deletion instead would need space on a disk that they may have
+ * filled.
  *
  * <p><i>Confined to the batch's thread.</i>
  */
 public final class NewRows implements AutoCloseable {
-    /** A file for fewer costs more than their share of what is written, flushed and merged together. */
+    /**
+     * For fewer rows, a separate file costs more than sending them through the normal write, flush and compaction path.
+     */
     public static final long FILED_ROWS_LEAST = 1 << 15;
 
     private final CommandBatch batch;
     private final @Nullable RowFiles files;
     private long heldBytes;
 
-    /** For about so many rows. */
+    /** Creates a destination for about {@code count} rows. */
     public NewRows(CommandBatch batch, long count) {
         this.batch = batch;
         this.files = count >= FILED_ROWS_LEAST && batch.mayWaitForDisk()
@@ -35,7 +39,7 @@ public final class NewRows implements AutoCloseable {
                 : null;
     }
 
-    /** A version to put rows under. */
+    /** Allocates the version under which the rows are put. */
     public long newVersion() {
         return files == null ? batch.newVersion() : newEarlyVersion();
     }
@@ -75,7 +79,7 @@ public final class NewRows implements AutoCloseable {
         }
     }
 
-    /** Says that all rows were put. */
+    /** Completes the collection after the last row. */
     public void finish() {
         if (files != null) {
             files.finish();

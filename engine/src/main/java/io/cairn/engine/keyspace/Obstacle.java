@@ -4,14 +4,14 @@ import io.cairn.engine.rows.Need;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * A batch that lasts, and has what another one wants: keys, or that it runs at all. A command that meets it need not wait on a thread, but can
- * come back when it is gone.
+ * A long-running batch that blocks another, either by holding its keys or by preventing exclusive mode. The blocked
+ * command need not occupy a thread and can be retried once the batch has ended.
  *
  * <p><i>Thread-safe.</i>
  *
- * @param owner the batch's number
- * @param entry how often it had taken the keyspace lock by then
- * @param notBeforeNanos when to try again at the earliest
+ * @param owner the blocking batch's ID
+ * @param entry the value of its keyspace lock counter, which identifies this run of the batch
+ * @param notBeforeNanos the earliest time to retry
  */
 public record Obstacle(KeyspaceLock keyspaceLock, int owner, long entry, long notBeforeNanos) implements Need.Until {
     private static final long SLEEP_NANOS = 1_000_000;
@@ -21,7 +21,7 @@ public record Obstacle(KeyspaceLock keyspaceLock, int owner, long entry, long no
         return !keyspaceLock.isUnderWay(owner, entry) && System.nanoTime() - notBeforeNanos >= 0;
     }
 
-    /** Sleeps until it is over; the calling thread's batch must not be under way. */
+    /** Sleeps until {@link #isOver}. The calling thread must not have an open batch. */
     public void awaitEnd() {
         boolean interrupted = false;
         while (!isOver()) {

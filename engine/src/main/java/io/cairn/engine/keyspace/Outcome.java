@@ -3,20 +3,24 @@ package io.cairn.engine.keyspace;
 import io.cairn.engine.rows.StorageException;
 
 /**
- * Told once what became of what a batch did for somebody other than its caller.
+ * A callback that is told once whether a batch committed, for work done on behalf of a party other than the batch's
+ * caller.
  *
- * <p>Called when the batch's stripes are free again; must be cheap and must not throw.
+ * <p>It is called after the batch has released its stripes. It must be cheap and must not throw.
  *
  * <p><i>Confined to the batch's thread.</i>
  */
 public interface Outcome {
     /**
-     * It is committed.
+     * The batch committed.
      *
-     * @param offset position of the log that must be durable before anybody is told, under {@code appendfsync always}
+     * @param offset the WAL offset that must be durable under {@code appendfsync always} before the result is reported
      */
     void committed(long offset);
 
-    /** Nothing of it is visible; the failure's message is the error reply, unless its outcome is unknown. */
+    /**
+     * The batch did not commit, and none of its changes are visible. The failure's message is the error reply, unless
+     * the outcome is unknown.
+     */
     void failed(StorageException failure);
 }

@@ -7,7 +7,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What is to be told what becomes of a batch.
+ * The {@link Outcome} callbacks registered on a batch.
  *
  * <p><i>Confined to the owning batch's thread.</i>
  */
@@ -34,8 +34,8 @@ final class Outcomes {
     }
 
     private void tell(Consumer<Outcome> news) {
-        List<Outcome> told = List.copyOf(waiting);
+        List<Outcome> callbacks = List.copyOf(waiting);
         waiting.clear();
-        told.forEach(news);
+        callbacks.forEach(news);
     }
 }

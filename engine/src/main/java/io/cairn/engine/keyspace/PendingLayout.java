@@ -1,10 +1,10 @@
 package io.cairn.engine.keyspace;
 
 /**
- * What an exclusive batch has done to whole databases and not committed: the batch's own view of namespaces and counts.
+ * An exclusive batch's uncommitted changes to whole databases: its private view of the namespaces and counts.
  *
- * <p>{@link #apply} makes it count, behind the append to the log. Until then nothing of it may be seen or
- * written, least of all by background work, or a flush that was refused would have happened all the same.
+ * <p>{@link #apply} publishes them after the WAL append. Until then they must not be seen or persisted, particularly by
+ * background work, or a refused FLUSHDB would take effect anyway.
  *
  * <p><i>Confined to the exclusive batch's thread.</i>
  */
@@ -27,7 +27,7 @@ final class PendingLayout {
         nextNamespace = state.nextNamespace();
     }
 
-    /** The same, to be changed further. */
+    /** Creates a copy for further changes. */
     PendingLayout(PendingLayout before) {
         namespaces = before.namespaces.clone();
         keys = before.keys.clone();

@@ -1,7 +1,7 @@
 package io.cairn.engine.keyspace;
 
 /**
- * A change of some bytes within a row, which leaves its length as it is.
+ * An in-place change to a row that preserves its length.
  *
  * <p><i>Immutable.</i>
  */
@@ -9,6 +9,6 @@ public interface RowEdit {
     /** Changes the row. */
     void apply(byte[] row);
 
-    /** Takes that back. */
+    /** Undoes the change. */
     void revert(byte[] row);
 }

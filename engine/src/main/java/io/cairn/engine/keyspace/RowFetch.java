@@ -3,31 +3,31 @@ package io.cairn.engine.keyspace;
 import java.util.Arrays;
 
 /**
- * Keys whose rows will be asked for soon: looked at together, they come from main memory into the processor's caches side
- * by side. A hint, no read: nothing depends on it.
+ * Prefetches the meta rows of keys into the CPU caches. The keys are touched together so that their cache misses
+ * overlap. This is only a hint, and no result depends on it.
  *
  * <p><i>Confined to the owning thread.</i>
  */
 public final class RowFetch {
-    private static final int MOST = 32;
+    private static final int MAX_KEYS = 32;
     private static final byte[] NO_KEY = new byte[0];
 
     private final EngineContext handle;
     private Keyspace keyspace;
     private int db;
     private int namespace; // of the last key
-    private final int[] hashes = new int[MOST];
+    private final int[] hashes = new int[MAX_KEYS];
     private int count;
     private byte[] last = NO_KEY;
-    private int seen; // kept, so that looking is not optimised away
+    private int seen; // keeps the JIT from eliminating the reads
 
-    /** A fetch of rows of the keyspace in use. */
+    /** Creates a prefetcher for the current keyspace. */
     public RowFetch(EngineContext handle) {
         this.handle = handle;
         this.keyspace = handle.keyspace();
     }
 
-    /** Begins with no keys, of a database. */
+    /** Starts an empty set of keys in the given database. */
     public void begin(int db) {
         keyspace = handle.keyspace();
         this.db = db;
@@ -35,7 +35,7 @@ public final class RowFetch {
         last = NO_KEY;
     }
 
-    /** Says of which database the keys are that follow. */
+    /** Sets the database of the keys that follow. */
     public void select(int next) {
         if (next != db) {
             run();
@@ -44,12 +44,12 @@ public final class RowFetch {
         }
     }
 
-    /** Adds a key; one that is asked for again and again is near. */
+    /** Adds a key. An immediate repeat is skipped, since it is already cached. */
     public void add(byte[] key) {
         if (Arrays.equals(key, last)) {
             return;
         }
-        if (count == MOST) {
+        if (count == MAX_KEYS) {
             run();
         }
         last = key;
@@ -57,7 +57,7 @@ public final class RowFetch {
         hashes[count++] = KeyHash.of(namespace, key);
     }
 
-    /** Looks at the stripes and rows of what was added. */
+    /** Prefetches the stripes and rows of the keys added so far. */
     public void run() {
         if (count > 1) {
             for (int i = 0; i < count; i++) {

@@ -16,11 +16,11 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Uncommitted rows of one family; {@link RowChanges#DELETED} stands for a deleted one.
+ * The uncommitted rows of one column family. {@link RowChanges#DELETED} marks a deleted row.
  *
- * <p>A hash table, since most commands find rows by their keys; the first cursors of a batch look through all of it
- * for the rows of their range, and for later ones there is an ordered map beside it. Rows that are forgotten were the last
- * ones that came, so a slot that becomes free breaks no search.
+ * <p>It is a hash table, since most commands use point lookups. A batch's first few cursors scan the whole table for
+ * their range, and later ones use a sorted map that is maintained alongside it. Rows are removed only in reverse
+ * insertion order, so freeing a slot never breaks a probe sequence.
  *
  * <p><i>Confined to the owning batch's thread.</i>
  */
@@ -28,7 +28,7 @@ final class RowOverlay {
     private static final int INITIAL = 64;
     private static final int DRAWS_MAX = 16;
 
-    /** So many cursors a batch cost less than the order of all rows. */
+    /** Up to this many cursors per batch, scanning is cheaper than sorting all rows. */
     private static final int CURSORS_WITHOUT_ORDER = 8;
 
     private final Family family;
@@ -38,7 +38,7 @@ final class RowOverlay {
     private int cursors;
     private @Nullable TreeMap<byte[], byte[]> ordered;
 
-    /** How many rows, of those that came first, are in the ordered map. */
+    /** The number of rows, in insertion order, that have been added to the sorted map. */
     private int inOrder;
 
     RowOverlay(Family family) {
@@ -50,8 +50,8 @@ final class RowOverlay {
     }
 
     /**
-     * A row drawn from the store's without those that are deleted here, each with the same probability; null if the store gives
-     * none, or mostly such, or if rows were put here.
+     * Draws a uniformly random stored row that this batch has not deleted. Returns null if the store offers none, if
+     * most draws hit deleted rows, or if the batch has put rows.
      */
     RowCursor.@Nullable Pick random(Supplier<RowCursor.@Nullable Pick> ofStore) {
         for (int draws = 0; puts == 0 && draws < DRAWS_MAX; draws++) {
@@ -85,9 +85,9 @@ final class RowOverlay {
     }
 
     /**
-     * Sets the row (or {@link RowChanges#DELETED}); returns what stood here before, null if nothing did.
+     * Sets a row, or deletes it with {@link RowChanges#DELETED}. Returns the overlay's previous value, or null.
      *
-     * @param isNew the store has no row of that key, if nothing stood here before
+     * @param isNew whether the store has no such row; ignored if the overlay already has the key
      */
     byte @Nullable [] put(byte[] key, byte[] value, boolean isNew) {
         int hash = RowHash.of(key);
@@ -131,12 +131,12 @@ final class RowOverlay {
         }
     }
 
-    /** Forgets the key that came last of all. */
+    /** Removes the most recently added key. */
     void forget(byte[] key) {
         int slot = slot(RowHash.of(key), key);
         int last = changes.size() - 1;
         if (last < 0 || slots[slot] != last + 1) {
-            throw new IllegalStateException("rows are forgotten in the order against which they came");
+            throw new IllegalStateException("rows must be removed in reverse insertion order");
         }
         slots[slot] = 0;
         puts -= changes.row(last) == RowChanges.DELETED ? 0 : 1;
@@ -148,7 +148,7 @@ final class RowOverlay {
         }
     }
 
-    /** A cursor over the store's rows with these laid over them. */
+    /** Returns a cursor that merges these rows over the store's. */
     RowCursor over(RowCursor stored, byte[] from, byte @Nullable [] to) {
         return changes.isEmpty() ? stored : new MergedCursor(List.of(new MapCursor(range(from, to))), stored);
     }
@@ -201,7 +201,7 @@ final class RowOverlay {
         ordered = null;
         inOrder = 0;
         cursors = 0;
-        if (slots.length > 2 * RowChanges.KEPT) { // also if all was taken back
+        if (slots.length > 2 * RowChanges.KEPT) { // even if everything was rolled back
             slots = new int[2 * INITIAL];
         } else if (!changes.isEmpty()) {
             Arrays.fill(slots, 0);

@@ -10,8 +10,7 @@ import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A batch's uncommitted rows of all families that have some: elements, scores, and, in exclusive batches, libraries of
- * functions.
+ * A batch's uncommitted rows for all column families: elements, scores and, in exclusive batches, function libraries.
  *
  * <p><i>Confined to the owning batch's thread.</i>
  */
@@ -19,8 +18,8 @@ final class RowOverlays {
     private final RowOverlay rows = new RowOverlay(Family.ROWS);
     private final RowOverlay scores = new RowOverlay(Family.SCORES);
     private final RowOverlay system = new RowOverlay(Family.SYSTEM);
-    private final KeptRows kept = new KeptRows();
-    private final DrawnRows drawn = new DrawnRows();
+    private final BatchRowCache kept = new BatchRowCache();
+    private final RandomRowBuffer drawn = new RandomRowBuffer();
     private final Map<Long, Object> ahead = new HashMap<>(0);
 
     RowOverlay of(Family family) {
@@ -32,13 +31,13 @@ final class RowOverlays {
         };
     }
 
-    /** The row of an element as the batch has changed it or kept it, or null if it has not. */
+    /** Returns an element's row from the batch's changes or its cache, or null if it is in neither. */
     byte @Nullable [] element(byte[] key) {
         byte[] own = rows.find(key);
         return own == null ? kept.find(key) : own;
     }
 
-    /** Keeps an element's stored row, if there is one. */
+    /** Caches an element's stored row, if it exists. */
     byte @Nullable [] keep(byte[] key, byte @Nullable [] row) {
         if (row != null) {
             kept.keep(key, row);
@@ -46,7 +45,10 @@ final class RowOverlays {
         return row;
     }
 
-    /** A row drawn from a collection as the batch sees it; see {@link RowOverlay#random} and {@link DrawnRows#next}. */
+    /**
+     * A row drawn from a collection as the batch sees it; see {@link RowOverlay#random} and
+     * {@link RandomRowBuffer#next}.
+     */
     RowCursor.@Nullable Pick random(Family family, byte[] from, IntFunction<List<RowCursor.Pick>> draw) {
         return of(family).random(() -> drawn.next(from, draw));
     }
@@ -64,7 +66,7 @@ final class RowOverlays {
         ahead.clear();
     }
 
-    /** What types have read ahead, by version. */
+    /** Returns the value types' read-ahead buffers by version. */
     Map<Long, Object> ahead() {
         return ahead;
     }

@@ -1,12 +1,13 @@
 package io.cairn.engine.keyspace;
 
 /**
- * The heap that all batches share for what they change and have not committed. A batch takes of it in steps, so small ones have nothing to do with it.
+ * The heap budget that all batches share for uncommitted changes. A batch reserves from it in large steps, so small
+ * batches never use it.
  *
  * <p><i>Thread-safe.</i>
  */
 public interface SharedHeap {
-    /** As much as anybody wants. */
+    /** An unlimited budget. */
     SharedHeap ENDLESS = new SharedHeap() {
         @Override
         public boolean take(long bytes, boolean anyway) {
@@ -15,18 +16,18 @@ public interface SharedHeap {
 
         @Override
         public void giveBack(long bytes) {
-            // there is always more
+            // Nothing is tracked.
         }
     };
 
     /**
-     * Takes so many bytes.
+     * Reserves bytes without waiting.
      *
-     * @param anyway also if there are not so many left
-     * @return whether they are taken; nothing is waited for
+     * @param anyway whether to reserve them even if that exceeds the budget
+     * @return whether the bytes were reserved
      */
     boolean take(long bytes, boolean anyway);
 
-    /** Gives back what was taken. */
+    /** Releases reserved bytes. */
     void giveBack(long bytes);
 }

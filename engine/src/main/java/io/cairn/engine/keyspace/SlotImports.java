@@ -10,15 +10,15 @@ import java.util.Map;
 import java.util.stream.Stream;
 
 /**
- * Slots whose keys are here and are not this shard's: walks through the keyspace pass over them.
+ * The slots that have keys on this node but do not belong to this shard. Keyspace scans skip them. There are two kinds:
  *
  * <ul>
- *   <li>Those on their way here from another shard. A node that becomes a primary before all has come gives them up. Each move has a name of its
- *       own.
- *   <li>Those that another shard has taken, and whose keys are being deleted: all under the name {@value #LOST}.
+ *   <li>Slots being imported from another shard, grouped by the name of their migration. A node that is promoted before
+ *       an import completes aborts it.
+ *   <li>Slots that another shard has taken over and whose keys are being deleted, all under the name {@value #LOST}.
  * </ul>
  *
- * <p>As bytes, behind the layout of the keyspace:
+ * <p>They are encoded after the keyspace layout:
  *
  * <pre>
  *   (length(1) name  length(4) slots)*                     slots as {@link SlotRanges}
@@ -27,10 +27,10 @@ import java.util.stream.Stream;
  * <p><i>Immutable.</i>
  */
 public final class SlotImports {
-    /** No slot is on its way. */
+    /** No imported or lost slots. */
     public static final SlotImports NONE = new SlotImports(Map.of());
 
-    private static final int NAME_MOST = 255;
+    private static final int MAX_NAME_LENGTH = 255;
     private static final String LOST = "lost";
 
     private static final BitSet NO_SLOTS = new BitSet();
@@ -43,10 +43,10 @@ public final class SlotImports {
         moves.values().forEach(slots::or);
     }
 
-    /** The same with one more, which ends any that shares slots with it. */
+    /** Returns a copy with an added migration, which replaces any that shares slots with it. */
     SlotImports with(String name, BitSet moved) {
-        if (name.length() > NAME_MOST) {
-            throw new IllegalArgumentException("a move whose name has " + name.length() + " characters");
+        if (name.length() > MAX_NAME_LENGTH) {
+            throw new IllegalArgumentException("slot migration name is too long: " + name.length() + " characters");
         }
         Map<String, BitSet> more = new LinkedHashMap<>(moves);
         more.values().removeIf(moved::intersects);
@@ -54,7 +54,7 @@ public final class SlotImports {
         return new SlotImports(more);
     }
 
-    /** The same without one, if it is known. */
+    /** Returns a copy without the named migration. */
     SlotImports without(String name) {
         if (!moves.containsKey(name)) {
             return this;
@@ -64,17 +64,17 @@ public final class SlotImports {
         return new SlotImports(fewer);
     }
 
-    /** The same with others that were lost. */
+    /** Returns a copy with a different set of lost slots. */
     SlotImports withLost(BitSet now) {
         return now.isEmpty() ? without(LOST) : with(LOST, now);
     }
 
-    /** Slots that another shard has taken; must not be changed. */
+    /** Returns the slots that another shard has taken over. The result must not be modified. */
     public BitSet lost() {
         return moves.getOrDefault(LOST, NO_SLOTS);
     }
 
-    /** Slots on their way here by the name of their move; must not be changed. */
+    /** Returns the slots being imported, by migration name. The result must not be modified. */
     public Map<String, BitSet> arriving() {
         if (!moves.containsKey(LOST)) {
             return moves;
@@ -82,12 +82,12 @@ public final class SlotImports {
         return without(LOST).moves;
     }
 
-    /** Whether there are none. */
+    /** Returns whether there are no imported or lost slots. */
     public boolean isEmpty() {
         return moves.isEmpty();
     }
 
-    /** All their slots; must not be changed. */
+    /** Returns all imported and lost slots. The result must not be modified. */
     public BitSet slots() {
         return slots;
     }

@@ -6,12 +6,14 @@ import java.util.Arrays;
 import java.util.BitSet;
 
 /**
- * What the log says of slots to Cairn alone: a PING with a message, which to a replica of another make is a PING.
+ * A Cairn-specific WAL record about slots. It is encoded as a PING with a message, so other implementations that
+ * replicate from Cairn treat it as an ordinary PING.
  *
  * <pre>
- *   PING "cairn:lost-slots 5 100-200"       these slots are another shard's now: their keys are hidden, and UNLINK follows for each
- *   PING "cairn:lost-slots "                no slot is, any more
- *   PING "cairn:dropped-slots 5 100-200"    of former versions: all keys have gone at once
+ *   PING "cairn:lost-slots 5 100-200"       another shard now owns these slots: their keys are hidden, and an
+ *                                           UNLINK follows for each
+ *   PING "cairn:lost-slots "                no lost slots remain
+ *   PING "cairn:dropped-slots 5 100-200"    written by earlier versions: all keys were dropped at once
  * </pre>
  *
  * <p><i>Immutable.</i>
@@ -23,12 +25,12 @@ public final class SlotNote {
 
     private SlotNote() {}
 
-    /** Says which slots are being emptied, all of them. */
+    /** Returns the record for the complete set of slots that are being emptied. */
     static byte[][] lost(BitSet slots) {
         return new byte[][] {PING, (LOST + SlotRanges.text(slots)).getBytes(StandardCharsets.US_ASCII)};
     }
 
-    /** Whether a command of the log is one of these. */
+    /** Returns whether a logged command is a slot record. */
     public static boolean isOne(byte[][] args) {
         return args.length == 2 && Arrays.equals(args[0], PING) && (begins(args[1], LOST) || begins(args[1], DROPPED));
     }
@@ -45,14 +47,14 @@ public final class SlotNote {
         return true;
     }
 
-    /** The slots that such a command tells of. */
+    /** Returns the slots that a record names. */
     public static BitSet slots(byte[][] args) {
         String message = new String(args[1], StandardCharsets.US_ASCII);
         String ranges = message.substring(message.indexOf(' ') + 1);
         return ranges.isEmpty() ? new BitSet() : SlotRanges.of(ranges);
     }
 
-    /** Whether it tells of slots that were lost, and not of those that a former version has dropped. */
+    /** Returns whether this is a lost-slots record rather than an earlier version's dropped-slots record. */
     public static boolean isOfLost(byte[][] args) {
         return begins(args[1], LOST);
     }

@@ -1,34 +1,34 @@
 package io.cairn.engine.keyspace;
 
 /**
- * The steps of changing durable data between which a process may die.
+ * The points in a change of durable data at which the process may crash.
  *
  * <p><i>Immutable.</i>
  */
 public enum Step {
-    /** A batch is about to be appended to the log. */
+    /** A batch is about to be appended to the WAL. */
     BEFORE_APPEND,
-    /** The batch is in the log, its rows are not in the store. */
+    /** The batch is in the WAL, but its rows are not in the store. */
     BEFORE_ROWS,
-    /** Log and rows have the batch, nobody was told. */
+    /** The WAL and the store have the batch, but it has not been published. */
     BEFORE_PUBLISH,
-    /** The batch is committed, no reply has gone out. */
+    /** The batch is committed, but no reply has been sent. */
     AFTER_PUBLISH,
-    /** A replica is about to apply some of what it has logged; no lock is held. */
+    /** A replica is about to apply part of its WAL. No lock is held. */
     BEFORE_APPLY,
-    /** Rows are about to be flushed so that less log has to be replayed. */
+    /** Rows are about to be flushed so that less of the WAL has to be replayed. */
     BEFORE_FLUSH,
     /** Rows were flushed. */
     AFTER_FLUSH,
     /** The rows of dropped collections are about to be deleted. */
     BEFORE_COLLECT,
-    /** The log has new ids, the rows still have the old ones. */
+    /** The WAL has new replication IDs, but the rows still have the old ones. */
     IDENTITY_LOGGED,
-    /** The log is about to be cut off where the rows stand. */
+    /** The WAL is about to be truncated. */
     BEFORE_CUT,
-    /** The log was cut off. */
+    /** The WAL was truncated. */
     AFTER_CUT,
-    /** A received keyspace is complete and durable beside the one in use. */
+    /** A received keyspace is complete and durable but not yet installed. */
     STAGED,
     /** CURRENT is about to be replaced. */
     BEFORE_CURRENT,

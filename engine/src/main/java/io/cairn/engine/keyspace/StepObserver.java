@@ -1,15 +1,15 @@
 package io.cairn.engine.keyspace;
 
 /**
- * Told of each {@link Step} that is passed, on the thread that passes it; for tests that end the process there.
+ * Is called at each {@link Step}, on the thread that reaches it. Tests use it to kill the process at that point.
  *
  * <p><i>Thread-safe.</i>
  */
 @FunctionalInterface
 public interface StepObserver {
-    /** Nobody looks. */
+    /** Ignores all steps. */
     StepObserver NONE = step -> {};
 
-    /** The step is passed now. */
+    /** Called when a step is reached. */
     void at(Step step);
 }

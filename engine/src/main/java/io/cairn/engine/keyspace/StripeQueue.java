@@ -6,10 +6,11 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Threads that sleep until a stripe is free, in the order in which they came.
+ * The FIFO queue of threads that are waiting for a lock stripe.
  *
- * <p>A batch that frees stripes wakes for each the thread that waits longest. It may find the stripe taken again, since nobody is kept
- * from taking one that is free; it keeps its place then. Sleeps are bounded, so nothing depends on being woken.
+ * <p>A batch that releases stripes wakes the longest-waiting thread for each. That thread may find the stripe locked
+ * again, because any batch can take a free stripe, and then keeps its position. Sleeps are bounded, so a missed wakeup
+ * is harmless.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -27,13 +28,13 @@ final class StripeQueue {
 
     private final Queue<Sleeper> sleepers = new ConcurrentLinkedQueue<>();
 
-    /** Says whether the stripe was taken, or is not worth waiting for any longer. */
+    /** One attempt to lock the stripe, which also decides whether to keep waiting. */
     interface Attempt {
-        /** How long to wait for the next attempt, at most; 0 to end the wait. */
+        /** Returns the maximum time to wait before the next attempt, or 0 to stop waiting. */
         long nanosLeft();
     }
 
-    /** Sleeps until an attempt says that the wait is over. */
+    /** Sleeps until an attempt ends the wait. */
     void sleepUntil(int stripe, Attempt attempt) {
         Sleeper sleeper = new Sleeper(stripe);
         sleepers.add(sleeper);
@@ -48,7 +49,7 @@ final class StripeQueue {
 
     /** Wakes threads that wait for stripes that are free now. */
     void wake(Stripes stripes) {
-        VarHandle.fullFence(); // stripes were freed before it is looked which threads wait
+        VarHandle.fullFence(); // order the stripe releases before the check for waiters
         if (sleepers.isEmpty()) {
             return;
         }

@@ -4,10 +4,10 @@ import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 
 /**
- * Locks of keys, by hash: each stripe holds the id of the batch that owns it, 0 for none.
+ * Striped key locks, indexed by key hash. Each stripe holds the ID of the batch that owns it, or 0.
  *
- * <p>A batch never waits for a stripe while it holds others that it took before: it commits first. So there is no
- * deadlock. Many stripes (2^20) and one byte each: two batches of hundreds of random keys seldom meet.
+ * <p>A batch never waits for a stripe while it holds earlier ones. It commits first, so there is no deadlock. With 2^20
+ * stripes of one byte each, two batches with hundreds of random keys rarely collide.
  *
  * <p><i>Thread-safe.</i>
  */

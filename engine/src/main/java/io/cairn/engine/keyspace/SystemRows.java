@@ -3,24 +3,23 @@ package io.cairn.engine.keyspace;
 import java.nio.ByteBuffer;
 
 /**
- * Keys of rows that serve the keyspace itself.
+ * The keys of the rows that the keyspace uses for its own bookkeeping.
  *
  * <pre>
- *   EXPIRES  due milliseconds(8) namespace(4) key         when keys are due, in order
- *   EXPIRES  due milliseconds(8) namespace(4) key         the same with the top bit of the namespace set: when the
- *                                                         first field of a hash is due
- *   SYSTEM   'v' version(8)                               rows of this version are garbage
- *   SYSTEM   'n' namespace(4)                             keys of this namespace are garbage
- *   SYSTEM   's' slot(2), 'd' database(2)                 how many keys a slot or a database has: {@link AppliedState}
- *   SYSTEM   'm' first namespace(4) behind(4)             keys of these namespaces are copies of others: their rows are
- *                                                         garbage, what belongs to them is not
- *   SYSTEM   'F' name                                     a library of functions: format(1) code
+ *   EXPIRES  expiry millis(8) namespace(4) key       the expiry index, in time order
+ *   EXPIRES  expiry millis(8) namespace(4) key       with the namespace's top bit set: a hash's earliest field expiry
+ *   SYSTEM   'v' version(8)                          the rows of this version are garbage
+ *   SYSTEM   'n' namespace(4)                        the keys of this namespace are garbage
+ *   SYSTEM   's' slot(2), 'd' database(2)            the key counts of a slot or database, see {@link AppliedState}
+ *   SYSTEM   'm' first namespace(4) end(4)           the keys of these namespaces are copies: their meta rows are
+ *                                                    garbage, but their element rows are not
+ *   SYSTEM   'F' name                                a function library: format(1) code
  * </pre>
  *
  * <p><i>Immutable.</i>
  */
 public final class SystemRows {
-    /** Value of rows whose key says all. */
+    /** The value of rows that consist only of a key. */
     public static final byte[] EMPTY = new byte[0];
 
     /** First byte of a garbage version's key. */
@@ -41,11 +40,11 @@ public final class SystemRows {
     private SystemRows() {}
 
     /** SYSTEM key that marks the keys of some namespaces as copies. */
-    public static byte[] copies(int first, int behind) {
-        return ByteBuffer.allocate(9).put(COPIES).putInt(first).putInt(behind).array();
+    public static byte[] copies(int first, int end) {
+        return ByteBuffer.allocate(9).put(COPIES).putInt(first).putInt(end).array();
     }
 
-    /** EXPIRES key of a key that is due at a time; due times are stored as unsigned, so never negative ones. */
+    /** Returns the EXPIRES key for a key's expiry time. Times sort as unsigned, so they must not be negative. */
     public static byte[] expiry(long dueMillis, int namespace, byte[] key) {
         return ByteBuffer.allocate(12 + key.length)
                 .putLong(dueMillis)
@@ -54,10 +53,10 @@ public final class SystemRows {
                 .array();
     }
 
-    /** Marks the namespace of a key in EXPIRES of which not the key itself is due, but a field. */
+    /** The namespace flag of an EXPIRES entry that refers to a hash's fields rather than to the key. */
     public static final int OF_FIELDS = 0x8000_0000;
 
-    /** EXPIRES key of a hash whose first field is due at a time. */
+    /** Returns the EXPIRES key for a hash's earliest field expiry. */
     public static byte[] fieldsExpiry(long dueMillis, int namespace, byte[] key) {
         return expiry(dueMillis, namespace | OF_FIELDS, key);
     }
@@ -82,7 +81,9 @@ public final class SystemRows {
         return ByteBuffer.allocate(9).put(TRASHED_VERSION).putLong(version).array();
     }
 
-    /** SYSTEM key that marks a namespace as garbage; its value is the META key up to which it is collected, or empty. */
+    /**
+     * SYSTEM key that marks a namespace as garbage; its value is the META key up to which it is collected, or empty.
+     */
     public static byte[] trashedNamespace(int namespace) {
         return ByteBuffer.allocate(5).put(TRASHED_NAMESPACE).putInt(namespace).array();
     }

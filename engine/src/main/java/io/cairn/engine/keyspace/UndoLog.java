@@ -9,17 +9,19 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a batch's changes replaced, in order, so that they can be taken back from the end; and hence which keys changed.
+ * Records what a batch's changes replaced, so that they can be undone in reverse order. It also yields the changed
+ * keys.
  *
- * <p>A change of a key is two steps, its entry and the meta row before; a change of a row is three: overlay, key, value
- * before; one of whole databases, too, of which the second says nothing; one within a row: row, edit, nothing.
+ * <p>The log is a flat list. A key change takes two items (entry, previous meta row). The other changes take three: a
+ * row change (overlay, key, previous value), a layout change (layout, unused, previous layout), and an in-place edit
+ * (row, edit, unused).
  *
  * <p><i>Confined to the owning batch's thread.</i>
  */
 final class UndoLog {
     private static final Object NOTHING = new Object();
 
-    /** A key that changed: the type that it came to have, and the step at which it did. */
+    /** A changed key and the log position at which it got its current type. */
     private static final class Changed {
         private final MetaOverlay.Entry entry;
         private int step;
@@ -32,7 +34,7 @@ final class UndoLog {
         }
     }
 
-    /** In the place of an entry whose change is no modification. */
+    /** Wraps an entry whose change does not count as a modification. */
     private record Amended(MetaOverlay.Entry entry) {}
 
     private static final int KEPT = 4 * RowChanges.KEPT;
@@ -62,7 +64,7 @@ final class UndoLog {
         steps.add(before == null ? NOTHING : before);
     }
 
-    /** The entry's row is about to be replaced, and that is no modification. */
+    /** The entry's row is about to be replaced without counting as a modification. */
     void amended(MetaOverlay.Entry entry) {
         steps.add(new Amended(entry));
         steps.add(entry.row == null ? NOTHING : entry.row);
@@ -81,7 +83,7 @@ final class UndoLog {
         steps.add(before == null ? NOTHING : before);
     }
 
-    /** Changes something within a row: where it stands, if the overlay has it, else in a copy there. */
+    /** Edits a row in place if it belongs to the overlay, and otherwise edits a copy that is added to the overlay. */
     void edit(RowOverlay overlay, byte[] key, byte[] row, RowEdit edit) {
         byte[] own = row;
         if (overlay.find(key) != row) {
@@ -94,9 +96,9 @@ final class UndoLog {
         edit.apply(own);
     }
 
-    /** Has whole databases as they were. */
+    /** A database layout that can be restored. */
     interface Layout {
-        /** Takes back a change: {@code before} is what there was, null for nothing. */
+        /** Undoes a change. {@code before} is the previous pending layout, or null if there was none. */
         void restore(@Nullable PendingLayout before);
     }
 
@@ -107,7 +109,7 @@ final class UndoLog {
         steps.add(before == null ? NOTHING : before);
     }
 
-    /** Takes back all steps but the first {@code size}. */
+    /** Undoes everything but the first {@code size} items. */
     void rollback(int size) {
         while (steps.size() > size) {
             Object before = steps.remove(steps.size() - 1);
@@ -134,9 +136,9 @@ final class UndoLog {
     }
 
     /**
-     * Keys that changed behind the first {@code size} steps, in the order in which each first came to be of the type that
-     * it has now. Those that are missing now, in the order in which each first was, or was a stream that changed: a client that waits
-     * for one is told of its loss when it would have been served.
+     * Returns the keys changed after the first {@code size} items, ordered by when each first got its current type. A
+     * key that no longer exists is ordered by when it was first deleted or first changed as a stream, so that a blocked
+     * client learns of its deletion at the point where it would have been served.
      */
     List<DbKey> changedKeys(int size) {
         IdentityHashMap<MetaOverlay.Entry, Changed> changed = new IdentityHashMap<>();
@@ -151,7 +153,7 @@ final class UndoLog {
             at -= 2;
             Changed known = changed.get(entry);
             if (row(before) == (known == null ? entry.row : known.before)) {
-                continue; // only rows of its own changed
+                continue; // only its element rows changed
             }
             if (known == null) {
                 changed.put(entry, new Changed(entry, at, row(before)));

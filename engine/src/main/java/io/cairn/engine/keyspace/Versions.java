@@ -5,8 +5,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * The numbers under which collections have their rows, each given once, and those whose rows are written before the commit that
- * makes them reachable.
+ * Allocates versions, the unique numbers under which collections store their rows. It also tracks <em>early</em>
+ * versions, whose rows are written before the commit that makes them reachable.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -22,7 +22,7 @@ final class Versions {
         return last.incrementAndGet();
     }
 
-    /** A version was given before, and so were all below it. */
+    /** Records that a version and all lower ones have already been allocated. */
     void taken(long version) {
         last.accumulateAndGet(version, Math::max);
     }
@@ -31,7 +31,7 @@ final class Versions {
         return last.get();
     }
 
-    /** The next one, which counts as early until {@link #ended}. */
+    /** Allocates a version that counts as early until {@link #ended}. */
     long nextEarly() {
         long version = next();
         early.add(version);
@@ -42,7 +42,7 @@ final class Versions {
         return early.contains(version);
     }
 
-    /** The commit has come, or never will. */
+    /** Records that an early version has been committed or abandoned. */
     void ended(long version) {
         early.remove(version);
     }

@@ -1,9 +1,11 @@
 /**
- * The keyspace of one generation and the batches that change it: overlay, stripes, write batches, the commit path.
+ * The keyspace of one generation and the batches that change it: overlays of uncommitted rows, key locks and the commit
+ * path.
  *
- * <p>{@link io.cairn.engine.keyspace.CommandBatch} is what commands and typed values are written on; {@link
- * io.cairn.engine.keyspace.Keyspace} ties rows to log positions; {@link io.cairn.engine.keyspace.EngineContext} is
- * what outlives a keyspace when a full resynchronization replaces it.
+ * <p>Commands and value types operate on a {@link io.cairn.engine.keyspace.CommandBatch}.
+ * {@link io.cairn.engine.keyspace.Keyspace} ties rows to WAL offsets, and
+ * {@link io.cairn.engine.keyspace.EngineContext} holds the state that survives when a full resync replaces the
+ * keyspace.
  */
 @NullMarked
 package io.cairn.engine.keyspace;

@@ -71,7 +71,10 @@ public final class SortedSetEdit {
         return edit;
     }
 
-    /** Leaves the listpack encoding in advance if that many members, or one of that length, would not fit it, as Redis does. */
+    /**
+     * Leaves the listpack encoding in advance if that many members, or one of that length, would not fit it, as Redis
+     * does.
+     */
     public void expect(long members, int memberBytes) {
         if (listpack && !isListpack(batch.limits(), members, memberBytes)) {
             listpack = false;

@@ -7,29 +7,30 @@ import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Stored rows of one collection that were drawn at random, for the commands of one batch: together they come from main memory side by side.
+ * A per-batch buffer of rows drawn at random from one collection. Drawing several at once overlaps their CPU cache
+ * misses.
  *
- * <p>Rows of collections are read while their key's stripe is held, so each is as good a draw later in the batch. What the batch itself
- * has deleted meanwhile is looked for elsewhere.
+ * <p>A collection's rows are read under its key's stripe, so a draw remains valid for the rest of the batch. The caller
+ * filters out rows that the batch itself has deleted.
  *
  * <p><i>Confined to the owning batch's thread.</i>
  */
-final class DrawnRows {
+final class RandomRowBuffer {
     private static final int FIRST = 4;
-    private static final int MOST = 64;
+    private static final int MAX = 64;
     private static final int GROWTH = 4;
     private static final byte[] NONE = new byte[0];
 
     private byte[] collection = NONE;
     private List<RowCursor.Pick> drawn = List.of();
     private int next;
-    private int wanted = FIRST; // more each time, since nobody knows how many commands will follow
+    private int wanted = FIRST; // grows with each refill, as the number of draws is unknown
 
     /**
-     * The next one.
+     * Returns the next drawn row.
      *
-     * @param from where the rows of the collection begin
-     * @param draw draws about so many; if none, there are none to be had
+     * @param from the lower bound of the collection's rows
+     * @param draw draws about the given number of rows, or none if that is not possible
      */
     RowCursor.@Nullable Pick next(byte[] from, IntFunction<List<RowCursor.Pick>> draw) {
         if (!Arrays.equals(collection, from)) {
@@ -39,7 +40,7 @@ final class DrawnRows {
         if (next == drawn.size()) {
             drawn = draw.apply(wanted);
             next = 0;
-            wanted = Math.min(MOST, wanted * GROWTH);
+            wanted = Math.min(MAX, wanted * GROWTH);
         }
         return drawn.isEmpty() ? null : drawn.get(next++);
     }

@@ -4,15 +4,15 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Stored rows that a batch has read and keeps for those of its commands that ask for them again: a row as large as a block of a
- * list is copied for each reading.
+ * A small per-batch cache of stored rows that several commands are likely to read. Without it, a row as large as a list
+ * block would be copied on every read.
  *
- * <p>A small table that forgets. Rows of collections are read while their key's stripe is held, so the store has no others
- * before the batch has ended; what the batch itself changes is looked for elsewhere first.
+ * <p>A collection's rows are read under its key's stripe, so they cannot change in the store before the batch ends. The
+ * caller checks the batch's own changes first.
  *
  * <p><i>Confined to the owning batch's thread.</i>
  */
-final class KeptRows {
+final class BatchRowCache {
     private static final int SLOTS = 16;
     private static final byte[] NONE = new byte[0];
 
@@ -20,12 +20,12 @@ final class KeptRows {
     private final byte[][] rows = new byte[SLOTS][];
     private boolean any;
 
-    KeptRows() {
+    BatchRowCache() {
         Arrays.fill(keys, NONE);
         Arrays.fill(rows, NONE);
     }
 
-    /** The row of a key that is kept, or null. */
+    /** Returns the cached row of a key, or null. */
     byte @Nullable [] find(byte[] key) {
         if (!any) {
             return null;
@@ -34,7 +34,7 @@ final class KeptRows {
         return Arrays.equals(keys[slot], key) ? rows[slot] : null;
     }
 
-    /** By the last byte: rows that follow each other, numbered, do not collide. */
+    /** Indexes by the last byte, so that consecutively numbered rows do not collide. */
     private static int slot(byte[] key) {
         return key[key.length - 1] & SLOTS - 1;
     }
