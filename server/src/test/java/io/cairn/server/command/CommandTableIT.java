@@ -25,8 +25,12 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** COMMAND describes each of our commands as a real server's does. */
 final class CommandTableIT {
-    /** Take more since Redis 7.0 or Valkey 8, where there was one argument without a choice. */
-    private static final Set<String> WIDENED = Set.of("bitcount", "bitop", "cluster|replicate", "hsetex");
+    /** Commands with options of Valkey that change the structure of their arguments. */
+    private static final Set<String> WIDENED = Set.of("bitcount", "cluster|replicate", "hsetex");
+
+    /** Commands to which Valkey 8 or 9 only added arguments; these are left out of the comparison with Redis. */
+    private static final Set<String> EXTENDED = Set.of(
+            "bgsave", "client|kill", "client|list", "cluster|setslot", "geosearch", "geosearchstore", "shutdown", "zscan");
 
     /** What newer servers document and this one does not have. */
     private static final Set<String> MISSING = Set.of();
@@ -125,22 +129,12 @@ final class CommandTableIT {
     @Test
     void documentsArgumentsAsRealServersDo() throws IOException {
         Map<String, String> mine = new TreeMap<>();
-        Map<String, String> newest = new TreeMap<>();
         try (RunningServer server = RunningServer.inMemory();
                 RespClient client = new RespClient(server.port())) {
-            List<?> docs = items(client.call("COMMAND", "DOCS"));
-            arguments(docs, "7.0.15", mine);
-            arguments(docs, "99", newest);
+            documented(items(client.call("COMMAND", "DOCS")), mine);
         }
         Map<String, String> theirs = new TreeMap<>();
-        arguments(docs(PeerServer.INSTALLED), "7.0.15", theirs);
-        Map<String, String> newer = new TreeMap<>();
-        arguments(docs(PeerServer.REDIS_8_6), "99", newer);
-        newer.forEach((name, arguments) -> {
-            if (theirs.putIfAbsent(name, arguments) == null) {
-                mine.replace(name, newest.get(name));
-            }
-        });
+        documented(docs(PeerServer.REDIS_8_6), theirs);
         mine.keySet().removeAll(WIDENED);
         List<String> expected = new ArrayList<>();
         List<String> found = new ArrayList<>();
@@ -275,29 +269,28 @@ final class CommandTableIT {
         }
     }
 
-    /** Names of commands and their arguments, as of a version. */
-    private static void arguments(List<?> docs, String version, Map<String, String> into) {
+    /** Names of commands and their arguments. */
+    private static void documented(List<?> docs, Map<String, String> into) {
         for (int i = 0; i < docs.size(); i += 2) {
             Map<String, Object> fields = fields(docs.get(i + 1));
-            into.put(
-                    String.valueOf(docs.get(i)).substring(1),
-                    arguments(fields.getOrDefault("$arguments", List.of()), version)
-                            .toString());
-            arguments(items(fields.getOrDefault("$subcommands", List.of())), version, into);
+            String name = String.valueOf(docs.get(i)).substring(1);
+            Object arguments = fields.getOrDefault("$arguments", List.of());
+            into.put(name, argumentTexts(arguments, EXTENDED.contains(name)).toString());
+            documented(items(fields.getOrDefault("$subcommands", List.of())), into);
         }
     }
 
-    private static List<String> arguments(Object arguments, String version) {
+    private static List<String> argumentTexts(Object arguments, boolean isExtended) {
         List<String> texts = new ArrayList<>();
         for (Object argument : items(arguments)) {
             Map<String, Object> fields = fields(argument);
-            String since = String.valueOf(fields.getOrDefault("$since", "$0")).substring(1);
-            if (since.compareTo(version) <= 0) {
-                fields.remove("$display_text"); // not in 7.0
-                fields.computeIfPresent("$flags", (name, flags) -> sorted(flags));
-                fields.computeIfPresent("$arguments", (name, inner) -> arguments(inner, version));
-                texts.add(fields.toString());
+            if (isExtended && String.valueOf(fields.get("$since")).matches("\\$[89]\\..*")) {
+                continue;
             }
+            fields.remove("$display_text"); // optional, and not sent here
+            fields.computeIfPresent("$flags", (name, flags) -> sorted(flags));
+            fields.computeIfPresent("$arguments", (name, inner) -> argumentTexts(inner, isExtended));
+            texts.add(fields.toString());
         }
         return texts;
     }
