@@ -6,6 +6,7 @@ import io.cairn.replication.replica.LinkContext;
 import io.cairn.replication.replica.LinkState;
 import io.cairn.replication.replica.ReplicaLink;
 import io.cairn.replication.replica.TakeOverListener;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.ObjIntConsumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -26,6 +27,7 @@ public final class Replication {
     private final ReplicaFeeds feeds;
     private final LinkContext context;
     private final ObjIntConsumer<String> primaryChanged;
+    private final AtomicLong earlierConnects = new AtomicLong();
     private volatile @Nullable ReplicaLink link;
 
     /**
@@ -50,6 +52,11 @@ public final class Replication {
     /** The link to this node's primary, or null if this node is a primary. */
     public @Nullable ReplicaLink link() {
         return link;
+    }
+
+    /** The connection attempts of all links before the current one. */
+    public long earlierConnects() {
+        return earlierConnects.get();
     }
 
     /** Whether this node is a replica whose link is down, in which case it cannot accept new replicas. */
@@ -148,6 +155,7 @@ public final class Replication {
         ReplicaLink current = link;
         link = null;
         if (current != null) {
+            earlierConnects.addAndGet(current.connects());
             current.stop();
         }
     }

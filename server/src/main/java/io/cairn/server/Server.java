@@ -43,7 +43,6 @@ import io.cairn.server.command.pubsub.PublishCommands;
 import io.cairn.server.command.pubsub.SubscriptionCommands;
 import io.cairn.server.config.ClusterDirectives;
 import io.cairn.server.config.Configuration;
-import io.cairn.server.config.Directive;
 import io.cairn.server.config.Directives;
 import io.cairn.server.config.EventClasses;
 import io.cairn.server.config.TlsDirectives;
@@ -602,8 +601,7 @@ public final class Server implements AutoCloseable {
             return false;
         }
         replication.lastWrites().skip();
-        Directive onSignal = configuration.find("shutdown-on-sigterm");
-        if (!isTold && onSignal != null && configuration.text(onSignal).contains("failover")) {
+        if (!isTold && configuration.text(Directives.SHUTDOWN_ON_SIGTERM).contains("failover")) {
             handOver();
         }
         return true;
@@ -669,9 +667,8 @@ public final class Server implements AutoCloseable {
 
     /** A signal says nothing about the dump file, but {@code shutdown-on-sigterm} may. */
     private void saveAtSignal() {
-        List<String> ways = List.of(configuration
-                .text(Objects.requireNonNull(configuration.find("shutdown-on-sigterm")))
-                .split(" "));
+        List<String> ways =
+                List.of(configuration.text(Directives.SHUTDOWN_ON_SIGTERM).split(" "));
         if (ways.contains("save") || savePoints.savesAtEnd() && !ways.contains("nosave")) {
             try {
                 saveLast();

@@ -65,7 +65,6 @@ class ArchitectureTest {
                 "picocli..",
                 "redis.clients.jedis..",
                 "com.sun.nio.file..",
-                "jdk.net..",
                 "com.sun.management..");
 
         private final List<String> libraries;

@@ -387,7 +387,7 @@ public final class RequestDecoder {
     /** Stops before an argument that needs a memory grant. */
     private void stop(int bytes) {
         if (requestBytes > maxRequestBytes) {
-            throw new ProtocolException("too big request");
+            throw new RequestTooLargeException();
         }
         if (heapBytes > maxAllowedBytes) {
             throw new ProtocolException("too big request: the server has heap for " + maxAllowedBytes + " bytes");

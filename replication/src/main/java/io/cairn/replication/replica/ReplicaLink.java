@@ -48,9 +48,12 @@ public final class ReplicaLink {
     private volatile LinkState state = LinkState.CONNECT;
     private volatile long heardMillis;
     private volatile long downSinceMillis;
+    private volatile long upSinceMillis;
     private volatile boolean stopped;
     private volatile @Nullable SnapshotDownload transfer;
     private volatile @Nullable String lastRefused;
+    private final AtomicLong connects = new AtomicLong();
+    private final AtomicLong pastDownMillis = new AtomicLong();
     private final AtomicLong partials = new AtomicLong();
     private final AtomicLong fulls = new AtomicLong();
     private final AtomicLong requested = new AtomicLong();
@@ -126,6 +129,21 @@ public final class ReplicaLink {
     /** The wall-clock time at which the link went down; meaningless while it is up. */
     public long downSinceMillis() {
         return downSinceMillis;
+    }
+
+    /** The wall-clock time at which the link came up; meaningless while it is down. */
+    public long upSinceMillis() {
+        return upSinceMillis;
+    }
+
+    /** The total time for which the link has been down, including the current outage. */
+    public long downMillis() {
+        return pastDownMillis.get() + (state == LinkState.CONNECTED ? 0 : wallMillis.getAsLong() - downSinceMillis);
+    }
+
+    /** The number of connection attempts. */
+    public long connects() {
+        return connects.get();
     }
 
     /** The length of the snapshot being received, or -1 if the primary did not announce it. */
@@ -261,6 +279,7 @@ public final class ReplicaLink {
             return;
         }
         heardMillis = wallMillis.getAsLong();
+        connects.incrementAndGet();
         int current = ++attempt;
         state(LinkState.CONNECTING, "attempt=" + current);
         connector.connect(host, port, new Connector.Events() {
@@ -359,6 +378,10 @@ public final class ReplicaLink {
                     engine.identity().id(),
                     engine.offset(),
                     reason);
+        }
+        if (state != next && next == LinkState.CONNECTED) {
+            upSinceMillis = wallMillis.getAsLong();
+            pastDownMillis.addAndGet(Math.max(0, upSinceMillis - downSinceMillis));
         }
         state = next;
     }

@@ -69,13 +69,19 @@ public final class Configuration {
         return all;
     }
 
-    /** What its values ask for and do not get, a line each. */
+    /** One line for each setting that is accepted but not honoured. */
     public List<String> warnings() {
         List<String> lines = new ArrayList<>(warnings);
         EventClasses events = EventClasses.parse(text(Directives.NOTIFY_EVENTS));
         if (events.has(Event.OVERWRITTEN) || events.has(Event.TYPE_CHANGED)) {
             lines.add(
                     "notify-keyspace-events o and c have no effect: overwritten values are told by the command's own event");
+        }
+        if (text(Directives.SHUTDOWN_ON_SIGTERM).matches(".*\\b(now|safe)\\b.*")) {
+            lines.add("shutdown-on-sigterm now and safe have no effect: shutdown-timeout always applies");
+        }
+        if (text(Directives.ENGINE).equals("rocksdb") && number(Directives.MAXMEMORY) > 0) {
+            lines.add("maxmemory only sizes the caches with engine rocksdb: no key is evicted and no write is refused");
         }
         for (Directive directive : RedisDirectives.ALL) {
             if (!directive.effect().isEmpty() && !text(directive).equalsIgnoreCase(directive.defaultValue())) {
@@ -241,9 +247,10 @@ public final class Configuration {
     /**
      * Changes directives, all or none.
      *
+     * @return the {@link #warnings()} that the change has added
      * @throws ConfigException the error of CONFIG SET, without its code
      */
-    public synchronized void set(List<Change> changes) {
+    public synchronized List<String> set(List<Change> changes) {
         Map<Directive, String> next = new LinkedHashMap<>();
         Set<Directive> seen = new HashSet<>();
         for (Change change : changes) {
@@ -265,7 +272,9 @@ public final class Configuration {
                 throw failed(change.name(), String.valueOf(e.getMessage()));
             }
         }
+        List<String> before = warnings();
         apply(next);
+        return warnings().stream().filter(line -> !before.contains(line)).toList();
     }
 
     private void apply(Map<Directive, String> next) {

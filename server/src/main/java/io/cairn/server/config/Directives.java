@@ -294,6 +294,11 @@ public final class Directives {
             .range(0, MAX_INT)
             .doc(
                     "Seconds for which a primary that is told to end lets nobody write, until its replicas have everything.");
+    public static final Directive SHUTDOWN_ON_SIGTERM = REPLICATION
+            .directive(Kind.CHOICES, "shutdown-on-sigterm", "default")
+            .choices("default", "save", "nosave", "now", "force", "safe", "failover")
+            .effect("now and safe are ignored, and force always applies")
+            .doc("Options of SHUTDOWN that SIGTERM and SIGINT apply: save, nosave, failover.");
     public static final Directive REPL_DISKLESS = REPLICATION
             .directive(Kind.YES_NO, "repl-diskless-sync", "yes")
             .doc(
@@ -351,14 +356,14 @@ public final class Directives {
             .directive(Kind.CHOICE, "maxmemory-policy", "noeviction")
             .choices(
                     "volatile-lru",
-                    "volatile-lrm",
                     "volatile-lfu",
                     "volatile-random",
                     "volatile-ttl",
+                    "volatile-lrm",
                     "allkeys-lru",
-                    "allkeys-lrm",
                     "allkeys-lfu",
                     "allkeys-random",
+                    "allkeys-lrm",
                     "noeviction")
             .doc(
                     "Which keys go, with engine memory, when there are too many: lru least recently used, lrm least recently changed, lfu least often used.");

@@ -24,7 +24,7 @@ public final class RedisDirectives {
     private static final Pattern RANGE = Pattern.compile("(?:bytes |numbers )?(-?\\d+) (?:to (\\d+)|or more)");
     private static final Pattern CHOICES = Pattern.compile("(?:only|one of|some of) (.*)");
 
-    /** All of them, by name. */
+    /** All of them. */
     public static final List<Directive> ALL = read();
 
     private RedisDirectives() {}
@@ -33,7 +33,7 @@ public final class RedisDirectives {
         InputStream file = Objects.requireNonNull(RedisDirectives.class.getResourceAsStream("redis-directives.txt"));
         try (BufferedReader lines = new BufferedReader(new InputStreamReader(file, StandardCharsets.UTF_8))) {
             return lines.lines()
-                    .filter(line -> !line.startsWith("#"))
+                    .filter(line -> !line.isEmpty() && !line.startsWith("#"))
                     .map(RedisDirectives::directive)
                     .toList();
         } catch (IOException e) {

@@ -3,6 +3,7 @@ package io.cairn.server.net;
 import io.cairn.engine.keyspace.Obstacle;
 import io.cairn.engine.resp.ProtocolException;
 import io.cairn.engine.resp.RequestDecoder;
+import io.cairn.engine.resp.RequestTooLargeException;
 import io.cairn.engine.rows.Need;
 import io.cairn.server.command.Call;
 import io.cairn.server.command.CommandTable;
@@ -212,6 +213,9 @@ final class ClientRun {
                 loop.sendIfMuch(connection);
             }
         } catch (ProtocolException e) {
+            if (e instanceof RequestTooLargeException) {
+                loop.counters().queryLimitDisconnections.increment();
+            }
             loop.counters().error(e.reply());
             reply(Reply.error(e.reply()), false);
             connection.session().closeAfterReply();
@@ -261,6 +265,9 @@ final class ClientRun {
         Session session = connection.session();
         loop.markDirty(connection);
         loop.beginBatch();
+        session.active(
+                worker.batch().nowMillis(),
+                entry == null ? Session.NO_COMMAND : entry.command().name());
         Reply answer = loop.services().admission().answer(worker.batch(), session, entry, args);
         if (entry == null && ParsedRequest.isHttp(args)) {
             LOG.warn(
@@ -272,7 +279,6 @@ final class ClientRun {
         } else if (answer != null || entry == null) {
             refuse(entry, answer == null ? Reply.SILENT : answer);
         } else {
-            session.active(worker.batch().nowMillis(), entry.command().name());
             run(entry, args);
         }
     }

@@ -115,9 +115,14 @@ final class ReplicationFigures {
             fields.add("master_sync_perc", total <= 0 ? "0.00" : percent(read, total));
             fields.add("master_sync_last_io_seconds_ago", (now - link.heardMillis()) / 1000);
         }
-        if (!up) {
+        fields.add("master_current_sync_attempts", link.connects());
+        fields.add("master_total_sync_attempts", replication.earlierConnects() + link.connects());
+        if (up) {
+            fields.add("master_link_up_since_seconds", (now - link.upSinceMillis()) / 1000);
+        } else {
             fields.add("master_link_down_since_seconds", (now - link.downSinceMillis()) / 1000);
         }
+        fields.add("total_disconnect_time_sec", link.downMillis() / 1000);
         fields.add("slave_priority", configuration.number(Directives.REPLICA_PRIORITY));
         fields.add("slave_read_only", 1);
         fields.add("replica_announced", configuration.isYes(Directives.REPLICA_ANNOUNCED) ? 1 : 0);

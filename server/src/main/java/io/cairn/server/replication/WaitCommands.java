@@ -115,11 +115,13 @@ final class WaitCommands {
         private final Function<Reached, Reply> answer;
         private final Deferral deferral = new Deferral(this);
         private final AckWaiters.Waiter waiter;
+        private final boolean hasTimeout;
 
         private BlockRequest(Session session, Wanted wanted, long deadline, Function<Reached, Reply> answer) {
             this.session = session;
             this.wanted = wanted;
             this.answer = answer;
+            this.hasTimeout = deadline != Long.MAX_VALUE;
             this.waiter = replication.feeds().waiters().waiter(wanted, deadline, this::told);
         }
 
@@ -139,6 +141,11 @@ final class WaitCommands {
             Reply now = answer.apply(replication.feeds().reached(wanted));
             session.wire().complete(deferral, withError ? Waiters.UNBLOCKED_BY_CLIENT : now);
             return true;
+        }
+
+        @Override
+        public boolean hasTimeout() {
+            return hasTimeout;
         }
 
         @Override

@@ -42,6 +42,9 @@ public final class Session implements Caller {
         SKIP_NEXT
     }
 
+    /** The {@link #lastCommand()} of a client that has sent none, or an unknown one. */
+    public static final String NO_COMMAND = "NULL";
+
     private final long id;
     private final String address;
     private final String localAddress;
@@ -60,7 +63,7 @@ public final class Session implements Caller {
     private int textBytes; // of the three
     private volatile boolean followsRedirects;
     private volatile Account account;
-    private volatile String lastCommand = "NULL";
+    private volatile String lastCommand = NO_COMMAND;
     private volatile long lastActiveMillis;
     private volatile int db;
     private volatile int protocol = 2;

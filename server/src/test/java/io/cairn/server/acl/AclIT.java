@@ -361,8 +361,9 @@ final class AclIT {
         }
     }
 
+    /** Keeps only the command and the user of a client's description. */
     private static String anyClient(String reply) {
-        return reply.replaceAll("\\d+\r\nid=.*", "CLIENT")
+        return reply.replaceAll("\\d+\\r\\nid=.* (cmd=\\S+ user=\\S+) .*", "$1")
                 .replaceAll("(,|\\$\\d+\r\n)\\d(\\.\\d+)?\r\n", "AGE")
                 .replaceAll("\\d{13}", "TIME");
     }

@@ -141,7 +141,7 @@ final class RightsIT {
                 "+@all -config|get -client|id -acl -select",
                 "-@all +@read -get +@admin -config +config|set",
                 "+@all -@dangerous +keys -@slow +@connection"));
-        try (RedisProcess redis = RedisProcess.start(PeerServer.INSTALLED.program(), directory);
+        try (RedisProcess redis = RedisProcess.start(PeerServer.REDIS_8_6.program(), directory);
                 RunningServer ours = RunningServer.inMemory();
                 RawClient mine = ours.connect();
                 RawClient theirs = new RawClient(redis.port())) {

@@ -30,7 +30,14 @@ final class CommandTableIT {
 
     /** Commands to which Valkey 8 or 9 only added arguments; these are left out of the comparison with Redis. */
     private static final Set<String> EXTENDED = Set.of(
-            "bgsave", "client|kill", "client|list", "cluster|setslot", "geosearch", "geosearchstore", "shutdown", "zscan");
+            "bgsave",
+            "client|kill",
+            "client|list",
+            "cluster|setslot",
+            "geosearch",
+            "geosearchstore",
+            "shutdown",
+            "zscan");
 
     /** What newer servers document and this one does not have. */
     private static final Set<String> MISSING = Set.of();

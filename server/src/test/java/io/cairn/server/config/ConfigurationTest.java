@@ -77,7 +77,7 @@ class ConfigurationTest {
         Directive backlog = Objects.requireNonNull(configuration.find("repl-backlog-size"));
         assertEquals(100L << 20, configuration.number(backlog));
         assertEquals(
-                List.of("repl-backlog-size has no effect: the log is the backlog, see wal-retention-bytes"),
+                List.of("repl-backlog-size has no effect: the WAL is the backlog; see wal-retention-bytes"),
                 configuration.warnings());
         assertEquals(5, configuration.number(Directives.REPLICA_PRIORITY));
     }

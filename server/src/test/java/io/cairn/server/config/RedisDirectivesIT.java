@@ -11,21 +11,25 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /** Directives, and what a real Redis makes of the same values. */
 class RedisDirectivesIT {
-    /** With values of later versions, or other words for those that cannot be had. */
-    private static final Set<String> OWN_WORDS =
-            Set.of("shutdown-on-sigint", "shutdown-on-sigterm", "repl-diskless-load");
+    /** These also accept the values of Valkey, which the error lists. */
+    private static final Set<String> OWN_WORDS = Set.of("shutdown-on-sigint", "repl-diskless-load");
+
+    /** Any value is accepted, with a warning: the valid ones depend on the machine, or differ between Redis and Valkey. */
+    private static final Set<String> UNCHECKED = Set.of("locale-collate", "cluster-slot-stats-enabled");
 
     /** What would make the real server listen, connect or look for files elsewhere, or turn its client away. */
     private static final Set<String> LEFT_ALONE = Set.of(
@@ -38,6 +42,7 @@ class RedisDirectivesIT {
             "requirepass",
             "maxclients",
             "tls-port",
+            "watchdog-period",
             "timeout");
 
     /** More, or less, is taken here, for reasons that stand with the directive; or nobody sees a difference. */
@@ -50,6 +55,8 @@ class RedisDirectivesIT {
             "io-threads",
             "maxmemory",
             "maxmemory-clients",
+            "maxmemory-samples",
+            "key-memory-histograms",
             "proc-title-template",
             "proto-max-bulk-len",
             "repl-backlog-size",
@@ -93,7 +100,7 @@ class RedisDirectivesIT {
                 RespClient client = redis.client()) {
             for (Directive directive : RedisDirectives.ALL) {
                 String name = directive.name();
-                if (client.list("CONFIG", "GET", name).isEmpty()) {
+                if (client.list("CONFIG", "GET", name).isEmpty() || UNCHECKED.contains(name)) {
                     continue;
                 }
                 for (String value : List.of("nonsense", "-1", directive.defaultValue())) {
@@ -110,6 +117,21 @@ class RedisDirectivesIT {
         assertFalse(compared.isEmpty());
     }
 
+    @ParameterizedTest
+    @EnumSource(names = {"REDIS_8_6", "VALKEY_9_1"})
+    void acceptsEveryDirectiveOfRealServers(PeerServer peer, @TempDir Path directory) throws IOException {
+        try (RedisProcess redis = RedisProcess.start(peer.program(), directory);
+                RespClient client = redis.client()) {
+            List<?> pairs = client.list("CONFIG", "GET", "*");
+            Set<String> unknown = new TreeSet<>();
+            for (int i = 0; i < pairs.size(); i += 2) {
+                unknown.add(new String((byte[]) pairs.get(i), StandardCharsets.UTF_8));
+            }
+            unknown.removeAll(new Configuration().names());
+            assertEquals(Set.of(), unknown);
+        }
+    }
+
     /** Numbers at their limits, units and lists, whole and broken. */
     @Seeded(runs = 2, longRuns = 50)
     void takesAndShowsOddValuesAsRedisDoes(long seed, @TempDir Path directory) throws IOException {
@@ -121,7 +143,11 @@ class RedisDirectivesIT {
                     .toList()) {
                 String name = directive.name();
                 String before = shown(client, name);
-                if (before == null || !directive.mutable() || LEFT_ALONE.contains(name) || OWN_VALUES.contains(name)) {
+                if (before == null
+                        || !directive.mutable()
+                        || LEFT_ALONE.contains(name)
+                        || OWN_VALUES.contains(name)
+                        || UNCHECKED.contains(name)) {
                     continue;
                 }
                 for (String value : values(random, directive)) {
@@ -147,9 +173,7 @@ class RedisDirectivesIT {
     }
 
     private static List<String> values(Random random, Directive directive) {
-        List<String> plain = new ArrayList<>(PLAIN);
-        Collections.shuffle(plain, random);
-        List<String> values = new ArrayList<>(plain.subList(0, 4));
+        List<String> values = new ArrayList<>(PLAIN);
         values.add(BROKEN.getOrDefault(directive.name(), directive.defaultValue()));
         boolean isList = directive.defaultValue().contains(" ")
                 || directive.kind() == Directive.Kind.CHOICES

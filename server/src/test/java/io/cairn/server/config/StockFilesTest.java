@@ -95,7 +95,7 @@ class StockFilesTest {
         assertEquals(
                 List.of(
                         "modules are not supported, their commands are missing: loadmodule /m.so a",
-                        "oom-score-adj has no effect: the score of the process stays as the system sets it"),
+                        "oom-score-adj has no effect: the OOM score of the process is not changed"),
                 configuration.warnings());
     }
 

@@ -165,6 +165,93 @@ final class InfoFieldsIT {
         }
     }
 
+    private static Map<String, String> client(RawClient operator, String id) throws IOException {
+        Map<String, String> fields = new LinkedHashMap<>();
+        for (String field : operator.call("CLIENT", "LIST", "ID", id)
+                .lines()
+                .toList()
+                .get(1)
+                .split(" ")) {
+            fields.put(field.substring(0, field.indexOf('=')), field.substring(field.indexOf('=') + 1));
+        }
+        return fields;
+    }
+
+    /** What CLIENT LIST shows of a client after each step, without the values that depend on the implementation. */
+    private static List<String> clientLines(int port) throws IOException {
+        List<String> lines = new ArrayList<>();
+        try (RawClient operator = new RawClient(port);
+                RawClient client = new RawClient(port)) {
+            String idReply = client.call("CLIENT", "ID");
+            String id = idReply.strip().substring(1);
+            lines.add(client(operator, id).keySet().toString());
+            for (String line : List.of(
+                    "watch a b",
+                    "multi",
+                    "get a",
+                    "exec",
+                    "watch a",
+                    "set a 1",
+                    "unwatch",
+                    "eval redis.call('ping') 0",
+                    "get",
+                    "nonsense",
+                    "client no-touch on",
+                    "client tracking on bcast",
+                    "client no-evict on",
+                    "blpop list 0")) {
+                client.send(RawClient.request(line.split(" ")));
+                if (line.startsWith("blpop")) {
+                    operator.await("clients", "blocked_clients:1");
+                    lines.add("blocked: " + client(operator, id).get("tot-cmds"));
+                    operator.call("LPUSH", "list", "x");
+                }
+                client.reply();
+                Map<String, String> fields = client(operator, id);
+                long sent = Long.parseLong(fields.getOrDefault("tot-net-out", "")) - idReply.length();
+                fields.keySet().retainAll(Set.of("flags", "multi", "watch", "cmd", "tot-net-in", "tot-cmds"));
+                lines.add(line + ": " + fields + " sent=" + sent);
+            }
+        }
+        return lines;
+    }
+
+    @Test
+    void clientListShowsWhatRedisShows() throws IOException {
+        try (RedisProcess redis = RedisProcess.start(PeerServer.REDIS_8_6.program(), directory);
+                RunningServer server = RunningServer.inMemory()) {
+            assertEquals(String.join("\n", clientLines(redis.port())), String.join("\n", clientLines(server.port())));
+        }
+    }
+
+    @Test
+    void countsClientsDisconnectedForAnOversizedRequest() throws IOException {
+        try (RunningServer server = RunningServer.inMemory("--client-query-buffer-limit", "1mb");
+                RawClient operator = server.connect();
+                RawClient client = server.connect()) {
+            client.send("*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$2000000\r\n");
+            operator.await("stats", "client_query_buffer_limit_disconnections:1");
+        }
+    }
+
+    @Test
+    void countsSyncAttempts() throws IOException {
+        try (RunningServer one = RunningServer.start();
+                RunningServer other = RunningServer.start();
+                RunningServer replica = RunningServer.start();
+                RawClient client = replica.connect()) {
+            for (RunningServer primary : List.of(one, other)) {
+                client.call("REPLICAOF", "127.0.0.1", Integer.toString(primary.port()));
+                client.await("replication", "master_link_status:up");
+            }
+            Map<String, String> fields = info(client);
+            long current = Long.parseLong(fields.get("master_current_sync_attempts"));
+            assertTrue(
+                    current > 0 && Long.parseLong(fields.get("master_total_sync_attempts")) > current,
+                    fields::toString);
+        }
+    }
+
     @Test
     void countsBusLinks() throws IOException {
         try (RunningServer one = RunningServer.clusterNode();

@@ -86,8 +86,11 @@ public final class ConfigCommands {
     }
 
     private Reply get(Call call) {
-        Set<String> names = new TreeSet<>();
+        Set<String> names = new TreeSet<>(String.CASE_INSENSITIVE_ORDER);
         for (int i = 2; i < call.count(); i++) {
+            if (configuration.find(call.text(i)) != null) {
+                names.add(call.text(i)); // an exact name is returned as the client spelled it
+            }
             Glob pattern = new Glob(call.arg(i));
             for (String name : configuration.names()) {
                 if (pattern.matchesIgnoringCase(name.getBytes(StandardCharsets.US_ASCII))) {
@@ -130,7 +133,7 @@ public final class ConfigCommands {
             changes.add(new Configuration.Change(call.text(i), call.text(i + 1)));
         }
         try {
-            configuration.set(changes);
+            configuration.set(changes).forEach(LOG::warn);
         } catch (ConfigException e) {
             throw new CommandException("ERR " + e.getMessage());
         }

@@ -14,6 +14,7 @@ import io.cairn.server.command.Handler;
 import io.cairn.server.command.Help;
 import io.cairn.server.command.Numbers;
 import io.cairn.server.command.Reply;
+import io.cairn.server.command.Timeouts;
 import io.cairn.server.execution.Pause;
 import io.cairn.server.session.Session;
 import io.cairn.server.session.Sessions;
@@ -219,24 +220,22 @@ public final class ClientCommands {
 
     private Reply pause(Call call) {
         boolean all = true;
-        if (call.count() > 4) {
-            throw CommandException.syntax();
-        }
+        requireAtMostFourArguments(call);
         if (call.count() == 4) {
             all = call.is(3, "all");
             if (!all && !call.is(3, "write")) {
                 throw new CommandException("ERR CLIENT PAUSE mode must be WRITE or ALL");
             }
         }
-        long millis = Numbers.parseLongOr(call.arg(2), Long.MIN_VALUE);
-        if (millis == Long.MIN_VALUE) {
-            throw new CommandException("ERR timeout is not an integer or out of range");
-        }
-        if (millis < 0) {
-            throw new CommandException("ERR timeout is negative");
-        }
-        pause.begin(call.batch().nowMillis() + millis, all);
+        pause.begin(call.batch().nowMillis() + Timeouts.millis(call, 2), all);
         return Reply.OK;
+    }
+
+    private static void requireAtMostFourArguments(Call call) {
+        if (call.count() > 4) {
+            throw new CommandException(
+                    "ERR unknown subcommand or wrong number of arguments for '" + call.text(1) + "'. Try CLIENT HELP.");
+        }
     }
 
     private Reply unpause(Call call) {
@@ -263,10 +262,7 @@ public final class ClientCommands {
     }
 
     private Reply unblock(Call call) {
-        if (call.count() > 4) {
-            throw new CommandException(
-                    "ERR unknown subcommand or wrong number of arguments for '" + call.text(1) + "'. Try CLIENT HELP.");
-        }
+        requireAtMostFourArguments(call);
         boolean withError = call.count() == 4 && call.is(3, "error");
         if (call.count() == 4 && !withError && !call.is(3, "timeout")) {
             throw new CommandException("ERR CLIENT UNBLOCK reason should be TIMEOUT or ERROR");
