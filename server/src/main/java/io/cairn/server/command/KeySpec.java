@@ -164,7 +164,10 @@ public record KeySpec(Find find, String keyword, int begin, int last, int step, 
 
     /** Whether there are as many arguments as the number of keys says; if not, the handler refuses the call. */
     public boolean isCountRight(byte[][] args) {
-        return find != Find.COUNT || begin < args.length && Numbers.parseLongOr(args[begin], 0) < args.length - begin;
+        // The last key must be an argument.
+        return find != Find.COUNT
+                || begin < args.length
+                        && Numbers.parseLongOr(args[begin], 0) <= Math.floorDiv(args.length - begin - 2, step) + 1;
     }
 
     /**

@@ -66,9 +66,6 @@ public sealed interface Reply {
     /** A double; in RESP2 a string, as {@link Doubles#format} prints it. */
     record Real(double value) implements Reply {}
 
-    /** A double whose digits are given; in RESP2 a string. */
-    record Digits(byte[] text) implements Reply {}
-
     /** A truth value; in RESP2 the integers 1 and 0. */
     record Bool(boolean value) implements Reply {}
 

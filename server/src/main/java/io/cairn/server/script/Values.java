@@ -77,8 +77,6 @@ final class Values {
             return items(lua, array.items(), protocol);
         } else if (reply instanceof Reply.Real real) {
             return number(lua, Doubles.format(real.value()), real.value(), old);
-        } else if (reply instanceof Reply.Digits digits) {
-            return number(lua, digits.text(), old ? 0 : Doubles.parse(digits.text()), old);
         } else if (reply instanceof Reply.Bool bool) {
             return old ? (Object) (bool.value() ? 1.0 : 0.0) : (Object) bool.value();
         } else if (reply instanceof Reply.BigNumber number) {

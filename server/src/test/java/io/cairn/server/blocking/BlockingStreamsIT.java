@@ -217,7 +217,7 @@ final class BlockingStreamsIT {
             TreeMap<Integer, String> waiting = new TreeMap<>();
             for (int step = 0; step < STEPS; step++) {
                 List<String> lines = waiting.size() == CLIENTS ? List.of("CLIENT UNBLOCK <0>") : lines();
-                if (waiting.values().stream().anyMatch(line -> isOrderUnspecified(line, lines.toString()))) {
+                if (waiting.values().stream().anyMatch(line -> mayBeServedDifferently(line, lines.toString()))) {
                     continue;
                 }
                 if (waiting.size() == CLIENTS) {
@@ -231,13 +231,16 @@ final class BlockingStreamsIT {
         }
     }
 
-    /** Whether the lines could make Redis serve a client that waits for several keys out of the order of arrival. */
-    private static boolean isOrderUnspecified(String waiting, String lines) {
+    /** Whether the lines could make Redis and Cairn serve a client that waits for several keys at different moments. */
+    private static boolean mayBeServedDifferently(String waiting, String lines) {
         // SWAPDB makes keys ready in the order of a hash table. A reader whose entry another one took is queued again
         // at the end for all its
-        // streams, where Cairn keeps its position.
+        // streams, where Cairn keeps its position. If one stream of an XREAD gets another type, Cairn reports it at any
+        // change of the other one,
+        // Redis at the next XADD.
         return namesSeveral(waiting)
                 && (lines.contains("SWAPDB")
+                        || waiting.startsWith("XREAD ") && lines.contains("RENAME")
                         || waiting.startsWith("XREADGROUP") && lines.startsWith("[XREADGROUP GROUP g "));
     }
 

@@ -34,6 +34,11 @@ final class ArgumentChecksIT {
             XREADGROUP GROUP g c STREAMS x x >
             XGROUP CREATE x g $ ENTRIESREAD 100
             XINFO GROUPS x
+            XSETID full 2-0 ENTRIESADDED 9223372036854775807
+            XADD full 3-0 f v
+            XGROUP CREATE full g 0
+            XGROUP CREATE full h 0 ENTRIESREAD 5
+            XINFO GROUPS full
             BITCOUNT none a b
             BITCOUNT none 0 1 word
             BITCOUNT none -1 -2 word

@@ -54,8 +54,8 @@ final class FollowedPeersIT {
 
     private void follow(PeerServer server, String format, long seed) throws Exception {
         RandomLoad load = new RandomLoad(seed);
-        if (IS_LONG && server == PeerServer.REDIS_8_6) {
-            // It crashed at an HSETEX after thousands of random commands.
+        if (server == PeerServer.REDIS_8_6) {
+            // Redis 8.6.3 fails an assertion of its own in HSETEX for some seeds.
             load.draw(new NewerGenerator(false, true));
         }
         Archived archived = new Archived(path);

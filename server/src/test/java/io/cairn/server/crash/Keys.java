@@ -91,13 +91,13 @@ record Keys(Map<String, Object> values) {
             case "+hash" -> fields(server, key, fieldsExpire);
             case "+zset" -> Answers.numericScores((List<?>) call(server, key, "ZRANGE", "0", "-1", "WITHSCORES"));
             case "+stream" ->
-                stream(server.call(
+                Answers.portable(Answers.timeless(server.call(
                         Draw.bytes("XINFO"),
                         Draw.bytes("STREAM"),
                         key,
                         Draw.bytes("FULL"),
                         Draw.bytes("COUNT"),
-                        Draw.bytes("0")));
+                        Draw.bytes("0"))));
             default -> type;
         };
         return List.of(type, value, call(server, key, "PEXPIRETIME"));
@@ -118,17 +118,6 @@ record Keys(Map<String, Object> values) {
             fields.add(List.of(pairs.get(i), pairs.get(i + 1), known ? ((List<?>) expiries).get(i / 2) : "unknown"));
         }
         return Answers.sorted(fields);
-    }
-
-    /** What XINFO tells, without how many entries stand together. */
-    private static Object stream(Object info) {
-        if (!(info instanceof List<?> items)) {
-            return info;
-        }
-        List<Object> told = new ArrayList<>(items);
-        int at = told.indexOf("$radix-tree-keys");
-        told.subList(at, at + 2).clear();
-        return Answers.portable(Answers.timeless(told));
     }
 
     private static Object call(Subject server, byte[] key, String name, String... more) {

@@ -6,7 +6,6 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Locale;
 import java.util.Set;
 
 /**
@@ -23,6 +22,7 @@ public final class Answers {
 
     /** Fields of XINFO that Redis 7.0 lacks or counts wrongly, or that replication and dump files do not preserve. */
     private static final Set<String> NOT_PORTABLE = Set.of(
+            "$radix-tree-keys",
             "$active-time",
             "$lag",
             "$entries-read",
@@ -58,8 +58,6 @@ public final class Answers {
             return list(members.items());
         } else if (reply instanceof Reply.Real real) {
             return "$" + new String(Doubles.format(real.value()), StandardCharsets.ISO_8859_1);
-        } else if (reply instanceof Reply.Digits digits) {
-            return "$" + new String(digits.text(), StandardCharsets.ISO_8859_1);
         } else if (reply instanceof Reply.Bool bool) {
             return bool.value() ? 1L : 0L;
         }
@@ -165,7 +163,9 @@ public final class Answers {
             text.append(text.isEmpty() ? "" : " ").append('"');
             for (byte b : arg) {
                 if (b < ' ' || b == '"' || b == '\\' || b == 127) {
-                    text.append(String.format(Locale.ROOT, "\\x%02x", b));
+                    text.append("\\x")
+                            .append(Character.forDigit(b >> 4 & 15, 16))
+                            .append(Character.forDigit(b & 15, 16));
                 } else {
                     text.append((char) b);
                 }

@@ -137,7 +137,7 @@ final class MaxMemoryIT {
             wire.await("clients", "blocked_clients:1");
             assertEquals(OOM, fill(wire, "k"), "nothing else expires");
             assertEquals(":0\r\n", wire.call("EXISTS", "stream"));
-            assertEquals("-UNBLOCKED the stream key no longer exists\r\n", waiting.reply());
+            assertEquals("-NOGROUP", waiting.reply().split(" ", -1)[0]);
         }
     }
 

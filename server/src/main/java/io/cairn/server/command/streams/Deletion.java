@@ -150,7 +150,7 @@ final class Deletion {
     }
 
     static Reply xackdel(Call call) {
-        StoredStream stream = StreamCalls.write(call, 1);
+        StoredStream stream = StreamCalls.read(call, 1);
         Request request = Request.parse(call, 3);
         StreamGroup group = stream == null ? null : stream.group(call.arg(2));
         if (stream == null || group == null) {

@@ -46,9 +46,10 @@ final class Values {
         long dueMillis = options.dueMillis(call, "set");
         byte[] key = call.arg(1);
         Comparison comparison = options.comparison();
-        byte[] before = options.get() || comparison != null
-                ? call.source(1, ValueType.STRING)
-                : call.batch().write(call.db(), key);
+        byte[] before = options.get() ? call.source(key) : call.batch().write(call.db(), key);
+        if (options.get() || comparison != null) {
+            Call.require(before, ValueType.STRING);
+        }
         Reply reply = options.get() ? StringCalls.reply(call, before) : Reply.OK;
         // In a stream there was something: in Redis before 7.0 perhaps a hash without fields, which no replica has.
         boolean isMissing = before == null && !call.batch().isStreaming();

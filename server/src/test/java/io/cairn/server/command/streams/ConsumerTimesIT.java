@@ -32,6 +32,10 @@ final class ConsumerTimesIT {
         "XAUTOCLAIM s g c 0 0",
         "XAUTOCLAIM s g d 0 0 JUSTID",
         "XREADGROUP GROUP g e COUNT 1 CLAIM 0 STREAMS s >",
+        "XREADGROUP GROUP g e STREAMS s >",
+        "XREADGROUP GROUP g f STREAMS s >",
+        "XAUTOCLAIM s g d 1000000 0",
+        "XCLAIM s g g 0 9-9",
     };
 
     @TempDir
