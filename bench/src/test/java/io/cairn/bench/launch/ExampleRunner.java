@@ -42,6 +42,8 @@ final class ExampleRunner implements AutoCloseable {
             "it needs root or a package, and packaging/test covers it",
             "^(bin/cairn-test|\\.ci/run|mvn|\\$\\(bin/cairn-peers)|bin/cairn-bench",
             "it runs the tests or the benchmarks",
+            "archive-command",
+            "it would upload to remote storage",
             "bin/cairn-cluster",
             "ClusterLauncherIT runs it");
 
@@ -124,11 +126,14 @@ final class ExampleRunner implements AutoCloseable {
             }
         }
         for (Example example : examples) {
+            if (matches(EXCLUDED_BLOCKS, example.text())) {
+                continue;
+            }
             if (new Configuration().find(example.firstWord()) != null
                     && !example.fileName().endsWith(".acl")) {
                 Files.writeString(directory.resolve("example.conf"), localized(example.text()));
                 run("cairn-server example.conf");
-            } else if (example.fileName().isEmpty() && !matches(EXCLUDED_BLOCKS, example.text())) {
+            } else if (example.fileName().isEmpty()) {
                 for (Example.Command command : example.commands()) {
                     run(command);
                 }
@@ -174,7 +179,7 @@ final class ExampleRunner implements AutoCloseable {
         if (SERVER.matcher(line).matches()) {
             return startServer(line);
         }
-        if (CONNECTING_TOOL.matcher(line).matches() && !line.contains(" -p ")) {
+        if (CONNECTING_TOOL.matcher(line).matches() && !line.contains(" -p ") && !line.contains(" --socket ")) {
             line += " -p " + DEFAULT_PORT;
         }
         return shell.run(localized(line.replace("redis-cli ", "redis-cli -e --no-raw -p " + DEFAULT_PORT + " ")));

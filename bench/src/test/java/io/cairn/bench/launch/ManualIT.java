@@ -20,7 +20,10 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.AnnotatedElementContext;
+import org.junit.jupiter.api.extension.ExtensionContext;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.io.TempDirFactory;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
@@ -34,7 +37,7 @@ class ManualIT {
     private static final Set<String> WITH_DIAGRAMS_ONLY = Set.of("architecture.md", "formats.md", "internals.md");
     private static final String REDIS = "redis-server --dir /var/lib/redis";
 
-    @TempDir
+    @TempDir(factory = ManualIT.ShortPath.class)
     Path directory;
 
     private ExampleRunner examples;
@@ -190,33 +193,35 @@ class ManualIT {
 
     @Test
     void backup() throws IOException {
-        examples.before("cairn-backup list", () -> {
-            awaitArchived();
+        examples.before("cairn-backup list", () -> awaitBaseBackup("redis-cli"));
+        examples.before("cairn-backup flush -p", () -> {
             examples.run("redis-cli set cart:7 boots");
             examples.run("redis-cli flushall");
-            examples.run("redis-cli config set archive-timeout 1");
-            awaitArchived();
-        });
-        examples.before("cairn-backup follow", () -> {
-            assertEquals("\"boots\"\n", examples.run("redis-cli -p 6380 get cart:7"));
-            examples.stop(6380);
-            examples.run(REDIS + " --requirepass secret");
         });
         examples.before("--to-server", () -> {
-            awaitText("state=online", () -> examples.run("redis-cli -a secret info replication"));
-            examples.run(REDIS);
+            assertEquals("\"boots\"\n", examples.run("redis-cli -p 6380 get cart:7"));
+            examples.stop(6380);
         });
+        examples.before("cairn-backup follow", () -> {
+            assertEquals("\"boots\"\n", examples.run("redis-cli get cart:7"));
+            examples.run(REDIS + " --requirepass secret");
+        });
+        examples.before("flush --socket", () -> awaitBaseBackup("redis-cli -s /backup/redis.replica/cairn.sock"));
         examples.runPage("docs/backup.md");
-        assertEquals("\"boots\"\n", examples.run("redis-cli get cart:7"));
     }
 
-    private void awaitArchived() throws IOException {
-        try (RespClient client = examples.connect(6379)) {
-            Await.await("a base backup and the whole WAL are archived", () -> {
-                String info = client.text("INFO", "persistence");
-                return Long.parseLong(Await.field(info, "backup_last_time")) > 0
-                        && Await.field(info, "archive_lag_bytes").equals("0");
-            });
+    private void awaitBaseBackup(String client) throws IOException {
+        Await.await(
+                "a base backup",
+                () -> Long.parseLong(Await.field(examples.run(client + " info persistence"), "backup_last_time")) > 0);
+    }
+
+    /** Examples create Unix sockets, whose paths may have only 107 bytes. */
+    static final class ShortPath implements TempDirFactory {
+        @Override
+        public Path createTempDirectory(AnnotatedElementContext element, ExtensionContext extension)
+                throws IOException {
+            return Files.createTempDirectory(Path.of("/tmp"), "cairn");
         }
     }
 }
