@@ -210,8 +210,10 @@ final class FiguresIT {
             info(operator).forEach((name, value) -> {
                 if (name.startsWith("errorstat_")
                         || name.equals("total_error_replies")
-                        || name.matches("cmdstat_(blpop|xreadgroup|wait|set)")) {
+                        || name.matches("cmdstat_(blpop|xreadgroup|set)")) {
                     seen.put(name, TIMES.matcher(value).replaceAll(""));
+                } else if (name.equals("cmdstat_wait")) { // Redis 8.6 counts a WAIT that blocked as two calls
+                    seen.put(name, value.substring(value.indexOf("rejected_calls")));
                 }
             });
         }

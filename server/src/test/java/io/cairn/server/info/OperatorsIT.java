@@ -146,11 +146,11 @@ final class OperatorsIT {
             }
             assertEquals(latest.get(0).get(0), latest.get(1).get(0));
             assertTrue((Long) latest.get(1).get(2) >= 30);
+            assertEquals(List.of(), ours.call("MODULE", "LIST")); // Redis 8.6 lists its built-in vector sets
             for (String[] call : List.of(
                     new String[] {"LATENCY", "GRAPH", "none"},
                     new String[] {"LATENCY", "none"},
                     new String[] {"LATENCY", "HISTORY"},
-                    new String[] {"MODULE", "LIST"},
                     new String[] {"MODULE", "none"},
                     new String[] {"BGREWRITEAOF"},
                     new String[] {"DEBUG", "PROTOCOL", "map"},

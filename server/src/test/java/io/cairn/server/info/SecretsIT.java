@@ -2,7 +2,6 @@ package io.cairn.server.info;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.cairn.server.differential.Peer;
 import io.cairn.server.differential.RespClient;
@@ -42,7 +41,6 @@ final class SecretsIT {
 
     @Test
     void areHiddenInTheSlowLog() throws IOException {
-        assumeTrue(Peer.isInstalled(), "redis-server is not installed");
         try (Peer peer = Peer.start();
                 RunningServer server = RunningServer.inMemory()) {
             List<Object> shown = slowLog(server.port());
