@@ -61,6 +61,12 @@ final class BatchLayout implements UndoLog.Layout {
         return changed == null ? state.keysOf(space) : changed.keys[space];
     }
 
+    /** As {@link #keysOf}, but counts only the keys that have an expiry time. */
+    long expiresOf(AppliedState state, int space) {
+        PendingLayout changed = pending;
+        return changed == null ? state.expiresOf(space) : changed.expires[space];
+    }
+
     /** Database of a key that was found in a namespace, or -1 if that is not in use any more. */
     int database(AppliedState state, int namespace, byte[] key) {
         PendingLayout changed = pending;

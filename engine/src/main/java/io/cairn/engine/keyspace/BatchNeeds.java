@@ -154,8 +154,12 @@ public final class BatchNeeds {
      * @throws WouldBlockException if another batch holds it; the command must be aborted
      */
     public void require(int db, byte[] key) {
+        boolean isNew = batch.isolation().isNew(db, key);
         if (!batch.tryLock(db, key)) {
             throw new WouldBlockException(new Key(new DbKey(db, key)));
+        }
+        if (isNew) {
+            batch.isolation().locked(db, key);
         }
     }
 

@@ -52,6 +52,7 @@ public final class CommandBatch {
     private final BatchLayout layout = new BatchLayout();
     private final WholeDatabases whole = new WholeDatabases(this, layout, metas, undo);
     private final HeldStripes held;
+    private final Isolation isolation;
     private final BatchEvents events;
     private final BatchCommit changes;
     private final BatchNeeds wants = new BatchNeeds(this);
@@ -77,6 +78,7 @@ public final class CommandBatch {
         this.mayWaitForDisk = mayWaitForDisk;
         this.owner = handle.newOwner(mayWaitForDisk);
         this.held = new HeldStripes(handle, owner);
+        this.isolation = new Isolation(this, handle.latestReadMicros);
         this.events = new BatchEvents(handle);
         this.changes = new BatchCommit(handle, owner, log, metas, rows, trash, layout, events);
     }
@@ -376,6 +378,41 @@ public final class CommandBatch {
      */
     public @Nullable Obstacle tryLockAll(List<DbKey> keys) {
         return exclusive ? null : held.tryTakeAll(hashes(keys), !mayWaitForDisk);
+    }
+
+    /**
+     * Commits, and begins again with the stripes of all keys. Unlike exclusive mode, this lets other batches run commands that take no locks.
+     *
+     * @return a long-running batch that prevents it, or null if the stripes are held
+     */
+    public @Nullable Obstacle tryLockAllKeys(long nowMillis) {
+        commit();
+        Obstacle obstacle = held.awaitOwnerOfAll();
+        if (obstacle == null) {
+            obstacle = handle.keyspaceLock.tryLockAlone();
+        }
+        if (obstacle == null) {
+            try {
+                begin(nowMillis);
+                held.takeEveryStripe();
+            } finally {
+                handle.keyspaceLock.unlockAlone();
+            }
+        }
+        return obstacle;
+    }
+
+    boolean holdsAllKeys() {
+        return exclusive || held.holdsEveryStripe();
+    }
+
+    boolean holds(int db, byte[] key) {
+        return holds(KeyHash.of(namespace(db, key), key));
+    }
+
+    /** What a script or transaction needs besides the locks of its keys. */
+    public Isolation isolation() {
+        return isolation;
     }
 
     private int[] hashes(List<DbKey> keys) {

@@ -30,6 +30,9 @@ public final class EngineContext {
     /** The threads that wait for stripes. */
     final StripeQueue sleepers = new StripeQueue();
 
+    /** The latest time that a finished script or transaction has read; see {@link Isolation}. */
+    final AtomicLong latestReadMicros = new AtomicLong();
+
     private final StepObserver steps;
     private final Watches watches = new Watches();
     private final AtomicLong systemChanges = new AtomicLong();

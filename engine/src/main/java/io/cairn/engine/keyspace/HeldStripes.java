@@ -22,6 +22,7 @@ final class HeldStripes {
     private final int owner;
     private int[] held = new int[INITIAL];
     private int count;
+    private boolean holdsAll;
 
     HeldStripes(EngineContext handle, int owner) {
         this.handle = handle;
@@ -53,6 +54,35 @@ final class HeldStripes {
     Obstacle tryTakeAll(int[] hashes, boolean onLoop) {
         int missed = takeEach(hashes, onLoop ? this::awaitShortly : stripe -> await(stripe, POOL_PATIENCE_NANOS));
         return missed < 0 ? null : handle.keyspaceLock.obstacle(stripes.owner(missed));
+    }
+
+    /**
+     * Waits briefly while another batch owns all stripes. This batch must not be open.
+     *
+     * @return that batch if it still owns them, or null
+     */
+    @Nullable
+    Obstacle awaitOwnerOfAll() {
+        if (stripes.ownerOfAll() != 0) {
+            long began = System.nanoTime();
+            handle.sleepers.sleepUntil(
+                    0,
+                    () -> stripes.ownerOfAll() == 0
+                            ? 0
+                            : Math.max(0, POOL_PATIENCE_NANOS - (System.nanoTime() - began)));
+        }
+        int other = stripes.ownerOfAll();
+        return other == 0 ? null : handle.keyspaceLock.obstacle(other);
+    }
+
+    /** Takes every stripe. The caller holds the keyspace lock exclusively. */
+    void takeEveryStripe() {
+        stripes.ownerOfAll(owner);
+        holdsAll = true;
+    }
+
+    boolean holdsEveryStripe() {
+        return holdsAll;
     }
 
     /** Returns a stripe that was not to be had, and then holds none; -1 if it has all. */
@@ -147,10 +177,14 @@ final class HeldStripes {
         for (int i = 0; i < count; i++) {
             stripes.release(held[i]);
         }
-        if (count > 0) {
+        if (holdsAll) {
+            stripes.ownerOfAll(0);
+        }
+        if (count > 0 || holdsAll) {
             handle.sleepers.wake(stripes);
         }
         count = 0;
+        holdsAll = false;
         if (held.length > KEPT) {
             held = new int[INITIAL];
         }

@@ -27,6 +27,7 @@ public final class KeyWalk implements AutoCloseable {
     private byte @Nullable [] at; // namespace and key of the current row
 
     private KeyWalk(CommandBatch batch, BitSet spaces, byte[] prefix, byte[] from, byte @Nullable [] to) {
+        batch.isolation().readsKeyspace();
         this.batch = batch;
         this.spaces = spaces;
         this.prefix = prefix;

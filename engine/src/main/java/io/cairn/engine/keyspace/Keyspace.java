@@ -1,5 +1,6 @@
 package io.cairn.engine.keyspace;
 
+import java.util.function.Supplier;
 import io.cairn.engine.rows.CorruptStoreException;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.OutcomeUnknownException;
@@ -460,6 +461,16 @@ public final class Keyspace implements AutoCloseable {
                         failure != null && e instanceof StorageException latched ? latched : latch("commit failed", e);
                 throw wal != null && commit.log().size() > 0 ? new OutcomeUnknownException(known) : known;
             }
+        } finally {
+            commitLock.unlock();
+        }
+    }
+
+    /** Runs {@code work}, which must be quick, while no commit is in progress. */
+    <T> T betweenCommits(Supplier<T> work) {
+        commitLock.lock();
+        try {
+            return work.get();
         } finally {
             commitLock.unlock();
         }

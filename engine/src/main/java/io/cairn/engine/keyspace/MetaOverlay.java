@@ -1,5 +1,6 @@
 package io.cairn.engine.keyspace;
 
+import java.util.function.ToIntFunction;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.RowBatch;
 import io.cairn.engine.rows.RowChanges;
@@ -247,11 +248,20 @@ final class MetaOverlay {
 
     /** Returns the net number of added keys among the entries that {@code counts} accepts. */
     long addedKeys(Predicate<Entry> counts) {
+        return sum(counts, Entry::addedKeys);
+    }
+
+    /** As {@link #addedKeys}, for the keys that have an expiry time. */
+    long addedExpires(Predicate<Entry> counts) {
+        return sum(counts, Entry::addedExpires);
+    }
+
+    private long sum(Predicate<Entry> counts, ToIntFunction<Entry> change) {
         long added = 0;
         for (int i = 0; i < size(); i++) {
             Entry entry = entry(i);
             if (counts.test(entry)) {
-                added += (entry.row != null ? 1 : 0) - (entry.original != null ? 1 : 0);
+                added += change.applyAsInt(entry);
             }
         }
         return added;
@@ -341,6 +351,11 @@ final class MetaOverlay {
                 watches.tell(
                         entry.db, entry.key, entry.row == null ? Watches.Watcher::deleted : Watches.Watcher::modified);
                 modified.add(entry.key);
+            }
+            if (entry.addedKeys() != 0 || Entry.expireAtMillis(entry.row) != Entry.expireAtMillis(entry.original)) {
+                for (Watches.KeyListener listener : watches.keyListeners) {
+                    listener.changed(entry.namespace, entry.key, entry.row);
+                }
             }
         }
         watches.tellOfAll(modified);

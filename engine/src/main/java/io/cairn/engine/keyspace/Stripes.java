@@ -9,6 +9,8 @@ import java.lang.invoke.VarHandle;
  * <p>A batch never waits for a stripe while it holds earlier ones. It commits first, so there is no deadlock. With 2^20
  * stripes of one byte each, two batches with hundreds of random keys rarely collide.
  *
+ * <p>One batch may own all stripes at once. It takes them while it holds the keyspace lock exclusively, when every stripe is free.
+ *
  * <p><i>Thread-safe.</i>
  */
 final class Stripes {
@@ -16,6 +18,7 @@ final class Stripes {
     private static final VarHandle OWNER = MethodHandles.arrayElementVarHandle(byte[].class);
 
     private final byte[] owners = new byte[COUNT];
+    private volatile int ownerOfAll;
 
     static int of(int hash) {
         return hash & COUNT - 1;
@@ -23,11 +26,22 @@ final class Stripes {
 
     /** The owner of a stripe, 0 if free. */
     int owner(int stripe) {
-        return (byte) OWNER.getVolatile(owners, stripe) & 0xFF;
+        int all = ownerOfAll;
+        return all != 0 ? all : (byte) OWNER.getVolatile(owners, stripe) & 0xFF;
+    }
+
+    /** The batch that owns all stripes, or 0. */
+    int ownerOfAll() {
+        return ownerOfAll;
+    }
+
+    /** Gives all stripes to a batch, or frees them with 0. */
+    void ownerOfAll(int owner) {
+        ownerOfAll = owner;
     }
 
     boolean tryTake(int stripe, int owner) {
-        return OWNER.compareAndSet(owners, stripe, (byte) 0, (byte) owner);
+        return ownerOfAll == 0 && OWNER.compareAndSet(owners, stripe, (byte) 0, (byte) owner);
     }
 
     void release(int stripe) {

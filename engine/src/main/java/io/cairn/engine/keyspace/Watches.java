@@ -52,6 +52,12 @@ public final class Watches {
         Consumer<Watcher> of(int db, byte[] key);
     }
 
+    /** Is notified, on the committing thread, of a key that was created, deleted or given another expiry time. Must be cheap. */
+    interface KeyListener {
+        /** The key has this meta row now, or null if it was deleted. */
+        void changed(int namespace, byte[] key, byte @Nullable [] row);
+    }
+
     private record Key(int db, byte[] bytes, int hash) {
         @Override
         public boolean equals(Object other) {
@@ -69,6 +75,9 @@ public final class Watches {
     private final List<Listener> listeners = new CopyOnWriteArrayList<>();
     private final Set<Observer> observers = ConcurrentHashMap.newKeySet();
     private final Set<Observer> ofAllKeys = ConcurrentHashMap.newKeySet();
+
+    /** The iterations in progress that follow concurrent changes. */
+    final List<KeyListener> keyListeners = new CopyOnWriteArrayList<>();
 
     /** A batch that holds the stripe of a key afterwards has been told of all its rows that were written since. */
     public void listen(Listener listener) {
@@ -120,7 +129,7 @@ public final class Watches {
     }
 
     boolean none() {
-        return watchers.isEmpty() && ofAllKeys.isEmpty();
+        return watchers.isEmpty() && ofAllKeys.isEmpty() && keyListeners.isEmpty();
     }
 
     /** Tells those that want to hear of all keys. */

@@ -1,5 +1,6 @@
 package io.cairn.engine.keyspace;
 
+import java.util.function.LongSupplier;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.ReadOptions;
 import io.cairn.engine.rows.RowCursor;
@@ -51,8 +52,26 @@ public final class WholeDatabases {
 
     /** Keys of a database, uncommitted changes included. Those of slots that are on their way here do not count yet. */
     public long keys(int db) {
+        batch.isolation().readsKeyspace();
         long keys = layout.keys(state(), db) + metas.addedKeys(isOf(db));
         return keys - arriving().stream().mapToLong(this::keysInSlot).sum();
+    }
+
+    /** As {@link #keys}, but counts only the keys that have an expiry time. */
+    public long expires(int db) {
+        batch.isolation().readsKeyspace();
+        BitSet spaces = new BitSet();
+        spaces.set(db, batch.hasSlots() ? state().spaces() : db + 1);
+        spaces.andNot(arriving());
+        return spaces.stream()
+                        .mapToLong(space -> layout.expiresOf(state(), space))
+                        .sum()
+                + metas.addedExpires(isOf(db));
+    }
+
+    /** Reads key counts while no commit is in progress, so that they include all of another batch or none of it. */
+    public long betweenCommits(LongSupplier count) {
+        return batch.current().betweenCommits(count::getAsLong);
     }
 
     /** Slots that are on their way here, where each has a namespace of its own. */
@@ -66,6 +85,7 @@ public final class WholeDatabases {
 
     /** Keys of a slot, uncommitted changes included. */
     public long keysInSlot(int slot) {
+        batch.isolation().readsKeyspace();
         int namespace = batch.namespace(slot);
         return layout.keysOf(state(), slot) + metas.addedKeys(entry -> entry.namespace == namespace);
     }
@@ -102,6 +122,7 @@ public final class WholeDatabases {
 
     /** A row of META drawn from all keys of a database, each with about the same probability, expired ones too; or null. */
     public RowCursor.@Nullable Pick randomKey(int db, RandomGenerator random) {
+        batch.isolation().readsKeyspace();
         BitSet hidden = arriving();
         long stored = layout.keys(state(), db)
                 - hidden.stream()

@@ -11,6 +11,8 @@ public interface Need {
     enum Place implements Need {
         /** A thread that may block on disk I/O and run for a long time. */
         DISK,
+        /** A batch that holds the locks of all keys. Other batches may still read without locks. */
+        ALL_KEYS,
         /** An exclusive batch, during which no other batch runs. */
         ALONE
     }

@@ -10,9 +10,26 @@ package io.cairn.server.command;
 public final class CommandException extends RuntimeException {
     private static final long serialVersionUID = 1;
 
+    private final boolean abortsTransaction;
+
     /** An error reply; the text begins with its code: {@code ERR syntax error}. */
     public CommandException(String reply) {
+        this(reply, false);
+    }
+
+    private CommandException(String reply, boolean abortsTransaction) {
         super(reply, null, false, false);
+        this.abortsTransaction = abortsTransaction;
+    }
+
+    /** The error of a command that the server interrupted. A transaction around it is rolled back as a whole. */
+    public static CommandException abortingTransaction(String reply) {
+        return new CommandException(reply, true);
+    }
+
+    /** Whether a transaction that contains the command must be rolled back. */
+    public boolean abortsTransaction() {
+        return abortsTransaction;
     }
 
     /** The text of the reply. */

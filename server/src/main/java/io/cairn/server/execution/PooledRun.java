@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * One session's commands on the threads of the pool, one after another, and their replies.
  *
- * <p>A command that comes to what it has not named is run again with that: more keys, the whole keyspace. Where it wants
+ * <p>A command that comes to what it has not named is run again with that: more keys, all keys, or exclusive mode. Where it wants
  * what a batch has that lasts, the thread is given back: another one runs on from there when that batch is gone.
  *
  * <p>A command that is both {@code ADMIN} and {@code OFF_LOOP} and names no keys (SAVE, DEBUG) runs without
@@ -53,7 +53,8 @@ final class PooledRun implements Recipient {
     // What is known of the next request.
     private final List<DbKey> wanted = new ArrayList<>(0); // it has come to them, and does not name them
     private int rounds;
-    private boolean needsAll;
+    private boolean needsAllKeys;
+    private boolean needsExclusive;
 
     /**
      * Commands that have not run.
@@ -119,7 +120,8 @@ final class PooledRun implements Recipient {
                 batch.wants().giveHeap(0);
                 wanted.clear();
                 rounds = 0;
-                needsAll = false;
+                needsAllKeys = false;
+                needsExclusive = false;
             }
             return null;
         } finally {
@@ -157,15 +159,18 @@ final class PooledRun implements Recipient {
         if (worker.requirements().runsOnce(session, entry) && batch.wants().givenBytes() < mostBytes) {
             return new BatchNeeds.Heap(mostBytes); // it has to run through
         }
-        needsAll |= worker.requirements().isExclusive(session, entry);
-        if (!needsAll && entry.is(Flag.OFF_LOOP) && entry.is(Flag.ADMIN) && entry.onlyKey() == 0) {
+        needsAllKeys |= worker.requirements().needsAllKeys(session, entry);
+        needsExclusive |= worker.requirements().isExclusive(session, entry);
+        if (!needsExclusive && entry.is(Flag.OFF_LOOP) && entry.is(Flag.ADMIN) && entry.onlyKey() == 0) {
             worker.commit();
             batch.wants()
                     .giveHeap(Long.MAX_VALUE); // SAVE reads all there is, a row at a time, and cannot be begun again
             return answered(worker, worker.runLocked(session, entry, request.args()));
         }
-        while (!needsAll) {
-            Reply reply = worker.run(session, entry, request.args(), wanted);
+        while (!needsExclusive) {
+            Reply reply = needsAllKeys
+                    ? worker.runWithAllKeys(session, entry, request.args())
+                    : worker.run(session, entry, request.args(), wanted);
             Need need = worker.need();
             if (reply != null || need instanceof Need.Until) {
                 return reply == null ? parked(worker, need) : answered(worker, reply);
@@ -177,7 +182,8 @@ final class PooledRun implements Recipient {
             if (need instanceof BatchNeeds.Key more) {
                 wanted.add(more.key());
             }
-            needsAll = need == Need.Place.ALONE || ++rounds == MOST_ROUNDS;
+            needsExclusive = need == Need.Place.ALONE || needsAllKeys;
+            needsAllKeys = need == Need.Place.ALL_KEYS || ++rounds == MOST_ROUNDS;
         }
         return tryAlone(worker, request);
     }

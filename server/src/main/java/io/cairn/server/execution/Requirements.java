@@ -75,7 +75,12 @@ public final class Requirements {
                 return true;
             }
         }
-        return queue.size() > BatchNeeds.ROWS_ON_LOOP_MAX || runsOnce(session, entry);
+        return queue.size() > BatchNeeds.ROWS_ON_LOOP_MAX || runsOnce(session, entry) || needsAllKeys(session, entry);
+    }
+
+    /** Whether it is a transaction that is known to count or iterate keys, which saves it an attempt without all locks. */
+    boolean needsAllKeys(Session session, CommandTable.Entry entry) {
+        return isExec(entry) && session.transaction().readsKeyspace();
     }
 
     private static boolean leavesLoop(CommandTable.Entry entry, byte[][] args) {

@@ -1,9 +1,10 @@
 package io.cairn.server.execution;
 
+import io.cairn.engine.keyspace.Outcome;
 import io.cairn.engine.keyspace.CommandBatch;
 import io.cairn.engine.keyspace.DbKey;
 import io.cairn.engine.keyspace.EngineContext;
-import io.cairn.engine.rows.WouldBlockException;
+import io.cairn.engine.rows.StorageException;
 import io.cairn.server.acl.Account;
 import io.cairn.server.acl.Denial;
 import io.cairn.server.cluster.client.SlotRouter;
@@ -31,6 +32,8 @@ import org.jspecify.annotations.Nullable;
  * <p><i>Thread-safe.</i>
  */
 public final class Transactions {
+    private static final String DISCARDED = "EXECABORT Transaction discarded because of: ";
+
     private final EngineContext handle;
     private final CommandRunner calls;
     private final Policy policy;
@@ -112,7 +115,7 @@ public final class Transactions {
     /** Ends the session's transaction; the reply to its EXEC. */
     Reply refused(Session session, String reason) {
         end(session);
-        return Reply.error("EXECABORT Transaction discarded because of: " + reason);
+        return Reply.error(DISCARDED + reason);
     }
 
     boolean isExec(CommandTable.Entry entry) {
@@ -191,8 +194,9 @@ public final class Transactions {
         Account account = session.account();
         try {
             return outcome(call.batch(), session);
-        } catch (WouldBlockException e) {
-            session.login(account); // it runs again from the start
+        } catch (RuntimeException e) { // the transaction is rolled back, and perhaps retried
+            session.login(account);
+            session.db(call.db());
             throw e;
         } finally {
             transaction.running(false);
@@ -223,7 +227,27 @@ public final class Transactions {
         try {
             return calls.runWithin(batch, session, queued.entry(), queued.args());
         } catch (CommandException e) {
+            if (e.abortsTransaction()) {
+                throw new CommandException(DISCARDED + e.reply());
+            }
             return Reply.error(e.reply());
+        }
+    }
+
+    /** Is called when EXEC has run to its end and will not be retried: schedules what its commands left for after the commit. */
+    void succeeded(CommandBatch batch, Session session) {
+        for (Runnable action : session.transaction().afterCommit()) {
+            batch.whenEnded(new Outcome() {
+                @Override
+                public void committed(long offset) {
+                    action.run();
+                }
+
+                @Override
+                public void failed(StorageException failure) {
+                    // The client gets an error, and the action is dropped with the rest of the transaction.
+                }
+            });
         }
     }
 

@@ -1,5 +1,6 @@
 package io.cairn.server.execution;
 
+import io.cairn.server.command.Flag;
 import io.cairn.engine.keyspace.CommandBatch;
 import io.cairn.engine.keyspace.DbKey;
 import io.cairn.engine.keyspace.Obstacle;
@@ -128,10 +129,19 @@ public final class Worker implements Committer {
      * @return null if it must wait
      */
     public @Nullable Reply run(Session session, CommandTable.Entry entry, byte[][] args, List<DbKey> more) {
-        Need missing = lock(session, entry, args, more);
-        if (missing == null) {
-            missing = hold(session, entry, args);
-        }
+        return runUnless(lock(session, entry, args, more), session, entry, args);
+    }
+
+    /** As {@link #run}, with the locks of all keys; only on a thread of the pool. */
+    @Nullable
+    Reply runWithAllKeys(Session session, CommandTable.Entry entry, byte[][] args) {
+        commit();
+        return runUnless(batch.tryLockAllKeys(System.currentTimeMillis()), session, entry, args);
+    }
+
+    private @Nullable Reply runUnless(
+            @Nullable Obstacle inTheWay, Session session, CommandTable.Entry entry, byte[][] args) {
+        Need missing = inTheWay == null ? hold(session, entry, args) : inTheWay;
         if (missing != null) {
             need = missing;
             return null;
@@ -226,8 +236,12 @@ public final class Worker implements Committer {
         int db = session.db();
         boolean ends = requirements.isExec(entry) && session.transaction().isOpen();
         boolean isMonitored = counters.isMonitored();
+        boolean isIsolated = ends || entry.is(Flag.RUNS_SCRIPT);
         Reply reply;
         try {
+            if (isIsolated) {
+                batch.isolation().begin();
+            }
             batch.beginUnit(requirements.writes(session, entry)
                     || requirements.runsScript(session, entry) && transactions.isPrimary());
             if (isMonitored && MonitorFeed.isToldFirst(entry)) {
@@ -240,6 +254,9 @@ public final class Worker implements Committer {
             }
             reply = CommandRunner.call(entry.command(), call);
             serving.endUnit(mark);
+            if (ends) {
+                transactions.succeeded(batch, session);
+            }
             BlockRequest waiting = call.waiting();
             if (waiting != null) {
                 serving.add(session, entry.command(), waiting, call.again());
@@ -262,6 +279,9 @@ public final class Worker implements Committer {
             isMonitored = batch.isOpen() && counters.isMonitored(); // what was told is taken back, too
             reply = Failures.reply(e, entry.command().name(), session.id());
         } finally {
+            if (isIsolated) {
+                batch.isolation().end();
+            }
             if (ends) {
                 transactions.end(session);
             }

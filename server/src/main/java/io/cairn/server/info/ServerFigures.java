@@ -1,5 +1,7 @@
 package io.cairn.server.info;
 
+import io.cairn.engine.keyspace.CommandBatch;
+import io.cairn.engine.keyspace.WholeDatabases;
 import io.cairn.engine.keyspace.AppliedState;
 import io.cairn.engine.keyspace.EngineContext;
 import io.cairn.engine.keyspace.Keyspace;
@@ -188,7 +190,7 @@ public final class ServerFigures {
                             + " total_active_defrag_time current_active_defrag_time dump_payload_sanitizations"
                             + " reply_buffer_shrinks"
                             + " reply_buffer_expands"
-                            + " evicted_scripts io_threaded_total_prefetch_batches"
+                            + " io_threaded_total_prefetch_batches"
                             + " io_threaded_total_prefetch_entries");
             more.forEach(section -> section.fields().accept(fields));
         });
@@ -270,9 +272,12 @@ public final class ServerFigures {
     public InfoSection keyspace(IntToLongFunction averageTimeToLive, IntToLongFunction expiringHashes) {
         return new InfoSection("Keyspace", true, fields -> {
             AppliedState state = handle.keyspace().state();
+            CommandBatch batch = fields.batch();
+            // A script or transaction sees its own changes.
+            WholeDatabases own = batch != null && batch.isolation().isActive() ? batch.whole() : null;
             for (int db = 0; db < state.databases(); db++) {
-                long keys = state.seenKeys(db);
-                long expires = state.seenExpires(db);
+                long keys = own == null ? state.seenKeys(db) : own.keys(db);
+                long expires = own == null ? state.seenExpires(db) : own.expires(db);
                 if (keys > 0) {
                     long left = expires == 0 ? 0 : averageTimeToLive.applyAsLong(db);
                     fields.add(

@@ -1,5 +1,7 @@
 package io.cairn.server.replication;
 
+import io.cairn.server.session.Transaction;
+import io.cairn.server.session.Session;
 import io.cairn.engine.Engine;
 import io.cairn.replication.Replication;
 import io.cairn.replication.primary.ReplicaFeed;
@@ -52,6 +54,9 @@ final class RoleCommands {
             throw new CommandException("ERR REPLICAOF not allowed in cluster mode.");
         }
         if (call.is(1, "no") && call.is(2, "one")) {
+            if (defers(call, replication::promote)) {
+                return Reply.OK;
+            }
             // What is logged is applied first, beside the others, not while they wait; in a transaction that has
             // changed something that is too late.
             call.batch().runUnlocked(replication::settle);
@@ -62,10 +67,25 @@ final class RoleCommands {
         if (port < 0 || port > MAX_PORT) {
             throw new CommandException("ERR Invalid master port");
         }
-        if (!replication.follow(call.text(1), (int) port)) {
-            return Reply.simple("OK Already connected to specified master");
+        String host = call.text(1);
+        if (defers(call, () -> replication.follow(host, (int) port)) || replication.follow(host, (int) port)) {
+            return Reply.OK;
         }
-        return Reply.OK;
+        return Reply.simple("OK Already connected to specified master");
+    }
+
+    /**
+     * Defers a role change until after the commit if it is part of a transaction that may write, since a replica could not commit that. The batch
+     * is still exclusive then, so no other client runs a command in between.
+     */
+    private boolean defers(Call call, Runnable change) {
+        Transaction transaction = Session.of(call).transaction();
+        boolean defers =
+                transaction.isRunning() && !engine.isReplica() && (transaction.writes() || transaction.runsScript());
+        if (defers) {
+            transaction.afterCommit(change);
+        }
+        return defers;
     }
 
     private Reply role(Call call) {

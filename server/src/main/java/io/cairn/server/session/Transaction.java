@@ -29,6 +29,8 @@ public final class Transaction {
     /** By the arguments of queued commands. */
     private final IdentityHashMap<byte[][], Integer> counts = new IdentityHashMap<>();
 
+    private final List<Runnable> afterCommit = new ArrayList<>();
+
     private long heapBytes;
     private boolean open;
     private boolean aborted;
@@ -54,6 +56,19 @@ public final class Transaction {
     /** Says whether EXEC is running the queue. */
     public void running(boolean now) {
         running = now;
+        if (now) {
+            afterCommit.clear(); // of an attempt that was rolled back
+        }
+    }
+
+    /** Defers an action of a queued command until the transaction is committed. */
+    public void afterCommit(Runnable action) {
+        afterCommit.add(action);
+    }
+
+    /** The deferred actions, in the order of their commands. */
+    public List<Runnable> afterCommit() {
+        return afterCommit;
     }
 
     /**
@@ -113,6 +128,16 @@ public final class Transaction {
         return any(Flag.RUNS_SCRIPT);
     }
 
+    /** Whether a queued command counts or iterates keys. */
+    public boolean readsKeyspace() {
+        for (Queued queued : queue) {
+            if (queued.entry().is(Flag.WHOLE_KEYSPACE) && queued.entry().is(Flag.READONLY)) {
+                return true;
+            }
+        }
+        return false;
+    }
+
     /** Whether a queued command is not to be answered from data that may be stale. */
     public boolean needsFreshData() {
         return queue.stream().anyMatch(queued -> !queued.entry().is(Flag.STALE));
@@ -134,5 +159,6 @@ public final class Transaction {
         queue.clear();
         heapBytes = 0;
         counts.clear();
+        afterCommit.clear();
     }
 }

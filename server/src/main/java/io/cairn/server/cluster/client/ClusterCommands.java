@@ -12,6 +12,7 @@ import static io.cairn.server.command.Flag.READONLY;
 import static io.cairn.server.command.Flag.STALE;
 import static io.cairn.server.command.Flag.WHOLE_KEYSPACE;
 
+import io.cairn.engine.keyspace.WholeDatabases;
 import io.cairn.engine.keyspace.KeySlot;
 import io.cairn.engine.keyspace.KeyWalk;
 import io.cairn.server.cluster.ClusterControl;
@@ -234,7 +235,8 @@ public final class ClusterCommands {
         if (slot < 0 || slot >= Topology.SLOTS) {
             throw new CommandException("ERR Invalid slot");
         }
-        return Reply.integer(call.batch().whole().keysInSlot((int) slot));
+        WholeDatabases whole = call.batch().whole();
+        return Reply.integer(whole.betweenCommits(() -> whole.keysInSlot((int) slot)));
     }
 
     private Reply keysInSlot(Call call) {

@@ -6,6 +6,7 @@ import static io.cairn.server.command.Flag.READONLY;
 import static io.cairn.server.command.Flag.WHOLE_KEYSPACE;
 import static io.cairn.server.command.Flag.WRITE;
 
+import io.cairn.engine.keyspace.WholeDatabases;
 import io.cairn.server.command.Call;
 import io.cairn.server.command.Command;
 import io.cairn.server.command.CommandException;
@@ -43,7 +44,7 @@ public final class DatabaseCommands {
                 Command.of(
                                 "dbsize",
                                 1,
-                                call -> Reply.integer(call.batch().whole().keys(call.db())))
+                                DatabaseCommands::size)
                         .flags(READONLY, FAST, WHOLE_KEYSPACE)
                         .categories("keyspace")
                         .group("server")
@@ -55,6 +56,11 @@ public final class DatabaseCommands {
         if (!known) {
             throw CommandException.syntax();
         }
+    }
+
+    private static Reply size(Call call) {
+        WholeDatabases whole = call.batch().whole();
+        return Reply.integer(whole.betweenCommits(() -> whole.keys(call.db())));
     }
 
     private static Reply flushDb(Call call) {

@@ -18,7 +18,6 @@ import io.cairn.server.command.Reply;
 import io.cairn.server.session.Deferral;
 import io.cairn.server.session.Session;
 import java.nio.charset.StandardCharsets;
-import java.time.Instant;
 import java.util.List;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
@@ -82,7 +81,7 @@ public final class ServerCommands {
     /** The declarations. */
     public List<Command> commands() {
         return List.of(
-                Command.of("time", 1, call -> time())
+                Command.of("time", 1, ServerCommands::time)
                         .flags(LOADING, STALE, FAST)
                         .group("server")
                         .build(),
@@ -96,10 +95,10 @@ public final class ServerCommands {
                         .build());
     }
 
-    private static Reply time() {
-        Instant now = Instant.now();
-        return Reply.array(List.of(
-                Reply.bulk(Numbers.bytes(now.getEpochSecond())), Reply.bulk(Numbers.bytes(now.getNano() / 1000))));
+    private static Reply time(Call call) {
+        long micros = call.batch().isolation().readClock();
+        return Reply.array(
+                List.of(Reply.bulk(Numbers.bytes(micros / 1_000_000)), Reply.bulk(Numbers.bytes(micros % 1_000_000))));
     }
 
     /** Redis draws, too, where an older version is asked for. */

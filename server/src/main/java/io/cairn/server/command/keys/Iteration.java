@@ -1,5 +1,12 @@
 package io.cairn.server.command.keys;
 
+import io.cairn.engine.keyspace.KeyChanges;
+import io.cairn.engine.keyspace.Gathered;
+import java.nio.ByteBuffer;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.ArrayList;
+import java.util.List;
 import io.cairn.engine.keyspace.CommandBatch;
 import io.cairn.engine.keyspace.KeyWalk;
 import io.cairn.engine.keyspace.MetaRow;
@@ -33,18 +40,38 @@ final class Iteration {
 
     private Iteration() {}
 
+    /** Returns the keys as of the end of the walk, although other clients keep writing meanwhile. */
     static Reply keys(Call call) {
+        CommandBatch batch = call.batch();
         Glob glob = new Glob(call.arg(1));
-        Parts found = call.parts(0);
-        try (KeyWalk keys = KeyWalk.ofDatabase(call.batch(), call.db(), glob.prefix())) {
+        Gathered heap = batch.wants().gather(0);
+        List<byte[]> found = new ArrayList<>();
+        Map<ByteBuffer, Boolean> changed = new HashMap<>(); // whether the key exists now
+        KeyChanges.Visitor note = (key, row) -> {
+            if ((glob.matchesAll() || glob.matches(key))
+                    && changed.put(ByteBuffer.wrap(key), row != null && isAlive(batch, row)) == null) {
+                heap.add(key.length);
+            }
+        };
+        try (KeyChanges changes = KeyChanges.follow(batch, call.db(), note);
+                KeyWalk keys = KeyWalk.ofDatabase(batch, call.db(), glob.prefix())) {
             for (keys.seekToFirst(); keys.valid(); keys.next()) {
                 byte[] key = keys.key();
-                if ((glob.matchesAll() || glob.matches(key)) && isAlive(call.batch(), keys.value())) {
-                    found.add(Reply.bulk(key));
+                if ((glob.matchesAll() || glob.matches(key)) && isAlive(batch, keys.value())) {
+                    heap.add(key.length);
+                    found.add(key);
                 }
+                changes.drain();
             }
+            changes.finish();
         }
-        return Reply.array(found.list());
+        found.removeIf(key -> !changed.isEmpty() && changed.containsKey(ByteBuffer.wrap(key)));
+        changed.forEach((key, exists) -> {
+            if (exists) {
+                found.add(key.array());
+            }
+        });
+        return Reply.array(found.stream().map(Reply::bulk).toList());
     }
 
     /** What a call of SCAN looks for. */
