@@ -48,12 +48,20 @@ public final class Users {
             "Configuring Redis with users defined in redis.conf and at the same setting an ACL"
                     + " file path is invalid: define them either in the file that aclfile names or in lines that begin with user";
 
+    /** The heap up to which ACL SETUSER lets users grow. Users from files are loaded in any case. */
+    private static final long MAX_BYTES = Runtime.getRuntime().maxMemory() / 8;
+
+    private static final int USER_BYTES = 600;
+    private static final int RULE_BYTES = 100;
+
     private final Configuration configuration;
     private final Supplier<CommandTable> table;
     private final Account first = Account.unlimited(DEFAULT);
     private final Map<String, Account> accounts = new ConcurrentSkipListMap<>();
     private final List<Listener> listeners = new ArrayList<>();
     private final Object saving = new Object();
+    private final Map<String, Long> bytesByName = new HashMap<>(); // guarded by this
+    private long bytes; // their sum; guarded by this
     private @Nullable KnownCommands commands;
 
     /** The user default, who may do everything; rules will speak of the commands that {@code table} gives, once it is made. */
@@ -127,7 +135,16 @@ public final class Users {
         }
     }
 
+    /** An estimate of the heap that a user takes. */
+    private static long bytes(String name, User user) {
+        String rules = user.toString();
+        long count = rules.chars().filter(letter -> letter == ' ').count();
+        return USER_BYTES + name.length() + 3L * rules.length() + RULE_BYTES * count;
+    }
+
     private void become(String name, User user) {
+        long userBytes = bytes(name, user);
+        bytes += userBytes - Objects.requireNonNullElse(bytesByName.put(name, userBytes), 0L);
         Account account = accounts.get(name);
         if (account == null) {
             accounts.put(name, new Account(name, user));
@@ -202,8 +219,8 @@ public final class Users {
      *
      * @throws AclException with the error of ACL SETUSER, without its code
      */
-    public synchronized void change(byte[] bytes, List<byte[]> rules) {
-        String name = UserDraft.name(bytes);
+    public synchronized void change(byte[] given, List<byte[]> rules) {
+        String name = UserDraft.name(given);
         Account account = accounts.get(name);
         User user = account == null ? null : account.user();
         UserDraft draft = user == null ? UserDraft.of(known(), opensChannels()) : UserDraft.of(user, opensChannels());
@@ -211,7 +228,12 @@ public final class Users {
                 .map(rule -> new String(rule, StandardCharsets.ISO_8859_1))
                 .toList();
         draft.apply(words, "Error in ACL SETUSER modifier", UserDraft::text);
-        become(name, draft.user());
+        User changed = draft.user();
+        long growth = bytes(name, changed) - bytesByName.getOrDefault(name, 0L);
+        if (growth >= RULE_BYTES && bytes + growth > MAX_BYTES) { // a change that adds no rule, such as "off", is not refused
+            throw new AclException("ACL users may take at most " + MAX_BYTES + " bytes of the heap");
+        }
+        become(name, changed);
         forgetPassword();
     }
 
@@ -222,6 +244,7 @@ public final class Users {
             return false;
         }
         account.become(UserDraft.of(known(), false).user());
+        bytes -= Objects.requireNonNullElse(bytesByName.remove(name), 0L);
         listeners.forEach(listener -> listener.gone(account));
         return true;
     }

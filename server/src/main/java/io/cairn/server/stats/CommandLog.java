@@ -16,6 +16,7 @@ import java.util.List;
 public final class CommandLog {
     private static final int MAX_ARGS = 32;
     private static final int MAX_ARG_BYTES = 128;
+    private static final int MAX_NAME_CHARS = 1024; // an entry outlives its client, and the accounting of that client's memory
 
     /** A command, with what it took: microseconds or bytes. */
     public record Entry(long id, long atSeconds, long taken, List<byte[]> args, String address, String clientName) {}
@@ -51,7 +52,8 @@ public final class CommandLog {
             boolean isLast = i == MAX_ARGS - 1 && args.length > MAX_ARGS;
             kept.add(isLast ? text("... (" + (args.length - i) + " more arguments)") : clipped(args[i]));
         }
-        newestFirst.addFirst(new Entry(nextId++, nowMillis / 1000, taken, kept, address, clientName));
+        String name = clientName.substring(0, Math.min(clientName.length(), MAX_NAME_CHARS));
+        newestFirst.addFirst(new Entry(nextId++, nowMillis / 1000, taken, kept, address, name));
         trim();
     }
 

@@ -14,6 +14,7 @@ import java.util.concurrent.atomic.LongAdder;
  */
 public final class Counters {
     private static final int MAX_ERROR_CODES = 128;
+    private static final int MAX_ERROR_CODE_CHARS = 64; // scripts choose their own codes
 
     /** Connections accepted. */
     public final LongAdder connectionsReceived = new LongAdder();
@@ -217,7 +218,7 @@ public final class Counters {
         errorReplies.increment();
         refusals.told(text);
         int blank = text.indexOf(' ');
-        String code = blank < 0 ? text : text.substring(0, blank);
+        String code = text.substring(0, Math.min(blank < 0 ? text.length() : blank, MAX_ERROR_CODE_CHARS));
         LongAdder count = errors.get(code);
         if (count == null && errors.size() < MAX_ERROR_CODES) {
             count = errors.computeIfAbsent(code, c -> new LongAdder());

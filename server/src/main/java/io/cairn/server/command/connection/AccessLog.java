@@ -22,6 +22,7 @@ import java.util.function.IntSupplier;
 public final class AccessLog {
     private static final long TOGETHER_MILLIS = 60_000;
     private static final int TEXT_MOST = 256; // a client may try names of any length
+    private static final int MAX_CLIENT_CHARS = 4096; // the line contains names that the client has chosen
 
     private final Deque<Refusal> refusals = new ArrayDeque<>(); // the last one first
     private final Counters counters;
@@ -82,6 +83,7 @@ public final class AccessLog {
 
     private synchronized void add(Session session, String reason, byte[] object, String name) {
         long now = System.currentTimeMillis();
+        String client = ClientLine.of(session, now);
         Refusal refusal = new Refusal(
                 next,
                 1,
@@ -89,7 +91,7 @@ public final class AccessLog {
                 context(session),
                 object.length > TEXT_MOST ? Arrays.copyOf(object, TEXT_MOST) : object,
                 name.length() > TEXT_MOST ? name.substring(0, TEXT_MOST) : name,
-                ClientLine.of(session, now),
+                client.substring(0, Math.min(client.length(), MAX_CLIENT_CHARS)),
                 now,
                 now);
         refusals.addFirst(joined(refusal));
