@@ -97,7 +97,9 @@ public final class FileCommands {
         CommandRunner calls = new CommandRunner(counters, () -> Objects.requireNonNull(made.get()));
         Scripts scripts = new Scripts(
                 new ScriptCalls(handle, new Anything(), calls, () -> Objects.requireNonNull(made.get())),
-                () -> NEVER_BUSY_MILLIS);
+                () -> NEVER_BUSY_MILLIS,
+                true, // the server that wrote the file has accepted its scripts, so no limit of ours applies
+                Long.MAX_VALUE);
         List<Command> commands = new ArrayList<>(ofStreams.apply(scripts.functions()));
         commands.addAll(new ScriptCommands(scripts).commands());
         for (String name : OF_CONNECTIONS) {

@@ -228,7 +228,9 @@ public final class Server implements AutoCloseable {
         Transactions transactions = new Transactions(engine.handle(), calls, rules);
         scripts = new Scripts(
                 new ScriptCalls(engine.handle(), rules, calls, this::table),
-                () -> configuration.number(Directives.LUA_LIMIT));
+                () -> configuration.number(Directives.LUA_LIMIT),
+                configuration.isYes(Directives.LUA_DEPRECATED_API),
+                Runtime.getRuntime().maxMemory());
         Info info = new Info(sections());
         monitoring = new Monitoring(configuration, info, clusterCommands::info, counters, this::table);
         CommandTable commands = new CommandTable(
@@ -481,6 +483,8 @@ public final class Server implements AutoCloseable {
                         .add("pubsub_channels", broker.count(Topic.Kind.CHANNEL))
                         .add("pubsub_patterns", broker.count(Topic.Kind.PATTERN))
                         .add("pubsubshard_channels", broker.count(Topic.Kind.SHARD)));
+        InfoSection scriptCache =
+                new InfoSection("Scripts", false, fields -> fields.total("evicted_scripts", scripts.evicted()));
         InfoSection large = new InfoSection(
                 "Large",
                 false,
@@ -516,7 +520,7 @@ public final class Server implements AutoCloseable {
                                 () -> engine.keyspace().store().stats())),
                 own.persistence(loading, backups.figuresBehind(saves::figures)),
                 figures.threads(),
-                figures.stats(List.of(expiry, pubsub, large, replication.counters())),
+                figures.stats(List.of(expiry, pubsub, large, scriptCache, replication.counters())),
                 replication.section(),
                 ProcessFigures.cpu(),
                 figures.hotKeys(),

@@ -149,6 +149,7 @@ class ArchitectureTest {
                     "BatchNeeds",
                     "CommandBatch",
                     "Gathered",
+                    "Isolation",
                     "KeyWalk",
                     "WholeDatabases"),
             new Together("an obstacle is over when the lock says so", "engine.keyspace", "KeyspaceLock", "Obstacle"),
@@ -247,6 +248,7 @@ class ArchitectureTest {
                     "Memory",
                     "Operations",
                     "Parser",
+                    "Proxy",
                     "StandardFunctions"),
             new Together("a library and its two directions", "server.lua", "JsonDecoder", "JsonEncoder", "JsonLibrary"),
             new Together(

@@ -1,6 +1,5 @@
 package io.cairn.engine.keyspace;
 
-import java.util.function.Supplier;
 import io.cairn.engine.rows.CorruptStoreException;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.OutcomeUnknownException;
@@ -20,6 +19,7 @@ import java.util.List;
 import java.util.concurrent.locks.LockSupport;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;

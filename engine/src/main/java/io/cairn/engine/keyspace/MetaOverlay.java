@@ -1,6 +1,5 @@
 package io.cairn.engine.keyspace;
 
-import java.util.function.ToIntFunction;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.RowBatch;
 import io.cairn.engine.rows.RowChanges;
@@ -15,6 +14,7 @@ import java.util.Objects;
 import java.util.TreeMap;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.function.ToIntFunction;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 

@@ -1,6 +1,5 @@
 package io.cairn.engine.keyspace;
 
-import java.util.function.LongSupplier;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.ReadOptions;
 import io.cairn.engine.rows.RowCursor;
@@ -10,6 +9,7 @@ import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
 import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;

@@ -230,7 +230,8 @@ public final class Users {
         draft.apply(words, "Error in ACL SETUSER modifier", UserDraft::text);
         User changed = draft.user();
         long growth = bytes(name, changed) - bytesByName.getOrDefault(name, 0L);
-        if (growth >= RULE_BYTES && bytes + growth > MAX_BYTES) { // a change that adds no rule, such as "off", is not refused
+        if (growth >= RULE_BYTES
+                && bytes + growth > MAX_BYTES) { // a change that adds no rule, such as "off", is not refused
             throw new AclException("ACL users may take at most " + MAX_BYTES + " bytes of the heap");
         }
         become(name, changed);

@@ -432,6 +432,11 @@ public final class Directives {
             .directive(Kind.INTEGER, "busy-reply-threshold", "5000")
             .aliases("lua-time-limit")
             .doc("Milliseconds after which a script counts as busy.");
+    public static final Directive LUA_DEPRECATED_API = DIAGNOSIS
+            .directive(Kind.YES_NO, "lua-enable-deprecated-api", "no")
+            .aliases("lua-enable-insecure-api")
+            .fixed()
+            .doc("Whether scripts may call getfenv, setfenv and newproxy.");
 
     private static final Section MONITORING = new Section("monitoring");
 

@@ -175,11 +175,8 @@ public final class Admission {
         return null;
     }
 
-    /** In a transaction every command is refused, so that it does not come to EXEC. */
     private boolean needsMemory(Transaction transaction, CommandTable.Entry entry) {
-        return entry.is(Flag.DENYOOM)
-                || transaction.isOpen() && !runsInMulti[entry.index()]
-                || entry == exec && transaction.needsMemory();
+        return entry.is(Flag.DENYOOM) || entry == exec && transaction.needsMemory();
     }
 
     private static boolean isDebug(CommandTable.Entry entry) {

@@ -11,6 +11,7 @@ import io.cairn.server.session.Session;
 import io.cairn.server.session.Tracking;
 import io.cairn.server.stats.Counters;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Calls the handlers of commands, whoever wants them run: a client ({@link Worker}), EXEC or a script ({@link #runWithin}), a stream
@@ -51,6 +52,14 @@ public final class CommandRunner {
             return handler.run(call);
         } finally {
             batch.importing(before);
+        }
+    }
+
+    /** Counts a command of a script that was refused; {@code entry} is null if there is no such command. */
+    void refusedWithin(CommandTable.@Nullable Entry entry, String error) {
+        counters.error(error);
+        if (entry != null) {
+            accounts.get().refused(entry);
         }
     }
 

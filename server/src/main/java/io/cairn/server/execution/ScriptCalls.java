@@ -3,6 +3,7 @@ package io.cairn.server.execution;
 import io.cairn.engine.keyspace.CommandBatch;
 import io.cairn.engine.keyspace.DbKey;
 import io.cairn.engine.keyspace.EngineContext;
+import io.cairn.engine.rows.StorageException;
 import io.cairn.engine.rows.WouldBlockException;
 import io.cairn.server.acl.Denial;
 import io.cairn.server.cluster.client.SlotRouter;
@@ -24,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A script's keys are locked before it begins if it has declared them. A key it comes to undeclared is locked then, if no other batch
  * has it; otherwise the script is abandoned and begun again with that key among those it waits for, and after some such
- * rounds, or for a command that cannot name its keys, alone.
+ * rounds with the locks of all keys. It also needs those to count or iterate keys, and exclusive mode for FLUSHALL or SWAPDB.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -47,23 +48,18 @@ public final class ScriptCalls implements ScriptedCommands {
     @Override
     public boolean mayCall(Session session, byte[][] args) {
         CommandTable.Entry entry = table.get().find(args);
-        if (entry == null) {
+        if (entry == null || entry.isContainer() && args.length > 1) {
             throw new CommandException("ERR Invalid command passed to redis.acl_check_cmd()");
+        }
+        if (!entry.command().accepts(args.length)) {
+            throw new CommandException("ERR Wrong number of args for redis.acl_check_cmd()");
         }
         return session.denies(entry, args) == null;
     }
 
     @Override
     public Reply run(CommandBatch batch, Session session, byte[][] args, Set<Limit> limits) {
-        CommandTable.Entry entry = known(args);
-        refuseForbidden(session, entry, args, limits);
-        SlotRouter router = policy.router();
-        String elsewhere = router == null
-                ? null
-                : router.refusesInScript(batch, session, entry, args, limits.contains(Limit.CROSS_SLOTS));
-        if (elsewhere != null) {
-            throw new CommandException(elsewhere);
-        }
+        CommandTable.Entry entry = admit(batch, session, args, limits);
         if (entry.is(Flag.EXCLUSIVE)) {
             batch.wants().requireAlone();
         }
@@ -74,10 +70,31 @@ public final class ScriptCalls implements ScriptedCommands {
         long held = batch.wants().heldBytes();
         if (entry.is(Flag.WRITE)) {
             batch.wants().countBrought(args);
+            limits.add(Limit.HAS_WRITTEN);
         }
         Reply reply = calls.runWithin(batch, session, entry, args);
         batch.wants().heldBytes(held); // the script makes its own of the reply, outside of the heap
         return reply;
+    }
+
+    /** Finds the command and checks that the script may call it; a refusal is counted like that of a client's command. */
+    private CommandTable.Entry admit(CommandBatch batch, Session session, byte[][] args, Set<Limit> limits) {
+        CommandTable.Entry found = table.get().find(args);
+        try {
+            CommandTable.Entry entry = known(found, args);
+            refuseForbidden(session, entry, args, limits);
+            SlotRouter router = policy.router();
+            String elsewhere = router == null
+                    ? null
+                    : router.refusesInScript(batch, session, entry, args, limits.contains(Limit.CROSS_SLOTS));
+            if (elsewhere != null) {
+                throw new CommandException(elsewhere);
+            }
+            return entry;
+        } catch (CommandException e) {
+            calls.refusedWithin(found, e.reply());
+            throw e;
+        }
     }
 
     private static void lockKeys(CommandBatch batch, Session session, CommandTable.Entry entry, byte[][] args) {
@@ -95,8 +112,7 @@ public final class ScriptCalls implements ScriptedCommands {
         }
     }
 
-    private CommandTable.Entry known(byte[][] args) {
-        CommandTable.Entry entry = table.get().find(args);
+    private static CommandTable.Entry known(CommandTable.@Nullable Entry entry, byte[][] args) {
         if (entry != null && !entry.command().accepts(args.length)) {
             throw new CommandException("ERR Wrong number of args calling Redis command from script");
         }
@@ -122,6 +138,13 @@ public final class ScriptCalls implements ScriptedCommands {
         if (limits.contains(Limit.READ_ONLY) && (writes || entry.is(Flag.MAY_REPLICATE))) {
             throw new CommandException(READ_ONLY_SCRIPT);
         }
+        if (limits.contains(Limit.HAS_WRITTEN)) {
+            String failure = writes ? storageRefusal(entry.is(Flag.DENYOOM)) : null;
+            if (failure != null) {
+                throw new StorageException(failure); // rolls back the whole script
+            }
+            return;
+        }
         if (writes) {
             String reason = writeRefusal(session, entry.is(Flag.DENYOOM));
             if (reason != null) {
@@ -133,8 +156,12 @@ public final class ScriptCalls implements ScriptedCommands {
         }
     }
 
+    private @Nullable String storageRefusal(boolean adds) {
+        return adds ? handle.writeError() : handle.failure();
+    }
+
     private @Nullable String writeRefusal(Session session, boolean adds) {
-        String reason = adds ? handle.writeError() : handle.failure();
+        String reason = storageRefusal(adds);
         if (reason == null) {
             reason = policy.refusesWrite(session);
         }

@@ -1,6 +1,5 @@
 package io.cairn.server.execution;
 
-import io.cairn.server.command.Flag;
 import io.cairn.engine.keyspace.CommandBatch;
 import io.cairn.engine.keyspace.DbKey;
 import io.cairn.engine.keyspace.Obstacle;
@@ -15,6 +14,7 @@ import io.cairn.server.command.BlockRequest;
 import io.cairn.server.command.Call;
 import io.cairn.server.command.CommandTable;
 import io.cairn.server.command.Failures;
+import io.cairn.server.command.Flag;
 import io.cairn.server.command.Handler;
 import io.cairn.server.command.Reply;
 import io.cairn.server.resp.ReplyBuffer;

@@ -1,10 +1,10 @@
 package io.cairn.server.info;
 
-import io.cairn.engine.keyspace.CommandBatch;
-import io.cairn.engine.keyspace.WholeDatabases;
 import io.cairn.engine.keyspace.AppliedState;
+import io.cairn.engine.keyspace.CommandBatch;
 import io.cairn.engine.keyspace.EngineContext;
 import io.cairn.engine.keyspace.Keyspace;
+import io.cairn.engine.keyspace.WholeDatabases;
 import io.cairn.server.command.CommandTable;
 import io.cairn.server.session.ClientConnection;
 import io.cairn.server.session.Session;

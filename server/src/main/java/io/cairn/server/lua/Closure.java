@@ -7,7 +7,7 @@ package io.cairn.server.lua;
  */
 public final class Closure extends LuaFunction {
     final Prototype code;
-    final Globals globals;
+    Globals globals;
     final Cell[] outer;
     int mark; // of the last measuring that has met it
 

@@ -112,6 +112,11 @@ final class JsonDecoder {
     private LuaTable list(int depth, int slots) {
         checkDepth(depth, slots + 2);
         LuaTable list = lua.table();
+        if (settings.marksArrays == 1) {
+            LuaTable metatable = lua.table();
+            metatable.put(JsonLibrary.IS_ARRAY, true);
+            list.metatable(metatable.readOnly(true));
+        }
         at++;
         if (skip() == ']') {
             at++;

@@ -10,7 +10,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Writes a value as JSON.
  *
- * <p>A table whose keys are integers from one on is an array, holes are null; any other, and an empty one, is an object. Strings are
+ * <p>A table whose keys are integers from one on is an array, holes are null; any other, and an empty one, is an object,
+ * unless its metatable marks it as an array. Strings are
  * bytes: nothing looks whether they are UTF-8.
  */
 final class JsonEncoder {
@@ -115,8 +116,9 @@ final class JsonEncoder {
             if (depth + 1 > settings.encodeDepth || slots + 3 > MOST_SLOTS) {
                 throw lua.error("Cannot serialise, excessive nesting (" + (depth + 1) + ")");
             }
-            int length = listLength(table);
-            if (length > 0) {
+            boolean isMarked = isMarkedAsArray(table);
+            int length = isMarked ? table.length() : listLength(table);
+            if (isMarked || length > 0) {
                 list(table, length, depth + 1, slots);
             } else {
                 object(table, depth + 1, slots);
@@ -126,6 +128,12 @@ final class JsonEncoder {
         } else {
             throw lua.error("Cannot serialise " + Conversions.type(value) + ": type not supported");
         }
+    }
+
+    private boolean isMarkedAsArray(LuaTable table) {
+        LuaTable metatable = table.metatable();
+        return metatable != null
+                && Conversions.isTrue(lua.inJava(() -> lua.index(metatable, JsonLibrary.IS_ARRAY, null)));
     }
 
     /** The highest key if all are integers from one on, else -1. A key that is no int counts as the lowest int. */

@@ -11,6 +11,9 @@ public final class JsonLibrary {
     private static final String[] OFF_ON = {"off", "on"};
     private static final String[] OFF_ON_NULL = {"off", "on", "null"};
 
+    /** The metatable field that marks a table as an array, also when it is empty. */
+    static final LuaString IS_ARRAY = LuaString.latin("__is_cjson_array");
+
     /** What a script may change. */
     static final class Settings {
         int convertsSparse;
@@ -20,6 +23,7 @@ public final class JsonLibrary {
         int decodeDepth = 1000;
         int encodesInvalid;
         int decodesInvalid = 1;
+        int marksArrays;
         int precision = 14;
         int keepsBuffer = 1; // changes nothing that can be seen
     }
@@ -76,6 +80,7 @@ public final class JsonLibrary {
                 OFF_ON,
                 s -> s.decodesInvalid,
                 (s, v) -> s.decodesInvalid = v);
+        choice(table, settings, "decode_array_with_array_mt", OFF_ON, s -> s.marksArrays, (s, v) -> s.marksArrays = v);
     }
 
     private static void atMost(Lua lua, @Nullable Object[] args, int most) {

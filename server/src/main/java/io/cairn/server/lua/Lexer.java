@@ -60,6 +60,8 @@ final class Lexer {
     private int from; // where the last token begins that was read
     private int line = 1;
     private int lookedAt;
+    private long tokens;
+    private long reportAtBytes = FIRST_REPORT_BYTES;
 
     int token; // the current one
     int tokenLine;
@@ -73,6 +75,9 @@ final class Lexer {
 
     private static final int LOOK_BYTES = 4096;
     private static final int COMPILED = 64; // bytes that can be copied while one is compiled
+
+    private static final int TOKEN_BYTES = 64; // of heap, for its part of the syntax tree and the code
+    private static final long FIRST_REPORT_BYTES = 1 << 20;
 
     Lexer(byte[] text, String source, Watch watch) {
         this.text = text;
@@ -120,7 +125,11 @@ final class Lexer {
         if (at - lookedAt > LOOK_BYTES) {
             watch.lookAhead((long) (at - lookedAt) * COMPILED);
             lookedAt = at;
+            if (tokens * TOKEN_BYTES > reportAtBytes) {
+                reportAtBytes = watch.holds(tokens * TOKEN_BYTES);
+            }
         }
+        tokens++;
         while (true) {
             from = at;
             int letter = letter();

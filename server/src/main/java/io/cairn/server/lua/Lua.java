@@ -30,6 +30,7 @@ public final class Lua extends Operations {
     private @Nullable Coroutine running;
     private int nested;
     private int steps = STEPS;
+    long random = MathLibrary.UNSEEDED; // the state of math.random
 
     /** A state that has nothing, and asks {@code watch} whether to go on. */
     public Lua(Watch watch) {
@@ -40,6 +41,7 @@ public final class Lua extends Operations {
     void reach(Memory counted) {
         held.forEach(counted::reach);
         counted.reach(stringMetatable);
+        counted.reach(globals);
         counted.reach(frame);
     }
 
@@ -103,12 +105,13 @@ public final class Lua extends Operations {
         return memory.measure();
     }
 
-    /** Forgets calls that were given up, since the watch or the host had them end. */
+    /** Ends a run: drops the calls that were aborted by the watch or the host, and the random seed. */
     public void reset() {
         frame = bottom;
         running = null;
         nested = 0;
         steps = STEPS;
+        random = MathLibrary.UNSEEDED;
         memory.taken(0);
     }
 

@@ -1,5 +1,6 @@
 package io.cairn.server.lua;
 
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.DoubleBinaryOperator;
 import java.util.function.DoubleUnaryOperator;
 import org.jspecify.annotations.Nullable;
@@ -7,9 +8,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * The library {@code math}.
  *
- * <p>Random numbers are those of lrand48, as Redis has it; they begin with the same one in every state.
+ * <p>Random numbers come from lrand48, as in Redis. Each run starts from a random seed unless it calls {@code math.randomseed}. A seed does not
+ * outlive its run: several states that were given the same one would repeat each other's numbers.
  *
- * <p><i>Confined to the thread that runs the state.</i>
+ * <p><i>Thread-safe.</i>
  */
 public final class MathLibrary {
     private static final long MULTIPLIER = 0x5DEECE66DL;
@@ -18,13 +20,13 @@ public final class MathLibrary {
     private static final long SEED_END = 0x330E;
     private static final double MOST_RANDOM = Integer.MAX_VALUE;
 
-    private long random = 0x1234ABCD330EL;
+    /** The state of a generator that has no seed yet. */
+    static final long UNSEEDED = -1;
 
     private MathLibrary() {}
 
     /** Adds its functions to a table. */
     public static void addTo(LuaTable table) {
-        MathLibrary own = new MathLibrary();
         add(table, "abs", Math::abs);
         add(table, "acos", x -> positive(Math.acos(x), x));
         add(table, "asin", x -> positive(Math.asin(x), x));
@@ -36,7 +38,7 @@ public final class MathLibrary {
         add(table, "deg", x -> x / (Math.PI / 180));
         add(table, "exp", Math::exp);
         add(table, "floor", Math::floor);
-        add(table, "fmod", (x, y) -> x % y);
+        add(table, "fmod", MathLibrary::remainder);
         StandardFunctions.add(table, "frexp", MathLibrary::split);
         StandardFunctions.add(table, "ldexp", (lua, args) -> {
             int exponent = Arguments.small(lua, args, 2);
@@ -49,8 +51,8 @@ public final class MathLibrary {
         StandardFunctions.add(table, "modf", MathLibrary::parts);
         add(table, "pow", Lua::power);
         add(table, "rad", x -> x * (Math.PI / 180));
-        StandardFunctions.add(table, "random", own::random);
-        StandardFunctions.add(table, "randomseed", own::seed);
+        StandardFunctions.add(table, "random", MathLibrary::random);
+        StandardFunctions.add(table, "randomseed", MathLibrary::seed);
         add(table, "sinh", Math::sinh);
         add(table, "sin", Math::sin);
         add(table, "sqrt", Math::sqrt);
@@ -58,7 +60,15 @@ public final class MathLibrary {
         add(table, "tan", Math::tan);
         table.put(LuaString.latin("pi"), Math.PI);
         table.put(LuaString.latin("huge"), Double.POSITIVE_INFINITY);
-        add(table, "mod", (x, y) -> x % y);
+        add(table, "mod", MathLibrary::remainder);
+    }
+
+    /** Java leaves the sign of a NaN open, but scripts can print it. */
+    private static double remainder(double x, double y) {
+        if (Double.isNaN(x) || Double.isNaN(y)) {
+            return Double.isNaN(x) ? x : y;
+        }
+        return Double.isInfinite(x) || y == 0 ? Conversions.MINUS_NAN : x % y;
     }
 
     /** What is no number has no sign, if it was one before. */
@@ -106,9 +116,10 @@ public final class MathLibrary {
         return new Object[] {whole, Math.copySign(rest, number)};
     }
 
-    private Object random(Lua lua, @Nullable Object[] args) {
-        random = (random * MULTIPLIER + INCREMENT) & MASK;
-        double part = (random >>> 17) % (long) MOST_RANDOM / MOST_RANDOM;
+    private static Object random(Lua lua, @Nullable Object[] args) {
+        long state = lua.random == UNSEEDED ? ThreadLocalRandom.current().nextLong() : lua.random;
+        lua.random = (state * MULTIPLIER + INCREMENT) & MASK;
+        double part = (lua.random >>> 17) % (long) MOST_RANDOM / MOST_RANDOM;
         long from = 1;
         long to;
         switch (args.length) {
@@ -128,8 +139,13 @@ public final class MathLibrary {
         return Math.floor(part * ((double) to - from + 1)) + from;
     }
 
-    private Object seed(Lua lua, @Nullable Object[] args) {
-        random = (Arguments.integer(lua, args, 1) & 0xFFFFFFFFL) << 16 | SEED_END;
+    private static Object seed(Lua lua, @Nullable Object[] args) {
+        seed(lua, Arguments.integer(lua, args, 1));
         return Builtin.NOTHING;
+    }
+
+    /** Seeds the random numbers of the current run, as {@code math.randomseed} does. */
+    public static void seed(Lua lua, long seed) {
+        lua.random = (seed & 0xFFFFFFFFL) << 16 | SEED_END;
     }
 }

@@ -108,6 +108,15 @@ final class Memory {
                 function.mark = mark;
                 met.add(function);
             }
+        } else if (value instanceof Globals globals) {
+            if (globals.mark != mark) {
+                globals.mark = mark;
+                counted += globals.codeBytes;
+                reach(globals.table);
+            }
+        } else if (value instanceof Proxy proxy) {
+            counted += FUNCTION_BYTES;
+            reach(proxy.metatable);
         } else if (value instanceof Cell cell && cell.mark != mark) {
             cell.mark = mark;
             reach(cell.value);
@@ -140,6 +149,7 @@ final class Memory {
         } else if (value instanceof Closure function) {
             counted += FUNCTION_BYTES;
             reach(function.outer);
+            reach(function.globals);
         } else if (value instanceof Builtin function) {
             counted += FUNCTION_BYTES;
             reach(function.held);

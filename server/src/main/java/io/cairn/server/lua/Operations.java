@@ -43,17 +43,18 @@ abstract class Operations {
 
     @Nullable
     Object metamethod(@Nullable Object value, LuaString event) {
-        LuaTable metatable = value instanceof LuaTable table
-                ? table.metatable()
-                : value instanceof LuaString ? stringMetatable : null;
+        LuaTable metatable = metatable(value);
         return metatable == null ? null : metatable.get(event);
     }
 
     @Nullable
     LuaTable metatable(@Nullable Object value) {
-        return value instanceof LuaTable table
-                ? table.metatable()
-                : value instanceof LuaString ? stringMetatable : null;
+        if (value instanceof LuaTable table) {
+            return table.metatable();
+        } else if (value instanceof Proxy proxy) {
+            return proxy.metatable;
+        }
+        return value instanceof LuaString ? stringMetatable : null;
     }
 
     /** A field, as code gets it. */
@@ -164,6 +165,9 @@ abstract class Operations {
 
     /** As C has it, where one to any power is one, and so is minus one to an infinite one. */
     static double power(double m, double n) {
+        if (Double.isNaN(m) && n != 0) {
+            return Math.abs(n % 2) == 1 ? Double.NaN : m; // glibc drops the sign for an odd exponent
+        }
         return m == 1 || m == -1 && Double.isInfinite(n) ? 1 : Math.pow(m, n);
     }
 
@@ -264,7 +268,7 @@ abstract class Operations {
     boolean isEqual(@Nullable Object x, @Nullable Object y) {
         if (isSame(x, y)) {
             return true;
-        } else if (!(x instanceof LuaTable) || !(y instanceof LuaTable)) {
+        } else if (!(x instanceof LuaTable && y instanceof LuaTable) && !(x instanceof Proxy && y instanceof Proxy)) {
             return false;
         }
         Object handler = sharedHandler(x, y, Names.EQUAL);

@@ -1,5 +1,6 @@
 package io.cairn.server.lua;
 
+import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -11,6 +12,10 @@ public final class Prototype {
     private static final int MOST_PLAIN = 79; // letters of a source in messages
     private static final int MOST_NAME = 72;
     private static final int MOST_TEXT = 63;
+
+    private static final int OWN_BYTES = 160;
+    private static final int INSTRUCTION_BYTES = 16;
+    private static final long OBJECT_BYTES = 56; // a constant or a name, without its text
 
     final String source; // as the compiler was told to name it
     final long[] code; // see Code
@@ -50,6 +55,26 @@ public final class Prototype {
 
     /** What a value is called where it is used: the kind, as "local", and the name. */
     record Name(String kind, String text) {}
+
+    /** An estimate of the heap that it takes, with the functions that it contains. */
+    public long bytes() {
+        long bytes = OWN_BYTES + (long) code.length * INSTRUCTION_BYTES + bytes(names) + bytes(constants);
+        for (Prototype function : inner) {
+            bytes += function.bytes();
+        }
+        return bytes;
+    }
+
+    private static long bytes(@Nullable Object value) {
+        if (value instanceof Object[] values) {
+            return Arrays.stream(values).mapToLong(Prototype::bytes).sum();
+        } else if (value instanceof LuaString string) {
+            return OBJECT_BYTES + string.length();
+        } else if (value instanceof Name name) {
+            return OBJECT_BYTES + name.text().length();
+        }
+        return value == null ? 0 : OBJECT_BYTES;
+    }
 
     String shortSource() {
         return shortSource(source);

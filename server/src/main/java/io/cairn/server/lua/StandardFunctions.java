@@ -277,7 +277,10 @@ public final class StandardFunctions {
             return new Object[] {null, LuaString.latin("attempt to load a compiled chunk")};
         }
         try {
-            return lua.closure(Compiler.compile(text.bytes(), name.latin(), lua.watch), lua.globals());
+            Prototype code = Compiler.compile(text.bytes(), name.latin(), lua.watch);
+            long bytes = code.bytes() + name.length();
+            lua.memory.add(bytes);
+            return lua.closure(code, new Globals(lua.globals().table, bytes));
         } catch (SyntaxError e) {
             return new Object[] {null, LuaString.latin(e.getMessage())};
         }

@@ -1,7 +1,5 @@
 package io.cairn.server.replication;
 
-import io.cairn.server.session.Transaction;
-import io.cairn.server.session.Session;
 import io.cairn.engine.Engine;
 import io.cairn.replication.Replication;
 import io.cairn.replication.primary.ReplicaFeed;
@@ -12,6 +10,8 @@ import io.cairn.server.command.CommandException;
 import io.cairn.server.command.Flag;
 import io.cairn.server.command.Numbers;
 import io.cairn.server.command.Reply;
+import io.cairn.server.session.Session;
+import io.cairn.server.session.Transaction;
 import java.util.ArrayList;
 import java.util.List;
 

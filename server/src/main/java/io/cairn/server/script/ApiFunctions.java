@@ -83,13 +83,13 @@ final class ApiFunctions {
         }
         int level = cut(first);
         if (level < 0 || level > 3) {
-            throw new CommandException("ERR Invalid debug level.");
+            throw new CommandException("ERR Invalid log level.");
         }
         StringBuilder text = new StringBuilder();
         for (int i = 1; i < args.length; i++) {
-            byte[] word = Values.argument(args[i]);
+            LuaString word = Lua.string(args[i]);
             if (word != null) {
-                text.append(i > 1 ? " " : "").append(new String(word, StandardCharsets.UTF_8));
+                text.append(i > 1 ? " " : "").append(new String(word.bytes(), StandardCharsets.UTF_8));
             }
         }
         switch (level) {
@@ -129,7 +129,7 @@ final class ApiFunctions {
     /** Effects are replicated whatever a script says, since the log is the data. */
     private static Object setReplication(Lua lua, @Nullable Object[] args) {
         if (args.length != 1) {
-            throw new CommandException("ERR redis.set_repl() requires two arguments.");
+            throw new CommandException("ERR redis.set_repl() requires one argument.");
         }
         Double flags = Lua.number(args[0]);
         if (flags != null && (cut(flags) & ~REPLICATION_FLAGS) != 0) {

@@ -12,6 +12,8 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -31,10 +33,16 @@ final class Functions implements FunctionEngine {
     private record State(long changes, int libraries, long textBytes, Map<String, Function> byName) {}
 
     private final Scripts scripts;
+    private final Interpreters interpreters;
+    private final CompiledLibraries compiled;
+    private final long maxBytes;
     private volatile State state = new State(-1, 0, 0, Map.of());
 
-    Functions(Scripts scripts) {
+    Functions(Scripts scripts, Interpreters interpreters, CompiledLibraries compiled, long maxBytes) {
         this.scripts = scripts;
+        this.interpreters = interpreters;
+        this.compiled = compiled;
+        this.maxBytes = maxBytes;
     }
 
     /** The function of that name, or null. */
@@ -66,6 +74,7 @@ final class Functions implements FunctionEngine {
         Map<String, Function> found = new HashMap<>();
         long changes = batch.handle().systemChanges();
         Collection<FunctionLibrary> libraries = Libraries.all(batch);
+        retain(libraries.stream());
         long textBytes = 0;
         for (FunctionLibrary library : libraries) {
             textBytes += library.code().length;
@@ -76,6 +85,21 @@ final class Functions implements FunctionEngine {
         return new State(changes, libraries.size(), textBytes, found);
     }
 
+    /** Releases the code and the Lua state of all other libraries. */
+    private void retain(Stream<FunctionLibrary> libraries) {
+        compiled.retain(libraries.map(FunctionLibrary::name).collect(Collectors.toSet()));
+        interpreters.dropStaleLibraries();
+    }
+
+    /**
+     * The functions that a library registers.
+     *
+     * @throws CommandException if its code fails
+     */
+    private List<Function> register(FunctionLibrary library) {
+        return interpreters.with(interpreter -> interpreter.functions(library));
+    }
+
     private static String folded(String name) {
         return name.toLowerCase(Locale.ROOT);
     }
@@ -83,7 +107,7 @@ final class Functions implements FunctionEngine {
     /** Functions of a library that is kept. The server that gave it found it sound, perhaps with an engine that knows more. */
     private List<Function> load(FunctionLibrary library) {
         try {
-            return scripts.functions(library);
+            return register(library);
         } catch (CommandException e) {
             LOG.warn("library of functions cannot be loaded name={} reason=\"{}\"", library.name(), e.reply());
             return List.of();
@@ -92,7 +116,8 @@ final class Functions implements FunctionEngine {
 
     @Override
     public void check(FunctionLibrary library, Collection<FunctionLibrary> others) {
-        List<Function> added = scripts.functions(library);
+        retain(Stream.concat(Stream.of(library), others.stream()));
+        List<Function> added = register(library);
         if (added.isEmpty()) {
             throw new CommandException("ERR No functions registered");
         }
@@ -102,6 +127,13 @@ final class Functions implements FunctionEngine {
                     throw new CommandException("ERR Function " + function.name() + " already exists");
                 }
             }
+        }
+    }
+
+    @Override
+    public void checkMemory() {
+        if (compiled.bytes() > maxBytes) {
+            throw new CommandException("OOM function libraries may take at most " + maxBytes + " bytes of the heap");
         }
     }
 

@@ -8,10 +8,13 @@ import io.cairn.server.lua.Lua;
 import io.cairn.server.lua.LuaError;
 import io.cairn.server.lua.LuaFunction;
 import io.cairn.server.lua.LuaTable;
+import io.cairn.server.lua.MathLibrary;
 import io.cairn.server.lua.Prototype;
 import io.cairn.server.lua.Watch;
+import io.cairn.server.script.CompiledLibraries.Compiled;
 import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -44,13 +47,19 @@ final class Interpreter implements Watch {
             """;
 
     private final Lua lua = new Lua(this);
-    private final Sandbox sandbox = new Sandbox(lua, this::api);
+    private final Sandbox sandbox;
+    private final CompiledLibraries compiled;
     private final LuaMemory memory = new LuaMemory();
     private final Map<String, Registration> libraries = new HashMap<>();
     private long measured;
     private long hasty; // bytes that were made or gone through
     private volatile @Nullable ScriptRun current;
     private @Nullable Registration loading;
+
+    Interpreter(CompiledLibraries compiled, boolean hasDeprecatedApi) {
+        this.compiled = compiled;
+        this.sandbox = new Sandbox(lua, hasDeprecatedApi, this::api);
+    }
 
     /** The functions of {@code redis} that need this interpreter. */
     private void api(LuaTable api) {
@@ -93,8 +102,15 @@ final class Interpreter implements Watch {
      * @throws RuntimeException what {@link ScriptRun#abandoned} says, if it was ended before its time
      */
     Reply run(ScriptRun script, Prototype code, List<byte[]> keys, List<byte[]> args) {
+        if (script.isReplayed()) {
+            MathLibrary.seed(lua, 0); // as the server did that logged the script instead of its effects
+        }
         sandbox.give(Values.list(lua, keys), Values.list(lua, args));
-        return outcome(script, sandbox.script(code));
+        try {
+            return outcome(script, sandbox.script(code));
+        } finally {
+            sandbox.dropArguments();
+        }
     }
 
     /** As {@link #run(ScriptRun, Prototype, List, List)}, for a function. */
@@ -142,25 +158,37 @@ final class Interpreter implements Watch {
     }
 
     private Registration loaded(FunctionLibrary library) {
+        Compiled code = compiled.of(library);
         Registration known = libraries.get(library.name());
-        if (known == null || !known.isOf(library)) {
-            Registration now = register(library);
+        if (known == null || known.compiled().code() != code.code()) {
+            Registration now = register(code);
             if (known != null) {
-                known.callbacks().forEach(lua::release);
+                known.values().forEach(lua::release);
             }
-            now.callbacks().forEach(lua::hold);
+            now.values().forEach(lua::hold);
             libraries.put(library.name(), now);
             known = now;
         }
         return known;
     }
 
-    private Registration register(FunctionLibrary library) {
+    /** Releases the libraries that were deleted or replaced. */
+    void dropStaleLibraries() {
+        for (Iterator<Registration> all = libraries.values().iterator(); all.hasNext(); ) {
+            Registration registration = all.next();
+            if (!compiled.isCurrent(registration.compiled())) {
+                registration.values().forEach(lua::release);
+                all.remove();
+                collect();
+            }
+        }
+    }
+
+    private Registration register(Compiled library) {
         Registration registration = new Registration(library, System.nanoTime() + LOAD_NANOS);
         loading = registration;
         try {
-            Prototype code = Script.compile(library.body(), "@user_function", "ERR Error compiling function: ", this);
-            sandbox.load(code);
+            sandbox.load(library.code());
             return registration;
         } catch (LuaError e) {
             throw new CommandException(
@@ -226,7 +254,7 @@ final class Interpreter implements Watch {
         String reason = memory.refuses(bytes >> 10);
         ScriptRun script = current;
         if (reason != null && script != null) {
-            script.abandon(new CommandException(reason + " script: " + script.name()));
+            script.abandon(CommandException.abortingTransaction(reason + " script: " + script.name()));
             throw new Ended();
         } else if (reason != null) {
             throw new CommandException(reason);
@@ -251,9 +279,18 @@ final class Interpreter implements Watch {
 
     private @Nullable Object call(@Nullable Object[] args, boolean raises) {
         ScriptRun script = current();
+        byte[][] command;
+        try {
+            command = arguments(args);
+        } catch (CommandException e) { // no command has failed, so nothing has counted this error yet
+            if (raises) {
+                throw e;
+            }
+            return Values.error(lua, e.reply());
+        }
         Reply reply;
         try {
-            reply = script.call(arguments(args));
+            reply = script.call(command);
         } catch (CommandException e) {
             reply = Reply.error(e.reply());
         } catch (RuntimeException | Error e) {

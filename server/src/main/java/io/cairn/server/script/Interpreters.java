@@ -5,6 +5,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicReferenceArray;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -24,6 +25,12 @@ final class Interpreters {
     private final LongAdder luaKibibytes = new LongAdder();
     private final Set<Interpreter> all = ConcurrentHashMap.newKeySet();
 
+    private final Supplier<Interpreter> factory;
+
+    Interpreters(Supplier<Interpreter> factory) {
+        this.factory = factory;
+    }
+
     /** What is done with an interpreter. */
     interface Work<T> {
         T with(Interpreter interpreter);
@@ -34,7 +41,7 @@ final class Interpreters {
         try {
             return work.with(interpreter);
         } finally {
-            giveBack(interpreter);
+            giveBack(interpreter, ownPlace());
         }
     }
 
@@ -47,7 +54,7 @@ final class Interpreters {
                 return interpreter;
             }
         }
-        Interpreter interpreter = new Interpreter();
+        Interpreter interpreter = factory.get();
         all.add(interpreter);
         return interpreter;
     }
@@ -56,7 +63,7 @@ final class Interpreters {
         return (int) (Thread.currentThread().getId() % MOST_IDLE);
     }
 
-    private void giveBack(Interpreter interpreter) {
+    private void giveBack(Interpreter interpreter, int place) {
         int growth = interpreter.growth();
         if (growth > MOST_GROWTH_KIB) {
             // The next script would find room for as much again before it is asked to leave an event loop.
@@ -70,9 +77,8 @@ final class Interpreters {
             discard(interpreter);
             return;
         }
-        int own = ownPlace();
         for (int i = 0; i < MOST_IDLE; i++) {
-            if (idle.compareAndSet((own + i) % MOST_IDLE, null, interpreter)) {
+            if (idle.compareAndSet((place + i) % MOST_IDLE, null, interpreter)) {
                 return;
             }
         }
@@ -91,6 +97,17 @@ final class Interpreters {
             Interpreter old = idle.getAndSet(i, null);
             if (old != null) {
                 discard(old);
+            }
+        }
+    }
+
+    /** Has the idle interpreters release the libraries that were deleted or replaced. Libraries change only while no script runs. */
+    void dropStaleLibraries() {
+        for (int i = 0; i < MOST_IDLE; i++) {
+            Interpreter interpreter = idle.getAndSet(i, null);
+            if (interpreter != null) {
+                interpreter.dropStaleLibraries();
+                giveBack(interpreter, i);
             }
         }
     }

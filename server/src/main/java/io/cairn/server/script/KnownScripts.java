@@ -1,6 +1,8 @@
 package io.cairn.server.script;
 
+import io.cairn.server.command.CommandException;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -10,19 +12,26 @@ import org.jspecify.annotations.Nullable;
 /**
  * Scripts that EVALSHA finds.
  *
- * <p>Those that came by EVAL alone are forgotten when they are many, the longest unused first; those of SCRIPT LOAD stay until SCRIPT
- * FLUSH. None outlives the process: clients load what EVALSHA does not find.
+ * <p>Both kinds are bounded by the heap that their texts and compiled forms take. Scripts that came by EVAL are evicted, the least recently used
+ * first. Those of SCRIPT LOAD stay until SCRIPT FLUSH, so further ones are refused. None outlives the process: clients load what EVALSHA does not
+ * find.
  *
  * <p><i>Thread-safe.</i>
  */
 final class KnownScripts {
-    static final int MOST_UNLOADED = 500;
+    private static final int MAX_EVALUATED = 500;
+    private static final int ENTRY_BYTES = 200;
     private static final int DIGESTED = 64;
     private static final int DIGESTED_BYTES_MAX = 16 << 10;
 
     private final Map<String, Script> loaded = new ConcurrentHashMap<>();
     private final Map<String, Evaluated> evaluated = new ConcurrentHashMap<>();
     private final AtomicReferenceArray<Digested> digested = new AtomicReferenceArray<>(DIGESTED);
+    private final long maxLoadedBytes;
+    private final long maxEvaluatedBytes;
+    private long loadedBytes; // guarded by this
+    private long evaluatedBytes; // guarded by this
+    private long evicted; // guarded by this
     private volatile long additions; // the clock by which uses are compared
 
     private record Digested(byte[] text, String digest) {}
@@ -42,6 +51,11 @@ final class KnownScripts {
             }
             return script;
         }
+    }
+
+    KnownScripts(long maxLoadedBytes, long maxEvaluatedBytes) {
+        this.maxLoadedBytes = maxLoadedBytes;
+        this.maxEvaluatedBytes = maxEvaluatedBytes;
     }
 
     /** As {@link Script#digest}, which takes longer than to compare a text with one that was there before. */
@@ -65,38 +79,67 @@ final class KnownScripts {
         return known == null ? loaded.get(digest) : known.use(additions);
     }
 
-    /** Keeps a script until it is told to forget all. */
-    void keep(Script script) {
+    /**
+     * Keeps a script until {@link #clear}.
+     *
+     * @throws CommandException if the loaded scripts would exceed their limit
+     */
+    synchronized void keep(Script script) {
+        if (loaded.containsKey(script.digest())) {
+            return;
+        }
+        long bytes = bytes(script);
+        if (loadedBytes + bytes > maxLoadedBytes) {
+            throw new CommandException("OOM loaded scripts may take at most " + maxLoadedBytes
+                    + " bytes of the heap. Use SCRIPT FLUSH, and pass values as arguments instead of in the script");
+        }
         loaded.put(script.digest(), script);
+        loadedBytes += bytes;
+        if (evaluated.remove(script.digest()) != null) {
+            evaluatedBytes -= bytes;
+        }
     }
 
-    /** Keeps a script as long as there are not many others. */
+    /** Keeps a script until it is evicted. One that exceeds the limit by itself counts as evicted at once. */
     synchronized void keepForNow(Script script) {
-        evaluated.put(script.digest(), new Evaluated(script, ++additions));
-        if (evaluated.size() > MOST_UNLOADED) {
-            evaluated.values().stream()
-                    .min(Comparator.comparingLong(known -> known.used))
-                    .ifPresent(oldest -> evaluated.remove(oldest.script.digest()));
+        if (find(script.digest()) != null) {
+            return; // another thread was faster
         }
+        long bytes = bytes(script);
+        if (bytes > maxEvaluatedBytes) {
+            evicted++;
+            return;
+        }
+        while (evaluated.size() >= MAX_EVALUATED || evaluatedBytes + bytes > maxEvaluatedBytes) {
+            Script oldest = Collections.min(evaluated.values(), Comparator.comparingLong(known -> known.used)).script;
+            evaluated.remove(oldest.digest());
+            evaluatedBytes -= bytes(oldest);
+            evicted++;
+        }
+        evaluated.put(script.digest(), new Evaluated(script, ++additions));
+        evaluatedBytes += bytes;
     }
 
     synchronized void clear() {
         loaded.clear();
         evaluated.clear();
+        loadedBytes = 0;
+        evaluatedBytes = 0;
     }
 
-    int count() {
+    synchronized int count() {
         return loaded.size() + evaluated.size();
     }
 
-    long textBytes() {
-        return loaded.values().stream().mapToLong(KnownScripts::length).sum()
-                + evaluated.values().stream()
-                        .mapToLong(known -> length(known.script))
-                        .sum();
+    synchronized long evicted() {
+        return evicted;
     }
 
-    private static long length(Script script) {
-        return script.text().length;
+    synchronized long bytes() {
+        return loadedBytes + evaluatedBytes;
+    }
+
+    private static long bytes(Script script) {
+        return ENTRY_BYTES + script.bytes();
     }
 }

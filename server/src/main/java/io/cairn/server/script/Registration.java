@@ -1,13 +1,12 @@
 package io.cairn.server.script;
 
-import io.cairn.engine.entry.FunctionLibrary;
 import io.cairn.server.command.CommandException;
 import io.cairn.server.lua.LuaFunction;
 import io.cairn.server.lua.LuaString;
 import io.cairn.server.lua.LuaTable;
+import io.cairn.server.script.CompiledLibraries.Compiled;
 import java.nio.charset.StandardCharsets;
-import java.util.Arrays;
-import java.util.Collection;
+import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -26,14 +25,15 @@ final class Registration {
     private static final String CALL = "redis.register_function";
     private static final Pattern NAME = Pattern.compile("[A-Za-z0-9_]+");
 
-    private final FunctionLibrary library;
+    private final Compiled compiled;
     private final long deadlineNanos;
     private final Map<String, Function> functions = new TreeMap<>();
     private final Map<String, LuaFunction> callbacks = new TreeMap<>();
+    private final List<Object> values = new ArrayList<>();
     private boolean over;
 
-    Registration(FunctionLibrary library, long deadlineNanos) {
-        this.library = library;
+    Registration(Compiled compiled, long deadlineNanos) {
+        this.compiled = compiled;
         this.deadlineNanos = deadlineNanos;
     }
 
@@ -48,18 +48,17 @@ final class Registration {
         return over;
     }
 
-    /** Whether it is that library, not another text of its name. */
-    boolean isOf(FunctionLibrary other) {
-        return Arrays.equals(library.code(), other.code());
+    Compiled compiled() {
+        return compiled;
     }
 
     List<Function> functions() {
         return List.copyOf(functions.values());
     }
 
-    /** Its functions. */
-    Collection<LuaFunction> callbacks() {
-        return callbacks.values();
+    /** What it keeps in the heap: the callbacks, names and descriptions of its functions. */
+    List<Object> values() {
+        return values;
     }
 
     /** A function by its name. */
@@ -162,6 +161,11 @@ final class Registration {
             throw new CommandException("ERR Function already exists in the library");
         }
         callbacks.put(name, callback);
-        functions.put(name, new Function(name, description, new ScriptFlags(true, flags), library));
+        values.add(callback);
+        values.add(LuaString.of(nameBytes));
+        if (description != null) {
+            values.add(LuaString.of(description));
+        }
+        functions.put(name, new Function(name, description, new ScriptFlags(true, flags), compiled.library()));
     }
 }

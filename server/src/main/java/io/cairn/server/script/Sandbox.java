@@ -4,6 +4,7 @@ import io.cairn.server.command.CommandException;
 import io.cairn.server.lua.BitLibrary;
 import io.cairn.server.lua.Builtin;
 import io.cairn.server.lua.CoroutineLibrary;
+import io.cairn.server.lua.DeprecatedFunctions;
 import io.cairn.server.lua.Globals;
 import io.cairn.server.lua.JsonLibrary;
 import io.cairn.server.lua.Lua;
@@ -18,6 +19,7 @@ import io.cairn.server.lua.StandardFunctions;
 import io.cairn.server.lua.StringLibrary;
 import io.cairn.server.lua.StructLibrary;
 import io.cairn.server.lua.TableLibrary;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
@@ -37,6 +39,7 @@ final class Sandbox {
     private static final LuaString INDEX = LuaString.of("__index");
     private static final LuaString SOURCE = LuaString.of("source");
     private static final LuaString LINE = LuaString.of("line");
+    private static final long START_NANOS = System.nanoTime();
 
     private final Lua lua;
     private final LuaTable ofScripts;
@@ -46,10 +49,14 @@ final class Sandbox {
     private final Globals functions;
 
     /** A sandbox in a state, with functions that {@code own} adds to those of {@code redis}. */
-    Sandbox(Lua lua, Consumer<LuaTable> own) {
+    Sandbox(Lua lua, boolean hasDeprecatedApi, Consumer<LuaTable> own) {
         this.lua = lua;
         LuaTable standard = lua.table();
         StandardFunctions.addTo(standard);
+        if (hasDeprecatedApi) {
+            DeprecatedFunctions.addTo(standard);
+        }
+        add(standard, "os", 1, os -> add(os, "clock", (state, args) -> clockSeconds()));
         add(standard, "coroutine", 6, CoroutineLibrary::addTo);
         add(standard, "math", 28, MathLibrary::addTo);
         add(standard, "table", 9, TableLibrary::addTo);
@@ -81,6 +88,11 @@ final class Sandbox {
         functions = new Globals(ofFunctions);
         lua.hold(ofScripts);
         lua.hold(ofFunctions);
+    }
+
+    /** Elapsed time stands in for CPU time: a script keeps its thread busy, and the CPU time of the process includes other threads. */
+    private static double clockSeconds() {
+        return TimeUnit.NANOSECONDS.toMicros(System.nanoTime() - START_NANOS) / 1e6;
     }
 
     /** Adds a library; the room that there is for its functions decides in which order a script sees them. */
@@ -139,6 +151,12 @@ final class Sandbox {
     void give(LuaTable keys, LuaTable args) {
         ofScripts.put(KEYS, keys);
         ofScripts.put(ARGV, args);
+    }
+
+    /** Releases the arguments of the last script, which may be large. */
+    void dropArguments() {
+        ofScripts.put(KEYS, false);
+        ofScripts.put(ARGV, false);
     }
 
     /** A script as a function. */

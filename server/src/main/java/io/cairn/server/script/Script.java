@@ -33,20 +33,6 @@ record Script(String digest, byte[] text, Prototype code, ScriptFlags flags) {
     /** A text of so many bytes may take a tenth of a second to compile, if it is meant to. */
     private static final int MOST_HASTY_BYTES = 64 << 10;
 
-    /** Has code take as long and as much as it likes. */
-    static final Watch NOBODY = new Watch() {
-        @Override
-        public void look() {}
-
-        @Override
-        public void lookAhead(long bytes) {}
-
-        @Override
-        public long holds(long bytes) {
-            return bytes * 2;
-        }
-    };
-
     /**
      * The script of that text.
      *
@@ -61,7 +47,36 @@ record Script(String digest, byte[] text, Prototype code, ScriptFlags flags) {
         }
         byte[] code = flags.declared() ? Arrays.copyOfRange(text, firstLine(text), text.length) : text;
         String failure = "ERR Error compiling script (new function): ";
-        return new Script(digest(text), text, compile(code, "@user_script", failure, NOBODY), flags);
+        return new Script(digest(text), text, compile(code, "@user_script", failure), flags);
+    }
+
+    /** An estimate of the heap that it takes. */
+    long bytes() {
+        return text.length + code.bytes();
+    }
+
+    /** As {@link #compile(byte[], String, String, Watch)}, within the memory limit of scripts. */
+    static Prototype compile(byte[] code, String source, String failure) {
+        LuaMemory memory = new LuaMemory();
+        try {
+            return compile(code, source, failure, new Watch() {
+                @Override
+                public void look() {}
+
+                @Override
+                public void lookAhead(long bytes) {}
+
+                @Override
+                public long holds(long bytes) {
+                    if (memory.refuses(bytes >> 10) != null) {
+                        throw new CommandException("OOM the heap is too small to compile this script");
+                    }
+                    return LuaMemory.next(bytes);
+                }
+            });
+        } finally {
+            memory.count(0);
+        }
     }
 
     /** Compiles a text that messages call {@code source}; begins with {@code failure} what it fails with. */

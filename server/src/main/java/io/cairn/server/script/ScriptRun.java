@@ -20,8 +20,9 @@ import org.jspecify.annotations.Nullable;
  * <p>It is one unit of its turn: it can be abandoned wherever it stands, to be run again from the start where waiting is
  * allowed, and so can be ended by SCRIPT KILL even when it has written: nothing of it was seen by anybody.
  *
- * <p>One that runs alone, because it needs what cannot be locked by keys, keeps all clients waiting, one that would kill it too. So it is
- * ended when it would count as busy. And none keeps this node from changing its role or from ending.
+ * <p>A script in exclusive mode (after FLUSHALL or SWAPDB) blocks all clients, including one that would kill it, so it is aborted when it would
+ * count as busy. A script that only holds the locks of all keys is not. No script delays a role change or a shutdown. When the server aborts a
+ * script, a transaction around it is rolled back too.
  *
  * <p><i>Confined to the batch's thread</i>, but for what says otherwise.
  */
@@ -149,6 +150,11 @@ final class ScriptRun {
         return abandoned;
     }
 
+    /** Whether it comes from the append-only file of a Redis before 7.0. */
+    boolean isReplayed() {
+        return batch.isStreaming();
+    }
+
     /** Whether it may take as long as it likes here. */
     boolean mayLast() {
         return batch.mayWaitForDisk();
@@ -167,11 +173,11 @@ final class ScriptRun {
         if (abandoned == null && killed) {
             abandoned = killedError();
         } else if (abandoned == null && batch.handle().isPreempted() && nanos() > SPARED_NANOS) {
-            abandoned = new CommandException(
+            abandoned = CommandException.abortingTransaction(
                     "ERR a script was ended and what it wrote undone, for this node changes its role or ends script: "
                             + name);
         } else if (abandoned == null && batch.isExclusive() && isLong(busyMillis.getAsLong())) {
-            abandoned = new CommandException(
+            abandoned = CommandException.abortingTransaction(
                     "ERR a script that runs alone was ended after busy-reply-threshold milliseconds script: " + name);
         } else if (abandoned == null && !batch.mayWaitForDisk() && nanos() > LOOP_NANOS) {
             abandoned = WouldBlockException.INSTANCE;

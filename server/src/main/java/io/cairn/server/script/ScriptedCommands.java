@@ -18,12 +18,14 @@ public interface ScriptedCommands {
         READ_ONLY,
         /** It may use more memory although there is none left. */
         ALLOW_OOM,
+        /** It has called a write command, so a later one must not be refused for a state of the server that has changed meanwhile. */
+        HAS_WRITTEN,
         /** It may use keys of several slots. */
         CROSS_SLOTS
     }
 
     /**
-     * Runs a command as part of the unit that the script is.
+     * Runs a command as part of the unit that the script is. A write command adds {@link Limit#HAS_WRITTEN} to {@code limits}.
      *
      * @throws io.cairn.server.command.CommandException if it is refused or fails; nothing of it is left
      * @throws io.cairn.engine.rows.WouldBlockException if the script must be abandoned, to be run again

@@ -1,6 +1,5 @@
 package io.cairn.server.script;
 
-import io.cairn.engine.entry.FunctionLibrary;
 import io.cairn.engine.keyspace.CommandBatch;
 import io.cairn.engine.rows.WouldBlockException;
 import io.cairn.server.command.Call;
@@ -29,12 +28,21 @@ public final class Scripts {
 
     private final ScriptedCommands commands;
     private final LongSupplier busyMillis;
-    private final KnownScripts known = new KnownScripts();
-    private final Functions functions = new Functions(this);
-    private final Interpreters interpreters = new Interpreters();
+    private final KnownScripts known;
+    private final Functions functions;
+    private final Interpreters interpreters;
 
-    /** Runs scripts whose commands {@code commands} runs; a script that lasts for longer than {@code busyMillis} may be killed. */
-    public Scripts(ScriptedCommands commands, LongSupplier busyMillis) {
+    /**
+     * Runs scripts whose commands {@code commands} runs.
+     *
+     * @param busyMillis a script that runs longer than this may be killed
+     * @param heapBytes the size of the heap: loaded scripts may take an eighth of it, those of EVAL and function libraries a sixteenth each
+     */
+    public Scripts(ScriptedCommands commands, LongSupplier busyMillis, boolean hasDeprecatedApi, long heapBytes) {
+        CompiledLibraries libraries = new CompiledLibraries();
+        this.known = new KnownScripts(heapBytes / 8, heapBytes / 16);
+        this.interpreters = new Interpreters(() -> new Interpreter(libraries, hasDeprecatedApi));
+        this.functions = new Functions(this, interpreters, libraries, heapBytes / 16);
         this.commands = commands;
         this.busyMillis = busyMillis;
     }
@@ -54,7 +62,7 @@ public final class Scripts {
     /**
      * Keeps a script for EVALSHA until it is told to forget all.
      *
-     * @throws CommandException if it is no Lua
+     * @throws CommandException if it does not compile, or there is no memory for it
      */
     Script load(byte[] text, boolean mayLast) {
         String digest = known.digest(text);
@@ -99,9 +107,14 @@ public final class Scripts {
         return known.count();
     }
 
-    /** Bytes of the texts of those scripts. */
+    /** Bytes that those scripts take, as text and compiled. */
     public long textBytes() {
-        return known.textBytes();
+        return known.bytes();
+    }
+
+    /** Number of scripts of EVAL that were evicted since the start. */
+    public long evicted() {
+        return known.evicted();
     }
 
     /** Numbers of libraries and of the functions in them, and bytes of the libraries' texts. */
@@ -162,22 +175,13 @@ public final class Scripts {
         if (mayNotWrite) {
             limits.add(ScriptedCommands.Limit.READ_ONLY);
         }
-        if (flags.has(ScriptFlags.Flag.ALLOW_OOM)) {
+        if (flags.declared()) { // it has been checked as a whole
             limits.add(ScriptedCommands.Limit.ALLOW_OOM);
         }
         if (!flags.declared() || flags.has(ScriptFlags.Flag.ALLOW_CROSS_SLOT_KEYS)) {
             limits.add(ScriptedCommands.Limit.CROSS_SLOTS);
         }
         return limits;
-    }
-
-    /**
-     * The functions that a library registers.
-     *
-     * @throws CommandException if its code fails
-     */
-    List<Function> functions(FunctionLibrary library) {
-        return interpreters.with(interpreter -> interpreter.functions(library));
     }
 
     /** The client's session is the script's while it runs; what the script selects there is undone behind it. */

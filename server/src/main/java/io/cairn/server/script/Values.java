@@ -157,7 +157,15 @@ final class Values {
         if (value instanceof LuaString string) {
             return string.bytes();
         }
-        return value instanceof Double number ? Doubles.format(number) : null;
+        return value instanceof Double number ? argument((double) number) : null;
+    }
+
+    /** Unlike in a reply, zero has no sign here and NaN has one. */
+    private static byte[] argument(double number) {
+        if (Double.isNaN(number)) {
+            return TextBytes.bytes(Double.doubleToRawLongBits(number) < 0 ? "-nan" : "nan");
+        }
+        return Doubles.format(number == 0 ? 0 : number);
     }
 
     /** The text of a string of Lua's. */
@@ -214,7 +222,7 @@ final class Values {
     /** What a table with a field of a certain name stands for, or null. */
     private static @Nullable Reply special(LuaTable table, int protocol, Gathered gathered, int depth) {
         if (table.get(ERR) instanceof LuaString error) {
-            return Reply.error(text(error));
+            return new Reply.Error(text(error), Boolean.TRUE.equals(table.get(COUNTED)));
         } else if (table.get(OK) instanceof LuaString status) {
             return Reply.simple(text(status));
         } else if (table.get(DOUBLE) instanceof Double number) {

@@ -155,7 +155,8 @@ public final class Tracking implements Watches.Observer {
     public void reads(CommandTable.Entry entry, int db, byte[][] args) {
         Mode now = mode;
         boolean isWanted = now.optIn() ? Boolean.TRUE.equals(caching) : !now.optOut() || caching == null;
-        if (isWanted && !now.broadcast() && entry.is(Flag.READONLY)) {
+        // The keys of a script are noted by the commands that read them.
+        if (isWanted && !now.broadcast() && entry.is(Flag.READONLY) && !entry.is(Flag.RUNS_SCRIPT)) {
             entry.command().eachKey(db, args, (key, of) -> note(of, key));
             enforceLimit();
         }

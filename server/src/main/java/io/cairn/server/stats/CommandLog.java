@@ -16,7 +16,8 @@ import java.util.List;
 public final class CommandLog {
     private static final int MAX_ARGS = 32;
     private static final int MAX_ARG_BYTES = 128;
-    private static final int MAX_NAME_CHARS = 1024; // an entry outlives its client, and the accounting of that client's memory
+    private static final int MAX_NAME_CHARS =
+            1024; // an entry outlives its client, and the accounting of that client's memory
 
     /** A command, with what it took: microseconds or bytes. */
     public record Entry(long id, long atSeconds, long taken, List<byte[]> args, String address, String clientName) {}

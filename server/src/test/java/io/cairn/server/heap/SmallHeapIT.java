@@ -3,6 +3,7 @@ package io.cairn.server.heap;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.server.Main;
@@ -20,6 +21,8 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.function.IntFunction;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -245,5 +248,57 @@ final class SmallHeapIT {
                     "" + 8_000_000,
                     client.call("EVAL", "return #string.rep('x', 8e6)", "0").toString());
         }
+    }
+
+    /** Each loop sends more than the heap holds into a table that outlives the request. */
+    @Test
+    void boundsTheTablesThatClientsFill() throws Exception {
+        String large = "x".repeat(500_000);
+        try (RespClient client = new RespClient(port)) {
+            for (int i = 0; i < 100; i++) {
+                assertEquals((long) i, client.call("EVAL", "local s = '" + large + "' return " + i, "0"));
+            }
+            assertFalse(client.call("INFO", "stats").toString().contains("evicted_scripts:0"));
+            assertRefused("OOM", i -> client.call("SCRIPT", "LOAD", "return '" + large + i + "'"));
+            assertEquals("+OK", client.call("SCRIPT", "FLUSH"));
+            assertEquals(
+                    41,
+                    client.call("SCRIPT", "LOAD", "return '" + large + "'")
+                            .toString()
+                            .length());
+
+            IntFunction<String> library = i -> "#!lua name=l" + i + "\nredis.register_function('f" + i
+                    + "', function() return '" + large + "' end)";
+            for (int i = 0; i < 100; i++) {
+                assertEquals("$l" + i, client.call("FUNCTION", "LOAD", library.apply(i)));
+                assertEquals("+OK", client.call("FUNCTION", "DELETE", "l" + i));
+            }
+            assertRefused("OOM", i -> client.call("FUNCTION", "LOAD", library.apply(i)));
+            assertEquals("$" + large, client.call("FCALL", "f0", "0"));
+
+            assertRefused("OOM", i -> client.call("EVAL", "a=1 ".repeat(500_000), "0"));
+            String compiles = "local t, s = {}, ('a=1 '):rep(1e4) for i = 1, 1e4 do t[i] = loadstring(s) end";
+            assertRefused("used more than", i -> client.call("EVAL", compiles, "0"));
+
+            assertRefused("ACL users may take", i -> client.call("ACL", "SETUSER", "u" + i, "~" + large));
+            assertEquals(1L, client.call("ACL", "DELUSER", "u0"));
+            assertEquals("+OK", client.call("ACL", "SETUSER", "again", "~" + large));
+
+            client.call("CONFIG", "SET", "slowlog-log-slower-than", "0");
+            for (int i = 0; i < 100; i++) {
+                client.call("CLIENT", "SETNAME", large + i);
+                client.call("AUTH", "nobody" + i, "wrong");
+                client.call("EVAL", "return {err = ARGV[1] .. ' failed'}", "0", i + large);
+            }
+            assertEquals("+PONG", client.call("PING"));
+        }
+    }
+
+    /** Repeats a request until it is refused with an error that contains the text. */
+    private static void assertRefused(String error, IntFunction<Object> request) {
+        assertTrue(
+                IntStream.range(0, 100)
+                        .anyMatch(i -> request.apply(i).toString().contains(error)),
+                error);
     }
 }

@@ -48,7 +48,8 @@ final class MaxMemoryIT {
             assertTrue(field(wire, "used_memory_dataset") < LIMIT * 11 / 10);
             assertEquals("$1000\r\n" + VALUE + "\r\n", wire.call("GET", "k0"));
             assertEquals("+OK\r\n", wire.call("MULTI"));
-            assertEquals(OOM, wire.call("GET", "k0"));
+            assertEquals("+QUEUED\r\n", wire.call("GET", "k0"));
+            assertEquals(OOM, wire.call("SET", "k0", "v"));
             assertEquals("-EXECABORT Transaction discarded because of previous errors.\r\n", wire.call("EXEC"));
             assertEquals(":1\r\n", wire.call("DEL", "k1"));
             assertEquals("+OK\r\n", wire.call("FLUSHALL"));

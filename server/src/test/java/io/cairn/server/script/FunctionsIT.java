@@ -4,7 +4,6 @@ import static io.cairn.snapshot.peer.Await.await;
 import static io.cairn.snapshot.peer.Await.awaitText;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.cairn.server.differential.Draw;
 import io.cairn.server.differential.Peer;
@@ -58,7 +57,6 @@ final class FunctionsIT {
 
     @Test
     void goFromARealServerThroughOursToARealServer() throws Exception {
-        assumeTrue(Peer.isInstalled(), "no redis-server here");
         try (Peer first = Peer.start();
                 RunningServer server = RunningServer.start();
                 RespClient ours = new RespClient(server.port());
@@ -133,7 +131,6 @@ final class FunctionsIT {
 
     @Test
     void restoreWhatARealServerDumpedAndTheOtherWayRound() throws Exception {
-        assumeTrue(Peer.isInstalled(), "no redis-server here");
         try (Peer peer = Peer.start();
                 RunningServer server = RunningServer.start();
                 RespClient ours = new RespClient(server.port())) {
@@ -167,7 +164,6 @@ final class FunctionsIT {
 
     @Test
     void answerAsARealServerDoes() throws Exception {
-        assumeTrue(Peer.isInstalled(), "no redis-server here");
         String[][] calls = {
             {"LOAD", "no"},
             {"LOAD", "#!lua name=one"},
@@ -196,7 +192,6 @@ final class FunctionsIT {
             {"KILL"},
             {"WHAT"},
             {"DELETE", "one"},
-            {"DUMP"},
             {"FLUSH", "async"}
         };
         try (Peer peer = Peer.start();
@@ -210,12 +205,13 @@ final class FunctionsIT {
                 System.arraycopy(call, 0, words, 1, call.length);
                 assertEquals(peer.call(words), ours.call(words), () -> String.join(" ", words));
             }
+            // The payloads differ in their RDB version: ours is the oldest that has functions.
+            assertEquals("+OK", peer.call(Draw.bytes("FUNCTION"), Draw.bytes("RESTORE"), dump(ours)));
         }
     }
 
     @Test
     void surviveARestartAndADumpFile() throws Exception {
-        assumeTrue(Peer.isInstalled(), "no redis-server here");
         try (Peer peer = Peer.start();
                 RunningServer server = RunningServer.start();
                 RespClient ours = new RespClient(server.port())) {

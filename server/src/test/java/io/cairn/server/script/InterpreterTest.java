@@ -64,14 +64,24 @@ class InterpreterTest {
             boolean mayWait,
             List<byte[]> keys,
             List<byte[]> args) {
-        Script script = Script.of(text.getBytes(StandardCharsets.UTF_8), mayWait);
+        return run(interpreter, text, command, new CommandBatch(new EngineContext(), mayWait), keys, args);
+    }
+
+    private static Reply run(
+            Interpreter interpreter,
+            String text,
+            Supplier<Reply> command,
+            CommandBatch batch,
+            List<byte[]> keys,
+            List<byte[]> args) {
+        Script script = Script.of(text.getBytes(StandardCharsets.UTF_8), batch.mayWaitForDisk());
         ClientConnection wire = (ClientConnection) Proxy.newProxyInstance(
                 InterpreterTest.class.getClassLoader(),
                 new Class<?>[] {ClientConnection.class},
                 (proxy, method, passed) -> null);
         Session session =
                 new Session(1, wire, "", "", 0, Account.unlimited("default"), new Cursors(new SplittableRandom(1)));
-        Call call = new Call(new CommandBatch(new EngineContext(), mayWait), 0, new byte[0][], session);
+        Call call = new Call(batch, 0, new byte[0][], session);
         ScriptRun run = new ScriptRun(
                 ScriptRun.Kind.SCRIPT, script.digest(), call, new OneCommand(command), Set.of(), () -> 5000);
         return interpreter.run(run, script.code(), keys, args);
@@ -84,10 +94,20 @@ class InterpreterTest {
         throw (RuntimeException) cause;
     }
 
+    /** Redis before 7.0 seeded every script with 0, so that its append-only file could contain the script itself. */
+    @Test
+    void aReplayedScriptDrawsTheNumbersOfItsOriginalRun() {
+        CommandBatch batch = new CommandBatch(new EngineContext(), true);
+        batch.streaming(true);
+        String script = "local first = math.random() math.randomseed(0) return first == math.random()";
+        Interpreter interpreter = new Interpreter(new CompiledLibraries(), false);
+        assertEquals(Reply.ONE, run(interpreter, script, () -> Reply.OK, batch, List.of(), List.of()));
+    }
+
     /** Where no call fits on top of the command, the hook cannot raise its error. */
     @Test
     void aCommandThatFailsOnTheLastLevelIsCaught() {
-        Interpreter interpreter = new Interpreter();
+        Interpreter interpreter = new Interpreter(new CompiledLibraries(), false);
         Reply reply = run(interpreter, """
             local function f(n) if n > 0 then local x = f(n - 1) return x end redis.call('x') end
             for n = 19900, 20000 do
@@ -101,7 +121,7 @@ class InterpreterTest {
     /** What it did can only be taken back with all of the script. */
     @Test
     void isEndedByACommandThatBreaksDown() {
-        Interpreter interpreter = new Interpreter();
+        Interpreter interpreter = new Interpreter(new CompiledLibraries(), false);
         for (String script : SCRIPTS) {
             IllegalStateException unexpected = new IllegalStateException("unexpected");
             assertSame(
@@ -142,7 +162,7 @@ class InterpreterTest {
         String look = "local seen = {#KEYS, #ARGV, tostring(getmetatable(KEYS)), tostring(getmetatable(ARGV))} "
                 + "for _, t in ipairs({KEYS, ARGV}) do for k, v in pairs(t) do seen[#seen + 1] = k .. '=' .. v end "
                 + "seen[#seen + 1] = tostring(t[#t + 1]) end return table.concat(seen, ' ')";
-        Interpreter interpreter = new Interpreter();
+        Interpreter interpreter = new Interpreter(new CompiledLibraries(), false);
         for (int count : new int[] {0, 1, 2, 3, 5, 2, 0, 1500, 4, 1}) {
             for (String change : changes) {
                 run(interpreter, change, () -> Reply.OK, true, strings(count), strings(count + 1));
@@ -161,7 +181,7 @@ class InterpreterTest {
     /** A few instructions double a string as often, and the hook is called after a thousand. */
     @Test
     void leavesAnEventLoopBeforeItHoldsMuch() {
-        Interpreter interpreter = new Interpreter();
+        Interpreter interpreter = new Interpreter(new CompiledLibraries(), false);
         for (String script : new String[] {
             "local s = 'x' for i = 1, 40 do s = s .. s end return 1",
             "coroutine.wrap(function() local s = 'x' for i = 1, 40 do s = s .. s end end)() return 1",
@@ -186,7 +206,7 @@ class InterpreterTest {
         byte[] text = "a = a ".repeat(20_000).getBytes(StandardCharsets.US_ASCII);
         String large = new String(text, StandardCharsets.US_ASCII) + "return 1";
         String loads = "return loadstring(ARGV[1]) and 1";
-        Interpreter interpreter = new Interpreter();
+        Interpreter interpreter = new Interpreter(new CompiledLibraries(), false);
         for (String script : new String[] {large, loads}) {
             assertThrows(
                     WouldBlockException.class,
@@ -206,7 +226,7 @@ class InterpreterTest {
 
     @Test
     void whatHandlesTheErrorOfACommandCanBeEnded() {
-        Interpreter interpreter = new Interpreter();
+        Interpreter interpreter = new Interpreter(new CompiledLibraries(), false);
         for (String script : new String[] {
             "xpcall(function() redis.call('x') end, function() while true do end end) return 1",
             "pcall(redis.call, 'x') while true do end",
@@ -225,7 +245,7 @@ class InterpreterTest {
                 + "local ok, reason = pcall(redis.call, 'x') "
                 + "if ok or reason ~= 'ERR no' then return levels .. ' ' .. tostring(reason) end "
                 + "local fine, result = pcall(deeper) return result end return deeper()";
-        Interpreter interpreter = new Interpreter();
+        Interpreter interpreter = new Interpreter(new CompiledLibraries(), false);
         String end = text(run(interpreter, script, () -> Reply.error("ERR no")));
         assertEquals("199 C stack overflow", end);
         assertEquals(Reply.ONE, run(interpreter, "return 1", () -> Reply.OK));
@@ -233,7 +253,7 @@ class InterpreterTest {
 
     @Test
     void isReadyBeforeTheFirstScriptComes() {
-        Interpreter interpreter = new Interpreter();
+        Interpreter interpreter = new Interpreter(new CompiledLibraries(), false);
         assertTrue(interpreter.prepare() > 0);
         assertEquals(Reply.ONE, run(interpreter, "return 1", () -> Reply.OK));
     }

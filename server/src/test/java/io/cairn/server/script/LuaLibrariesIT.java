@@ -2,7 +2,6 @@ package io.cairn.server.script;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.cairn.server.differential.Peer;
 import io.cairn.server.differential.RespClient;
@@ -11,6 +10,7 @@ import io.cairn.server.lua.Lua;
 import io.cairn.server.lua.LuaString;
 import io.cairn.server.lua.LuaTable;
 import io.cairn.server.lua.Prototype;
+import io.cairn.server.lua.Watch;
 import io.cairn.server.support.RunningServer;
 import io.cairn.wal.simulation.Seeded;
 import java.io.IOException;
@@ -22,6 +22,7 @@ import java.util.Random;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -69,7 +70,6 @@ final class LuaLibrariesIT {
 
     @BeforeAll
     static void start() throws IOException {
-        assumeTrue(Peer.isInstalled(), "no redis-server on this machine");
         peer = Peer.start();
     }
 
@@ -102,6 +102,31 @@ final class LuaLibrariesIT {
                     .filter(line -> !line.isBlank() && !line.startsWith("--"))
                     .toList();
         }
+    }
+
+    @Test
+    void agreeOnTheSignOfNaN() throws IOException {
+        List<String> values = Stream.of("nan", "-nan", "inf", "-inf", "0", "-1", "3", "0.5")
+                .map(text -> "tonumber('" + text + "')")
+                .toList();
+        List<String> expressions = new ArrayList<>();
+        for (String x : values) {
+            for (String function : "abs ceil floor deg rad sqrt frexp modf".split(" ")) {
+                expressions.add("return math." + function + "(" + x + ")");
+            }
+            for (String function : "acos asin atan cos cosh exp log log10 sin sinh tan tanh".split(" ")) {
+                expressions.add("return tostring(math." + function + "(" + x + "))");
+            }
+            for (String y : values) {
+                if (x.contains("nan") && y.contains("nan") && !x.equals(y)) {
+                    continue; // which of the two wins depends on how the C library was compiled
+                }
+                for (String function : "atan2 fmod pow max min".split(" ")) {
+                    expressions.add("return tostring(math." + function + "(" + x + ", " + y + "))");
+                }
+            }
+        }
+        compare(expressions);
     }
 
     @Seeded(runs = 8, longRuns = 200)
@@ -147,18 +172,22 @@ final class LuaLibrariesIT {
 
     private static long compare(List<String> expressions, int size, Function<String, List<String>> runner) {
         long succeeded = 0;
+        List<String> differences = new ArrayList<>();
         for (int start = 0; start < expressions.size(); start += size) {
             List<String> batch = expressions.subList(start, Math.min(start + size, expressions.size()));
             String script = script(batch);
             List<String> ours = runner.apply(script);
             List<String> theirs = texts(peer.call("EVAL", script, "0"));
             for (int i = 0; i < batch.size(); i++) {
-                assertEquals(withoutAddresses(theirs.get(i)), withoutAddresses(ours.get(i)), batch.get(i));
+                if (!withoutAddresses(theirs.get(i)).equals(withoutAddresses(ours.get(i)))) {
+                    differences.add(batch.get(i) + ": " + theirs.get(i) + " there, " + ours.get(i) + " here\n");
+                }
             }
             assertEquals(batch.size(), ours.size());
             succeeded +=
                     ours.stream().filter(result -> result.startsWith("true")).count();
         }
+        assertEquals(List.of(), differences);
         return succeeded;
     }
 
@@ -190,10 +219,23 @@ final class LuaLibrariesIT {
         return script.append('}').toString();
     }
 
+    private static final class Unlimited implements Watch {
+        @Override
+        public void look() {}
+
+        @Override
+        public void lookAhead(long bytes) {}
+
+        @Override
+        public long holds(long bytes) {
+            return bytes * 2;
+        }
+    }
+
     /** Runs scripts in one state of Lua, without a server. */
     private static final class Expressions {
-        private final Lua lua = new Lua(Script.NOBODY);
-        private final Sandbox sandbox = new Sandbox(lua, api -> {});
+        private final Lua lua = new Lua(new Unlimited());
+        private final Sandbox sandbox = new Sandbox(lua, false, api -> {});
 
         /** On a stack as large as those of the server's threads. */
         List<String> runAside(String script) {
@@ -208,7 +250,7 @@ final class LuaLibrariesIT {
 
         List<String> run(String script) {
             byte[] text = script.getBytes(StandardCharsets.ISO_8859_1);
-            Prototype code = Script.compile(text, "@user_script", "", Script.NOBODY);
+            Prototype code = Script.compile(text, "@user_script", "");
             LuaTable results = (LuaTable) lua.call(sandbox.script(code))[0];
             List<String> texts = new ArrayList<>();
             results.forEach((place, result) ->

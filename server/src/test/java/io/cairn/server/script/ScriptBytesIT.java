@@ -2,7 +2,6 @@ package io.cairn.server.script;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.cairn.server.differential.Peer;
 import io.cairn.server.support.RawClient;
@@ -82,7 +81,6 @@ final class ScriptBytesIT {
 
     @Test
     void digestsAreThoseOfARealServer() throws IOException {
-        assumeTrue(Peer.isInstalled(), "no redis-server here");
         String script = "return '"
                 + allBytes()
                         .replace("\\", "")

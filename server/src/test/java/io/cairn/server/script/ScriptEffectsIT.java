@@ -1,7 +1,6 @@
 package io.cairn.server.script;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.cairn.server.differential.Answers;
 import io.cairn.server.differential.CommandGenerator;
@@ -42,7 +41,6 @@ final class ScriptEffectsIT {
 
     @Test
     void effectsAreThoseOfARealServer() throws IOException {
-        assumeTrue(Peer.isInstalled(), "no redis-server here");
         String[] scripts = {
             "return 1",
             "return redis.call('get', 'k')",
@@ -103,7 +101,6 @@ final class ScriptEffectsIT {
 
     @Seeded(runs = 1, longRuns = 20)
     void effectsOfManyCommandsAreThoseOfARealServer(long seed) throws IOException {
-        assumeTrue(Peer.isInstalled(), "no redis-server here");
         Random random = new Random(seed);
         List<CommandGenerator> generators = Families.generators();
         try (Peer peer = Peer.start("--appendonly", "yes", "--appendfsync", "always");
@@ -142,12 +139,13 @@ final class ScriptEffectsIT {
                 what);
     }
 
-    /** When a database is told differs, and times to live are those of two clocks. */
+    /** Ignores SELECT and the two clocks. HINCRBYFLOAT is logged as HSET here, which Redis 7.0 can replay too. */
     private static String lines(byte[] stream) {
         List<String> lines = new ArrayList<>();
         for (String line : Logged.lines(stream)) {
             if (!line.startsWith("select ")) {
-                lines.add(line.replaceAll("\\b\\d{13}\\b", "soon"));
+                lines.add(line.replaceAll("\\b\\d{13}\\b", "soon")
+                        .replaceAll("(?s)^hsetex (.*) KEEPTTL FIELDS 1 ", "hset $1 "));
             }
         }
         return String.join("\n", lines);

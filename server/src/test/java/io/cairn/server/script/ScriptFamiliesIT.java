@@ -1,7 +1,5 @@
 package io.cairn.server.script;
 
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
-
 import io.cairn.server.differential.CommandGenerator;
 import io.cairn.server.differential.Differential;
 import io.cairn.server.differential.Families;
@@ -21,7 +19,6 @@ final class ScriptFamiliesIT {
 
     @Seeded(runs = 1, longRuns = 20)
     void answerInScriptsAsOnARealServer(long seed) throws IOException {
-        assumeTrue(Peer.isInstalled(), "no redis-server on this machine");
         try (RunningServer server = RunningServer.start()) {
             compare(server, seed);
         }
@@ -29,7 +26,6 @@ final class ScriptFamiliesIT {
 
     @Seeded(runs = 1, longRuns = 20)
     void answerInScriptsWhereTheDiskIsWaitedFor(long seed) throws IOException {
-        assumeTrue(Peer.isInstalled(), "no redis-server on this machine");
         try (RunningServer server = RunningServer.inMemory()) {
             server.reluctant(new Random(seed), 4);
             compare(server, seed);

@@ -2,7 +2,6 @@ package io.cairn.server.script;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.cairn.server.differential.Peer;
 import io.cairn.server.support.RawClient;
@@ -71,8 +70,8 @@ final class ScriptIT {
 
     @Test
     void answerAsARealServerDoes() throws IOException {
-        assumeTrue(Peer.isInstalled(), "no redis-server here");
         int count = 0;
+        List<String> differences = new ArrayList<>();
         try (Peer peer = Peer.start();
                 RunningServer server = RunningServer.start()) {
             for (String protocol : new String[] {"2", "3"}) {
@@ -86,20 +85,23 @@ final class ScriptIT {
                             wire.call("SCRIPT", "FLUSH");
                         }
                         for (String line : group.getValue()) {
-                            assertEquals(
-                                    answer(theirs, line), answer(ours, line), () -> "RESP" + protocol + ": " + line);
+                            String expected = answer(theirs, line);
+                            String actual = answer(ours, line);
+                            if (!expected.equals(actual)) {
+                                differences.add("RESP" + protocol + ": " + line + "\n" + expected + actual);
+                            }
                             count++;
                         }
                     }
                 }
             }
         }
+        assertEquals(List.of(), differences);
         assertTrue(count > 900, "only " + count + " calls");
     }
 
     @Test
     void answerAsARealServerDoesWhereTheDiskIsWaitedFor() throws IOException {
-        assumeTrue(Peer.isInstalled(), "no redis-server here");
         try (Peer peer = Peer.start();
                 RunningServer server = RunningServer.inMemory()) {
             server.reluctant(new Random(7), 2);

@@ -48,7 +48,7 @@ final class ScriptKillIT {
         "for _ in string.gmatch(string.rep('a', 1000), string.rep('a+', 20) .. 'b') do end",
         "pcall(string.find, string.rep('a', 40), string.rep('a*', 39) .. 'b')",
         "local s = string.rep('a', 4e6) string.find(s, string.sub(s, 1, 2e6) .. 'b', 1, true)",
-        "local s = string.rep('return function() local a' .. string.rep(', a', 190) .. ' ', 150) loadstring(s .. string.rep('b = b ', 1e7))",
+        "local s = string.rep('return function() local a' .. string.rep(', a', 190) .. ' ', 150) while true do loadstring(s .. string.rep('b = b ', 1e5)) end",
         "string.find(string.rep('a', 4e7), '^[' .. string.rep('b', 9000) .. 'a]*')",
     };
 

@@ -2,7 +2,6 @@ package io.cairn.server.script;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.cairn.server.differential.Peer;
 import io.cairn.server.support.RawClient;
@@ -56,7 +55,6 @@ final class ScriptLimitsIT {
 
     @Test
     void readAndDoNotWriteOnAReplica() throws Exception {
-        assumeTrue(Peer.isInstalled(), "no redis-server here");
         try (Peer primary = Peer.start();
                 Peer peer = Peer.start();
                 RunningServer server = RunningServer.start();
@@ -90,7 +88,6 @@ final class ScriptLimitsIT {
 
     @Test
     void areRefusedWhatNeedsMemoryWhereThereIsNone() throws IOException {
-        assumeTrue(Peer.isInstalled(), "no redis-server here");
         try (Peer peer = Peer.start();
                 RunningServer server = RunningServer.inMemory();
                 RawClient theirs = new RawClient(peer.port());

@@ -12,7 +12,6 @@ import org.junit.jupiter.api.Test;
 final class ScriptSandboxIT {
     /** What no script may come by, whatever it is asked through. */
     private static final String[] FORBIDDEN = {
-        "os",
         "io",
         "java",
         "debug",

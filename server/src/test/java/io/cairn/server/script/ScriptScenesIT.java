@@ -2,7 +2,6 @@ package io.cairn.server.script;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.cairn.server.differential.Peer;
 import io.cairn.server.support.Logged;
@@ -140,6 +139,7 @@ final class ScriptScenesIT {
             scene.call("w", eval("r('select','1')r('rpush','k','1')r('swapdb','0','1')"));
             scene.reply("a");
             scene.call("w", "XGROUP CREATE s g $ MKSTREAM");
+            scene.call("w", "XGROUP CREATECONSUMER s g c");
             scene.block("a", "XREADGROUP GROUP g c BLOCK 0 STREAMS s >");
             scene.call("w", eval("r('flushall')"));
             scene.reply("a");
@@ -187,7 +187,6 @@ final class ScriptScenesIT {
 
     @Test
     void goAsOnARealServerInMemory() throws IOException {
-        assumeTrue(Peer.isInstalled(), "no redis-server on this machine");
         try (Peer peer = Peer.start();
                 RunningServer server = RunningServer.inMemory()) {
             playOn(peer, server);
@@ -196,7 +195,6 @@ final class ScriptScenesIT {
 
     @Seeded(runs = 1, longRuns = 20)
     void goAsOnARealServerWhereTheDiskIsWaitedFor(long seed) throws IOException {
-        assumeTrue(Peer.isInstalled(), "no redis-server on this machine");
         try (Peer peer = Peer.start();
                 RunningServer server = RunningServer.inMemory()) {
             server.reluctant(new Random(seed), 3);
@@ -215,7 +213,6 @@ final class ScriptScenesIT {
 
     @Test
     void goAsOnARealServerOnDiskAndAreLoggedAlike() throws IOException {
-        assumeTrue(Peer.isInstalled(), "no redis-server on this machine");
         try (Peer peer = Peer.start("--appendonly", "yes", "--appendfsync", "always");
                 RunningServer server = RunningServer.start("--appendfsync", "always")) {
             for (Map.Entry<String, Play> play : plays().entrySet()) {

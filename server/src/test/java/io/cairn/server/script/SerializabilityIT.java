@@ -159,7 +159,8 @@ final class SerializabilityIT {
 
         private static String versionKeys() {
             return String.join(
-                    " ", IntStream.range(0, CLIENTS).mapToObj(i -> TAG + "v:" + i).toList());
+                    " ",
+                    IntStream.range(0, CLIENTS).mapToObj(i -> TAG + "v:" + i).toList());
         }
 
         List<Read> run(int port) throws IOException {
@@ -192,7 +193,8 @@ final class SerializabilityIT {
                     int[] seen = versions(wire.call(("MGET " + versionKeys()).split(" ")));
                     if (run(wire, Mode.TRANSACTION, write) instanceof Long) {
                         seen[id] = ++version;
-                        history.add(new Read("WATCH", id, version, Arrays.stream(seen).sum(), seen, before));
+                        history.add(new Read(
+                                "WATCH", id, version, Arrays.stream(seen).sum(), seen, before));
                     }
                 }
                 default -> {
@@ -263,7 +265,9 @@ final class SerializabilityIT {
                 }
             }
             assertTrue(Arrays.stream(versions).allMatch(found -> found >= 0), command + " saw neither name of a key");
-            int expected = command.endsWith("at:*") ? CLIENTS : CONSTANT_KEYS + Arrays.stream(versions).sum();
+            int expected = command.endsWith("at:*")
+                    ? CLIENTS
+                    : CONSTANT_KEYS + Arrays.stream(versions).sum();
             assertEquals(expected, keys.size(), command + " saw a part of a write");
             return versions;
         }

@@ -12,9 +12,9 @@ import static io.cairn.server.command.Flag.READONLY;
 import static io.cairn.server.command.Flag.STALE;
 import static io.cairn.server.command.Flag.WHOLE_KEYSPACE;
 
-import io.cairn.engine.keyspace.WholeDatabases;
 import io.cairn.engine.keyspace.KeySlot;
 import io.cairn.engine.keyspace.KeyWalk;
+import io.cairn.engine.keyspace.WholeDatabases;
 import io.cairn.server.cluster.ClusterControl;
 import io.cairn.server.cluster.ClusterNode;
 import io.cairn.server.cluster.NodeFlag;

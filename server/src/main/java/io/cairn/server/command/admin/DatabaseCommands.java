@@ -41,10 +41,7 @@ public final class DatabaseCommands {
                         .categories("keyspace", "dangerous")
                         .group("server")
                         .build(),
-                Command.of(
-                                "dbsize",
-                                1,
-                                DatabaseCommands::size)
+                Command.of("dbsize", 1, DatabaseCommands::size)
                         .flags(READONLY, FAST, WHOLE_KEYSPACE)
                         .categories("keyspace")
                         .group("server")

@@ -20,6 +20,7 @@ import io.cairn.server.command.Handler;
 import io.cairn.server.command.Reply;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -113,10 +114,17 @@ public final class FunctionCommands {
         }
         List<FunctionLibrary> others = Libraries.all(call.batch());
         others.removeIf(other -> other.name().equals(library.name()));
-        engine.check(library, others);
+        check(call, library, others);
         Libraries.put(call.batch(), library);
         call.changed();
         return Reply.bulk(library.name());
+    }
+
+    private void check(Call call, FunctionLibrary library, Collection<FunctionLibrary> others) {
+        engine.check(library, others);
+        if (!call.batch().isStreaming()) { // a replica must accept what its primary has accepted
+            engine.checkMemory();
+        }
     }
 
     private static FunctionLibrary library(byte[] code) {
@@ -182,7 +190,7 @@ public final class FunctionCommands {
             }
         }
         for (FunctionLibrary library : restored) {
-            engine.check(library, kept.values());
+            check(call, library, kept.values());
             kept.put(library.name(), library);
             Libraries.put(call.batch(), library);
         }

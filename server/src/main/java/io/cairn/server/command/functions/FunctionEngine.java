@@ -36,6 +36,13 @@ public interface FunctionEngine {
      */
     void check(FunctionLibrary library, Collection<FunctionLibrary> others);
 
+    /**
+     * Checks that the libraries of the last {@link #check} together fit into the memory that is reserved for them.
+     *
+     * @throws io.cairn.server.command.CommandException if they do not
+     */
+    default void checkMemory() {}
+
     /** The functions of a library that was checked, by name; none if it cannot be loaded any more. */
     List<Described> functions(FunctionLibrary library);
 

@@ -1,13 +1,8 @@
 package io.cairn.server.command.keys;
 
-import io.cairn.engine.keyspace.KeyChanges;
-import io.cairn.engine.keyspace.Gathered;
-import java.nio.ByteBuffer;
-import java.util.HashMap;
-import java.util.Map;
-import java.util.ArrayList;
-import java.util.List;
 import io.cairn.engine.keyspace.CommandBatch;
+import io.cairn.engine.keyspace.Gathered;
+import io.cairn.engine.keyspace.KeyChanges;
 import io.cairn.engine.keyspace.KeyWalk;
 import io.cairn.engine.keyspace.MetaRow;
 import io.cairn.engine.rows.RowCursor;
@@ -18,8 +13,13 @@ import io.cairn.server.command.ElementScan;
 import io.cairn.server.command.Glob;
 import io.cairn.server.command.Parts;
 import io.cairn.server.command.Reply;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashMap;
+import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.concurrent.ThreadLocalRandom;
 import org.jspecify.annotations.Nullable;
 
