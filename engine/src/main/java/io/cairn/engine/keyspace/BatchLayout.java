@@ -7,7 +7,7 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Databases, or slots, as a batch sees them: as they are committed, until it empties or swaps some.
+ * A batch's view of the databases or slots: the committed state, until the batch flushes or swaps some.
  *
  * <p><i>Confined to the owning batch's thread.</i>
  */
@@ -25,7 +25,7 @@ final class BatchLayout implements UndoLog.Layout {
         slotKey = SystemRows.EMPTY;
     }
 
-    /** Slot of a key, which is worked out once for a key that is asked for again and again. */
+    /** Returns a key's slot. The last result is cached, since the same key is often requested repeatedly. */
     int slot(byte[] key) {
         if (key != slotKey) {
             slotOfKey = KeySlot.of(key);
@@ -34,19 +34,19 @@ final class BatchLayout implements UndoLog.Layout {
         return slotOfKey;
     }
 
-    /** One of the namespaces in use: of a database, or of a slot. */
+    /** Returns the current namespace of a database or slot. */
     int namespace(AppliedState state, int space) {
         PendingLayout changed = pending;
         return changed == null ? state.namespace(space) : changed.namespaces[space];
     }
 
-    /** Slots that are on their way here. */
+    /** Returns the slots that are being imported or were lost. */
     SlotImports imports(AppliedState state) {
         PendingLayout changed = pending;
         return changed == null ? state.imports() : changed.imports;
     }
 
-    /** Keys of a database, without what the batch does to single ones. */
+    /** Returns a database's key count, ignoring the batch's changes to individual keys. */
     long keys(AppliedState state, int db) {
         PendingLayout changed = pending;
         if (changed == null) {
@@ -55,7 +55,7 @@ final class BatchLayout implements UndoLog.Layout {
         return state.hasSlots() ? Arrays.stream(changed.keys).sum() : changed.keys[db];
     }
 
-    /** As {@link #keys}, of one of the namespaces in use. */
+    /** Like {@link #keys}, for one database or slot. */
     long keysOf(AppliedState state, int space) {
         PendingLayout changed = pending;
         return changed == null ? state.keysOf(space) : changed.keys[space];
@@ -67,13 +67,13 @@ final class BatchLayout implements UndoLog.Layout {
         return changed == null ? state.expiresOf(space) : changed.expires[space];
     }
 
-    /** Database of a key that was found in a namespace, or -1 if that is not in use any more. */
+    /** Returns the database of a key found in a namespace, or -1 if the namespace is no longer in use. */
     int database(AppliedState state, int namespace, byte[] key) {
         PendingLayout changed = pending;
         return changed == null ? state.database(namespace, key) : state.database(changed.namespaces, namespace, key);
     }
 
-    /** What the batch changes now; it can be taken back. */
+    /** Returns a layout for the batch to modify, and records the previous one for rollback. */
     PendingLayout change(boolean exclusive, AppliedState state, UndoLog undo) {
         if (!exclusive) {
             throw new IllegalStateException("only in exclusive mode");
@@ -90,7 +90,7 @@ final class BatchLayout implements UndoLog.Layout {
         pending = before;
     }
 
-    /** Namespaces that no database has any more. */
+    /** Returns the namespaces that no longer belong to any database. */
     List<Integer> emptied(AppliedState state) {
         PendingLayout changed = pending;
         if (changed == null) {
@@ -102,14 +102,14 @@ final class BatchLayout implements UndoLog.Layout {
         return List.copyOf(emptied);
     }
 
-    /** Tells the listener if anything changed. */
+    /** Notifies the listener if anything changed. */
     void tell(ChangeListener listener) {
         if (pending != null) {
             listener.changedAll();
         }
     }
 
-    /** Makes the changes count. */
+    /** Applies the changes to the committed state. */
     void commitTo(AppliedState state) {
         PendingLayout changed = pending;
         if (changed != null) {

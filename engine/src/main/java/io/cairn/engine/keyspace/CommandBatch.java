@@ -381,7 +381,8 @@ public final class CommandBatch {
     }
 
     /**
-     * Commits, and begins again with the stripes of all keys. Unlike exclusive mode, this lets other batches run commands that take no locks.
+     * Commits, and begins again with the stripes of all keys. Unlike exclusive mode, this lets other batches run
+     * commands that take no locks.
      *
      * @return a long-running batch that prevents it, or null if the stripes are held
      */

@@ -5,15 +5,15 @@ import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The stripes that one batch holds, and the waiting for those that others hold.
+ * The lock stripes that one batch holds, and the logic for waiting for stripes held by others.
  *
- * <p>A batch that waits holds nothing that another one could be waiting for: that is what {@link #takeAll} insists on.
+ * <p>A batch starts waiting only when it holds no stripes, which {@link #takeAll} enforces.
  *
  * <p><i>Confined to the owning batch's thread.</i>
  */
 final class HeldStripes {
-    private static final long LOOP_PATIENCE_NANOS = 100_000;
-    private static final long POOL_PATIENCE_NANOS = 5_000_000;
+    private static final long LOOP_TIMEOUT_NANOS = 100_000;
+    private static final long POOL_TIMEOUT_NANOS = 5_000_000;
     private static final int INITIAL = 64;
     private static final int KEPT = 1 << 16;
 
@@ -35,24 +35,25 @@ final class HeldStripes {
         return take(Stripes.of(hash));
     }
 
-    /** Takes the stripe of a hash, however long others have it; false if an event loop waits for it in vain. */
+    /** Locks the stripe of a hash, waiting as long as necessary. Returns false if an event loop's wait times out. */
     boolean take(int hash, boolean onLoop) {
         return takeEach(new int[] {hash}, onLoop ? this::awaitShortly : stripe -> await(stripe, Long.MAX_VALUE)) < 0;
     }
 
-    /** Takes the stripes of hashes, however long others have them. */
+    /** Locks the stripes of the hashes, waiting as long as necessary. */
     void takeAll(int[] hashes) {
         takeEach(hashes, stripe -> await(stripe, Long.MAX_VALUE));
     }
 
     /**
-     * Takes the stripes of hashes, waiting for a moment; returns an owner that lasts, and holds none, or null.
+     * Locks the stripes of the hashes, waiting only briefly. Returns null on success, or else the long-running owner of
+     * a stripe, and holds none.
      *
-     * @param onLoop whether an event loop waits
+     * @param onLoop whether the caller is an event loop
      */
     @Nullable
     Obstacle tryTakeAll(int[] hashes, boolean onLoop) {
-        int missed = takeEach(hashes, onLoop ? this::awaitShortly : stripe -> await(stripe, POOL_PATIENCE_NANOS));
+        int missed = takeEach(hashes, onLoop ? this::awaitShortly : stripe -> await(stripe, POOL_TIMEOUT_NANOS));
         return missed < 0 ? null : handle.keyspaceLock.obstacle(stripes.owner(missed));
     }
 
@@ -69,7 +70,7 @@ final class HeldStripes {
                     0,
                     () -> stripes.ownerOfAll() == 0
                             ? 0
-                            : Math.max(0, POOL_PATIENCE_NANOS - (System.nanoTime() - began)));
+                            : Math.max(0, POOL_TIMEOUT_NANOS - (System.nanoTime() - began)));
         }
         int other = stripes.ownerOfAll();
         return other == 0 ? null : handle.keyspaceLock.obstacle(other);
@@ -85,16 +86,16 @@ final class HeldStripes {
         return holdsAll;
     }
 
-    /** Returns a stripe that was not to be had, and then holds none; -1 if it has all. */
+    /** Returns -1 if all stripes were locked. Otherwise releases them all and returns the one that was unavailable. */
     private int takeEach(int[] hashes, IntPredicate wait) {
         if (count > 0) {
-            throw new IllegalStateException("a turn that holds stripes must not wait for others");
+            throw new IllegalStateException("a batch that holds stripes must not wait for others");
         }
         int[] wanted = new int[hashes.length];
         for (int i = 0; i < hashes.length; i++) {
             wanted[i] = Stripes.of(hashes[i]);
         }
-        // In order, so that two batches that want the same ones cannot each hold what the other waits for.
+        // Lock in sorted order, so that two batches cannot deadlock.
         Arrays.sort(wanted);
         for (int stripe : wanted) {
             if (!wait.test(stripe)) {
@@ -106,26 +107,27 @@ final class HeldStripes {
     }
 
     /**
-     * As an event loop waits: for another loop until it has committed, for a turn on a disk thread only as long as one takes
-     * that finds everything in memory. Giving up at once would send all batches that want a key there after the first. It does not spin:
-     * the thread that has the key may need this processor, and a virtual one is taken away from a thread that spins.
+     * Waits on an event loop. It waits for another event loop until that has committed, but for a disk thread only as
+     * long as a batch without disk reads would take. Not waiting at all would send every later batch that needs the key
+     * to the disk threads too. It does not spin, because the owner may need this CPU, and a hypervisor deschedules a
+     * spinning virtual CPU.
      */
     private boolean awaitShortly(int stripe) {
         if (take(stripe)) {
             return true;
         }
-        Patience patience = new Patience(stripe);
-        handle.sleepers.sleepUntil(stripe, patience);
-        return patience.taken;
+        LoopAttempt attempt = new LoopAttempt(stripe);
+        handle.sleepers.sleepUntil(stripe, attempt);
+        return attempt.taken;
     }
 
-    /** How an event loop tries for a stripe. */
-    private final class Patience implements StripeQueue.Attempt {
+    /** An event loop's attempts to lock a stripe. */
+    private final class LoopAttempt implements StripeQueue.Attempt {
         private final int stripe;
         private long until;
         private boolean taken;
 
-        Patience(int stripe) {
+        LoopAttempt(int stripe) {
             this.stripe = stripe;
         }
 
@@ -137,22 +139,22 @@ final class HeldStripes {
             }
             int other = stripes.owner(stripe);
             if (other == 0 || !handle.waitsForDisk(other)) {
-                return Long.MAX_VALUE; // it wakes this thread when it has committed
+                return Long.MAX_VALUE; // the owner wakes this thread when it commits
             }
             long now = System.nanoTime();
             if (until == 0) {
-                until = now + LOOP_PATIENCE_NANOS;
+                until = now + LOOP_TIMEOUT_NANOS;
             }
             return Math.max(0, until - now);
         }
     }
 
-    /** As a disk thread waits: asleep, so that many of them take nothing from the thread that has the key. */
-    private boolean await(int stripe, long mostNanos) {
+    /** Waits on a disk thread. It sleeps, so that many waiters take no CPU time from the owner. */
+    private boolean await(int stripe, long maxNanos) {
         if (!take(stripe)) {
             long began = System.nanoTime();
             handle.sleepers.sleepUntil(
-                    stripe, () -> take(stripe) ? 0 : Math.max(0, mostNanos - (System.nanoTime() - began)));
+                    stripe, () -> take(stripe) ? 0 : Math.max(0, maxNanos - (System.nanoTime() - began)));
         }
         return stripes.owner(stripe) == owner;
     }
@@ -162,7 +164,7 @@ final class HeldStripes {
     }
 
     /** Waits while the batch that holds the hash's stripe publishes its commit. */
-    @SuppressWarnings("ThreadPriorityCheck") // the owner is about to finish its commit, if it only gets to run
+    @SuppressWarnings("ThreadPriorityCheck") // the owner only needs the CPU to finish its commit
     void awaitPublication(int hash) {
         int other = handle.publishing;
         if (other != 0 && other != owner) {

@@ -5,10 +5,11 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reports the keys of a database that other batches create, delete or give another expiry time during a {@link KeyWalk}.
+ * Reports the keys of a database that other batches create, delete or give another expiry time during a
+ * {@link KeyWalk}.
  *
- * <p>A walk takes no locks, so it may see a part of a commit. Corrected by these changes, its result is the set of keys at one point in time:
- * the call of {@link #finish}. Create this before the walk, and close it in any case.
+ * <p>A walk takes no locks, so it may see a part of a commit. Corrected by these changes, its result is the set of keys
+ * at one point in time: the call of {@link #finish}. Create this before the walk, and close it in any case.
  *
  * <p><i>Confined to the batch's thread.</i>
  */

@@ -9,7 +9,8 @@ import java.lang.invoke.VarHandle;
  * <p>A batch never waits for a stripe while it holds earlier ones. It commits first, so there is no deadlock. With 2^20
  * stripes of one byte each, two batches with hundreds of random keys rarely collide.
  *
- * <p>One batch may own all stripes at once. It takes them while it holds the keyspace lock exclusively, when every stripe is free.
+ * <p>One batch may own all stripes at once. It takes them while it holds the keyspace lock exclusively, when every
+ * stripe is free.
  *
  * <p><i>Thread-safe.</i>
  */

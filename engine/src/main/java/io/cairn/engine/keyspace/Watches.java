@@ -11,48 +11,58 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Those that want to know that a key was modified: optimistic transactions (WATCH), and clients with caches (CLIENT TRACKING).
+ * The registry of parties interested in key modifications: optimistic transactions (WATCH) and client-side caches
+ * (CLIENT TRACKING).
  *
- * <p>A commit tells watchers before it releases the keys' stripes; so a session that holds the stripes of the keys it
- * watches knows of every modification before.
+ * <p>A commit notifies watchers before it releases the keys' stripes. A session that holds the stripes of its watched
+ * keys has therefore seen every earlier modification.
  *
  * <p><i>Thread-safe.</i>
  */
 public final class Watches {
-    /** Told, on the committing thread, that a watched key was modified. Must be cheap. */
+    /** Is notified on the committing thread when a watched key is modified. It must be cheap. */
     public interface Watcher {
         /** A watched key was modified. */
         void modified();
 
-        /** A watched key was deleted, perhaps since it had expired. */
+        /** A watched key was deleted, possibly by expiry. */
         default void deleted() {
             modified();
         }
     }
 
-    /** Told of more than single keys, as clients with caches want it; on the committing thread. Must be cheap. */
+    /**
+     * Is notified of flushes and optionally of all keys, as client-side caching requires. It is called on the
+     * committing thread and must be cheap.
+     */
     public interface Observer {
-        /** A commit has modified or deleted keys; only if the observer asked for all keys. */
+        /** A commit modified or deleted these keys. Called only if the observer subscribed to all keys. */
         void modified(List<byte[]> keys);
 
-        /** Any key may have another value. */
+        /** Any key may have changed. */
         void flushed();
     }
 
-    /** Told of every row that is written, before the stripe of its key is free, and of some whose batch fails. Must be cheap. */
+    /**
+     * Is notified of every written element row before its key's stripe is released, and of some rows whose batch then
+     * fails. It must be cheap.
+     */
     public interface Listener {
-        /** A row beside the keys' own was set or deleted. */
+        /** An element row was set or deleted. */
         void written(Family family, byte[] row);
     }
 
-    /** What becomes of keys. */
+    /** Decides how a change to whole databases affects each watched key. */
     interface News {
-        /** What watchers of the key are told; null for nothing. */
+        /** Returns the notification for the key's watchers, or null for none. */
         @Nullable
         Consumer<Watcher> of(int db, byte[] key);
     }
 
-    /** Is notified, on the committing thread, of a key that was created, deleted or given another expiry time. Must be cheap. */
+    /**
+     * Is notified, on the committing thread, of a key that was created, deleted or given another expiry time. Must be
+     * cheap.
+     */
     interface KeyListener {
         /** The key has this meta row now, or null if it was deleted. */
         void changed(int namespace, byte[] key, byte @Nullable [] row);
@@ -79,7 +89,10 @@ public final class Watches {
     /** The iterations in progress that follow concurrent changes. */
     final List<KeyListener> keyListeners = new CopyOnWriteArrayList<>();
 
-    /** A batch that holds the stripe of a key afterwards has been told of all its rows that were written since. */
+    /**
+     * Registers a listener. Whenever a key's stripe is acquired later, the listener has seen all of that key's rows
+     * written since this call.
+     */
     public void listen(Listener listener) {
         listeners.add(listener);
     }
@@ -93,7 +106,7 @@ public final class Watches {
         return listeners;
     }
 
-    /** Tells an observer of flushes from now on, and, if it wants that, of every key. */
+    /** Registers an observer of flushes and, if {@code ofKeys}, of every key. */
     public void observe(Observer observer, boolean ofKeys) {
         observers.add(observer);
         if (ofKeys) {
@@ -111,7 +124,7 @@ public final class Watches {
         return new Key(db, key, KeyHash.of(db, key));
     }
 
-    /** From when this returns, modifications of the key are told to the watcher, at least once. */
+    /** Registers a watcher. Once this returns, it is notified at least once of each modification of the key. */
     public void add(int db, byte[] key, Watcher watcher) {
         watchers.compute(key(db, key), (k, known) -> {
             Set<Watcher> all = known == null ? ConcurrentHashMap.newKeySet() : known;
@@ -132,7 +145,7 @@ public final class Watches {
         return watchers.isEmpty() && ofAllKeys.isEmpty() && keyListeners.isEmpty();
     }
 
-    /** Tells those that want to hear of all keys. */
+    /** Notifies the observers of all keys. */
     void tellOfAll(List<byte[]> keys) {
         if (!keys.isEmpty()) {
             ofAllKeys.forEach(observer -> observer.modified(keys));
@@ -146,13 +159,13 @@ public final class Watches {
         }
     }
 
-    /** Tells all watchers. */
+    /** Notifies all watchers and observers. */
     void modifiedAll() {
         observers.forEach(Observer::flushed);
         watchers.values().forEach(all -> all.forEach(Watcher::modified));
     }
 
-    /** Tells the watchers of each key what {@code news} says of it; databases change as a whole. */
+    /** Notifies each key's watchers as {@code news} decides, when whole databases change. */
     void tellAll(News news) {
         observers.forEach(Observer::flushed);
         watchers.forEach((key, all) -> {

@@ -15,13 +15,13 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Databases, and the slots of a cluster, as a batch sees and changes them. What changes them needs exclusive mode, and constant time:
- * the rows of what is emptied are collected in the background.
+ * A batch's operations on whole databases and cluster slots. Changes require exclusive mode and take constant time,
+ * because the rows of flushed namespaces are garbage-collected in the background.
  *
  * <p><i>Confined to the batch's thread.</i>
  */
 public final class WholeDatabases {
-    /** Of the keys of a slot, so many are stepped over to come to one that was drawn. */
+    /** The most keys of a slot that are skipped with a cursor to reach a randomly drawn one. */
     private static final int KEYS_STEPPED_OVER = 1024;
 
     private static final BitSet NO_SLOTS = new BitSet();
@@ -50,7 +50,7 @@ public final class WholeDatabases {
         return layout.isChanged();
     }
 
-    /** Keys of a database, uncommitted changes included. Those of slots that are on their way here do not count yet. */
+    /** Returns a database's key count including uncommitted changes, but excluding imported and lost slots. */
     public long keys(int db) {
         batch.isolation().readsKeyspace();
         long keys = layout.keys(state(), db) + metas.addedKeys(isOf(db));
@@ -74,7 +74,7 @@ public final class WholeDatabases {
         return batch.current().betweenCommits(count::getAsLong);
     }
 
-    /** Slots that are on their way here, where each has a namespace of its own. */
+    /** Returns the imported and lost slots. The set is empty outside cluster mode. */
     private BitSet arriving() {
         return batch.hasSlots() ? layout.imports(state()).slots() : NO_SLOTS;
     }
@@ -90,12 +90,12 @@ public final class WholeDatabases {
         return layout.keysOf(state(), slot) + metas.addedKeys(entry -> entry.namespace == namespace);
     }
 
-    /** Whether a slot is on its way here: clients know nothing of its keys yet. */
+    /** Returns whether a slot is being imported or was lost, so that its keys are hidden from clients. */
     boolean isArriving(int slot) {
         return arriving().get(slot);
     }
 
-    /** Databases or slots with keys that clients may know of. */
+    /** Returns the databases or slots that have keys visible to clients. */
     BitSet seen() {
         BitSet seen = inUse();
         seen.andNot(arriving());
@@ -120,7 +120,9 @@ public final class WholeDatabases {
         return inUse;
     }
 
-    /** A row of META drawn from all keys of a database, each with about the same probability, expired ones too; or null. */
+    /**
+     * Draws a META row about uniformly from a database's keys, including expired ones. Returns null if there is none.
+     */
     public RowCursor.@Nullable Pick randomKey(int db, RandomGenerator random) {
         batch.isolation().readsKeyspace();
         BitSet hidden = arriving();
@@ -165,7 +167,7 @@ public final class WholeDatabases {
         return layout.change(batch.isExclusive(), state(), undo);
     }
 
-    /** Empties all databases that have keys, in one change of the layout; returns how many these were. */
+    /** Flushes all non-empty databases in one layout change and returns the number of keys removed. */
     public long flushAll() {
         BitSet used = inUse();
         if (batch.hasSlots()) {
@@ -183,7 +185,10 @@ public final class WholeDatabases {
         return keys;
     }
 
-    /** What the watchers of a key are told when it goes: nothing if there was none. One that had expired before only they can know of. */
+    /**
+     * Returns the notification for a flushed key's watchers, or null if the key did not exist. Only a watcher can tell
+     * whether the key had already expired when it was watched.
+     */
     private @Nullable Consumer<Watches.Watcher> lost(int db, byte[] key) {
         return batch.readStored(db, key) == null ? null : Watches.Watcher::deleted;
     }
@@ -197,7 +202,7 @@ public final class WholeDatabases {
         return expireAtMillis == MetaRow.NO_EXPIRY || expireAtMillis > batch.nowMillis();
     }
 
-    /** Empties a database. What is on its way here is of no use then: the moves have failed. */
+    /** Flushes a database. This also aborts the slot imports in progress, whose data would be incomplete. */
     public void flush(int db) {
         if (!batch.isStreaming()) {
             giveUpImports();
@@ -219,7 +224,7 @@ public final class WholeDatabases {
         change().swap(one, other);
     }
 
-    /** Has the keys of these slots gone, as a stream says. */
+    /** Drops the keys of these slots, as instructed by a replicated stream. */
     public void dropSlots(BitSet slots) {
         if (batch.hasSlots()) {
             renew(slots);
@@ -239,7 +244,10 @@ public final class WholeDatabases {
         return dropped;
     }
 
-    /** Says which slots are another shard's by now while they have keys here: nobody sees these any more, and they are being deleted. */
+    /**
+     * Sets the slots that another shard now owns but that still have keys here. Those keys are hidden and are being
+     * deleted.
+     */
     public void lose(BitSet slots) {
         change().imports = layout.imports(state()).withLost(slots);
         if (!batch.isStreaming()) {
@@ -247,17 +255,17 @@ public final class WholeDatabases {
         }
     }
 
-    /** Says that keys of these slots come from another shard now: they are not this one's until {@link #imported}. */
+    /** Starts importing slots from another shard. They do not belong to this shard until {@link #imported}. */
     public void importing(String move, BitSet slots) {
         change().imports = layout.imports(state()).with(move, slots);
     }
 
-    /** Says that such a move has ended. If it has failed, its keys were deleted before. */
+    /** Ends an import. If it failed, its keys must already have been deleted. */
     public void imported(String move) {
         change().imports = layout.imports(state()).without(move);
     }
 
-    /** Deletes what has come of slots that are on their way here, and forgets the moves; replicas are told in the words of Valkey. */
+    /** Aborts all slot imports and deletes their keys. Replicas are informed with Valkey's commands. */
     public void giveUpImports() {
         SlotImports given = layout.imports(state());
         if (batch.hasSlots()) {
@@ -276,7 +284,7 @@ public final class WholeDatabases {
         });
     }
 
-    /** This node is none of a cluster, but what it follows is, or was. */
+    /** Deletes the slots' keys individually, on a non-cluster node whose primary is or was a cluster node. */
     private void dropKeys(BitSet slots) {
         List<byte[]> gone = new ArrayList<>();
         try (KeyWalk walk = KeyWalk.ofDatabase(batch, 0, SystemRows.EMPTY)) {
