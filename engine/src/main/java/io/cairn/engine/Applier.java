@@ -12,9 +12,8 @@ import io.cairn.engine.rows.CorruptStoreException;
 import io.cairn.engine.rows.StorageException;
 import io.cairn.engine.rows.StoreFullException;
 import io.cairn.wal.CorruptLogException;
+import io.cairn.wal.PeriodicTask;
 import java.io.IOException;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -77,8 +76,8 @@ public final class Applier {
     }
 
     private static final Logger LOG = LoggerFactory.getLogger(Applier.class);
-    private static final long PERIOD_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
-    private static final long IDLE_NANOS = TimeUnit.SECONDS.toNanos(1); // while this node is a primary
+    private static final long PERIOD_MILLIS = 100;
+    private static final long IDLE_MILLIS = 1000; // while this node is a primary
     private static final long CHUNK_BYTES = 2 << 20;
     private static final int MAX_MEMORY_FAILURES = 10;
 
@@ -90,8 +89,8 @@ public final class Applier {
 
     private volatile Listener listener = Listener.NONE;
     private volatile @Nullable Stop stop;
+    private final PeriodicTask task = new PeriodicTask("applier", this::delayMillis, () -> runOnce(CHUNK_BYTES));
     private volatile boolean closed;
-    private volatile @Nullable Thread thread;
     private @Nullable Replay replay;
     private @Nullable String lastReason; // last disk error logged; confined to the applier thread
     private int memoryFailures; // consecutive OutOfMemoryErrors, which may be transient
@@ -119,7 +118,7 @@ public final class Applier {
 
     /** Signals that the WAL has new data. */
     void wake() {
-        LockSupport.unpark(thread);
+        task.wake();
     }
 
     /** Resumes after a stop: retries the failed unit, or continues with the new keyspace if it was replaced. */
@@ -272,10 +271,10 @@ public final class Applier {
     public void awaitApplied() {
         boolean interrupted = false;
         synchronized (progress) {
-            while (thread != null && !closed && stop == null && lagBytes() > 0) {
+            while (task.isRunning() && !closed && stop == null && lagBytes() > 0) {
                 wake();
                 try {
-                    progress.wait(PERIOD_NANOS / 1_000_000);
+                    progress.wait(PERIOD_MILLIS);
                 } catch (InterruptedException e) {
                     interrupted = true;
                 }
@@ -287,37 +286,19 @@ public final class Applier {
     }
 
     synchronized void start() {
-        Thread started = new Thread(this::run, "applier");
-        started.setDaemon(true);
-        thread = started;
-        started.start();
+        task.start();
     }
 
-    private void run() {
-        while (!closed) {
-            if (!runOnce(CHUNK_BYTES)) {
-                LockSupport.parkNanos(this, handle.primary() ? IDLE_NANOS : PERIOD_NANOS);
-            }
-        }
+    private long delayMillis() {
+        return handle.primary() ? IDLE_MILLIS : PERIOD_MILLIS;
     }
 
     /** Stops the thread after its current chunk. The rest of the WAL is replayed at the next start. */
     synchronized void close() {
         closed = true;
+        task.stop();
         signalProgress();
-        Thread running = thread;
-        boolean interrupted = false;
-        while (running != null && running.isAlive()) {
-            LockSupport.unpark(running);
-            try {
-                running.join(PERIOD_NANOS / 1_000_000);
-            } catch (InterruptedException e) {
-                interrupted = true;
-            }
-        }
+        task.join();
         closeReplay();
-        if (interrupted) {
-            Thread.currentThread().interrupt();
-        }
     }
 }

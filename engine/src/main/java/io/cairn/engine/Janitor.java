@@ -2,8 +2,10 @@ package io.cairn.engine;
 
 import io.cairn.engine.keyspace.CommandBatch;
 import io.cairn.engine.keyspace.EngineContext;
+import io.cairn.engine.keyspace.Keyspace;
 import io.cairn.engine.rows.KeyUsage;
 import io.cairn.engine.rows.StoreFullException;
+import io.cairn.wal.PeriodicTask;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -11,6 +13,7 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -46,10 +49,10 @@ public final class Janitor {
     private final TtlStatistics ttlStatistics;
     private final CommandBatch evicting;
     private final Collector collector;
-    private final PeriodicTask deletions;
-    private final List<PeriodicTask> others;
-    private final PeriodicTask watch;
-    private final List<PeriodicTask> all;
+    private final Task deletions;
+    private final List<Task> others;
+    private final Task watch;
+    private final List<Task> all;
     private volatile LongSupplier period = () -> TICK_MILLIS;
     private volatile boolean expires = true;
     private volatile boolean closed;
@@ -64,12 +67,12 @@ public final class Janitor {
         evicting = new CommandBatch(handle, true);
         collector = new Collector(handle);
         LogRetentionTask retention = new LogRetentionTask(engine, handle, options, space);
-        deletions = new PeriodicTask("janitor", IDLE_MILLIS, handle, this::deleteKeys);
+        deletions = new Task("janitor", () -> IDLE_MILLIS, handle, this::deleteKeys);
         others = List.of(
-                new PeriodicTask("log-retention", IDLE_MILLIS, handle, () -> retain(retention)),
+                new Task("log-retention", () -> IDLE_MILLIS, handle, () -> retain(retention)),
                 deletions,
-                new PeriodicTask("garbage", IDLE_MILLIS, handle, this::collect));
-        watch = new PeriodicTask("free-space", this::delayMillis, handle, this::checkAndWake);
+                new Task("garbage", () -> IDLE_MILLIS, handle, this::collect));
+        watch = new Task("free-space", this::delayMillis, handle, this::checkAndWake);
         all = Stream.concat(Stream.of(watch), others.stream()).toList();
     }
 
@@ -150,13 +153,13 @@ public final class Janitor {
     }
 
     void start() {
-        all.forEach(PeriodicTask::start);
+        all.forEach(task -> task.thread.start());
     }
 
     /** Runs all pending work on the calling thread, task by task. For use when the threads are not started. */
     void tick() throws IOException {
-        for (PeriodicTask each : all) {
-            while (each.runOnce()) {
+        for (Task each : all) {
+            while (each.round.run()) {
                 // Repeat until the task has no more work.
             }
         }
@@ -169,7 +172,7 @@ public final class Janitor {
 
     /** Signals that a write is imminent. */
     public void wake() {
-        watch.wake();
+        watch.thread.wake();
     }
 
     private long delayMillis() {
@@ -181,9 +184,9 @@ public final class Janitor {
 
     private boolean checkAndWake() {
         space.check();
-        others.forEach(PeriodicTask::wakeIfWritten);
+        others.forEach(Task::wakeIfWritten);
         if (wallMillis.getAsLong() >= expirer.nextMillis() || ttlStatistics.isScanning()) {
-            deletions.wake();
+            deletions.thread.wake();
         }
         return false;
     }
@@ -236,8 +239,58 @@ public final class Janitor {
 
     void close() {
         closed = true;
-        all.forEach(PeriodicTask::stop);
+        all.forEach(task -> task.thread.stop());
         handle.keyspace().store().endMerges();
-        all.forEach(PeriodicTask::join);
+        all.forEach(task -> task.thread.join());
+    }
+
+    /** Does a bounded amount of work and returns whether there is more. */
+    @FunctionalInterface
+    interface Round {
+        boolean run() throws IOException;
+    }
+
+    /** A periodic task that is retried after any failure, and that can be woken after a write. */
+    static final class Task {
+        final PeriodicTask thread;
+        private final String name;
+        private final EngineContext handle;
+        private final Round round;
+        private volatile long offset = -1; // applied offset at the start of the last round
+        private @Nullable String lastFailure; // a persistent failure is logged only once
+
+        Task(String name, LongSupplier delayMillis, EngineContext handle, Round round) {
+            this.name = name;
+            this.handle = handle;
+            this.round = round;
+            thread = new PeriodicTask(name, delayMillis, this::run);
+        }
+
+        private boolean run() {
+            Keyspace keyspace = handle.keyspace();
+            offset = keyspace.state().offset();
+            try {
+                boolean hasMore = round.run();
+                lastFailure = null;
+                return hasMore;
+            } catch (StoreFullException e) {
+                // The start and end of a full disk are logged elsewhere.
+                LOG.debug("background task is waiting for disk space", e);
+            } catch (IOException | RuntimeException | Error e) { // an out-of-memory condition may be transient
+                // A failure is expected if the keyspace has been replaced.
+                if (handle.keyspace() == keyspace && !e.toString().equals(lastFailure)) {
+                    LOG.error("background task failed; will retry thread={}", name, e);
+                    lastFailure = e.toString();
+                }
+            }
+            return false;
+        }
+
+        /** Starts the next round if anything has been written since the last one started. */
+        void wakeIfWritten() {
+            if (handle.keyspace().state().offset() != offset) {
+                thread.wake();
+            }
+        }
     }
 }

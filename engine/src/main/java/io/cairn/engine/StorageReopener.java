@@ -1,9 +1,9 @@
 package io.cairn.engine;
 
 import io.cairn.engine.keyspace.Keyspace;
+import io.cairn.wal.PeriodicTask;
 import java.io.IOException;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -21,40 +21,34 @@ final class StorageReopener {
     private static final long MAX_BACKOFF_NANOS = TimeUnit.SECONDS.toNanos(30);
 
     private final Engine engine;
-    private volatile boolean closed;
-    private volatile @Nullable Thread thread;
-    private long backoffNanos = CHECK_NANOS; // this and the next field are confined to the thread
+    private final PeriodicTask task =
+            new PeriodicTask("renewal", TimeUnit.NANOSECONDS.toMillis(CHECK_NANOS), this::check);
+    private long backoffNanos = CHECK_NANOS; // this and the following fields are confined to the thread
     private long triedNanos = System.nanoTime();
+    private @Nullable String lastReason;
 
     StorageReopener(Engine engine) {
         this.engine = engine;
     }
 
     void start() {
-        Thread started = new Thread(this::run, "renewal");
-        started.setDaemon(true);
-        thread = started;
-        started.start();
+        task.start();
     }
 
-    private void run() {
-        @Nullable String lastReason = null;
-        while (!closed) {
-            Keyspace keyspace = engine.keyspace();
-            long sinceTried = System.nanoTime() - triedNanos;
-            if (keyspace.failure() == null) {
-                if (sinceTried > 2 * MAX_BACKOFF_NANOS) {
-                    backoffNanos = CHECK_NANOS;
-                }
-                lastReason = null;
-            } else if (keyspace.isRenewable() && sinceTried >= backoffNanos) {
-                String reason = attempt();
-                if (reason != null && !reason.equals(lastReason)) {
-                    LOG.warn("failed to reopen storage; writes are still refused, will retry reason=\"{}\"", reason);
-                }
-                lastReason = reason;
+    private void check() {
+        Keyspace keyspace = engine.keyspace();
+        long sinceTried = System.nanoTime() - triedNanos;
+        if (keyspace.failure() == null) {
+            if (sinceTried > 2 * MAX_BACKOFF_NANOS) {
+                backoffNanos = CHECK_NANOS;
             }
-            LockSupport.parkNanos(this, CHECK_NANOS);
+            lastReason = null;
+        } else if (keyspace.isRenewable() && sinceTried >= backoffNanos) {
+            String reason = attempt();
+            if (reason != null && !reason.equals(lastReason)) {
+                LOG.warn("failed to reopen storage; writes are still refused, will retry reason=\"{}\"", reason);
+            }
+            lastReason = reason;
         }
     }
 
@@ -76,19 +70,7 @@ final class StorageReopener {
 
     /** Stops the thread after its current attempt. */
     void close() {
-        closed = true;
-        Thread running = thread;
-        boolean interrupted = false;
-        while (running != null && running.isAlive()) {
-            LockSupport.unpark(running);
-            try {
-                running.join(TimeUnit.NANOSECONDS.toMillis(CHECK_NANOS));
-            } catch (InterruptedException e) {
-                interrupted = true;
-            }
-        }
-        if (interrupted) {
-            Thread.currentThread().interrupt();
-        }
+        task.stop();
+        task.join();
     }
 }

@@ -150,14 +150,14 @@ class JanitorTest {
     void roundsGoOnAfterAnError() throws Exception {
         try (Engine engine = open(1)) {
             CountDownLatch begun = new CountDownLatch(3);
-            PeriodicTask rounds = new PeriodicTask("test-rounds", 1, engine.handle(), () -> {
+            Janitor.Task rounds = new Janitor.Task("test-rounds", () -> 1, engine.handle(), () -> {
                 begun.countDown();
                 throw new StackOverflowError("of a test");
             });
-            rounds.start();
+            rounds.thread.start();
             assertTrue(begun.await(180, TimeUnit.SECONDS));
-            rounds.stop();
-            rounds.join();
+            rounds.thread.stop();
+            rounds.thread.join();
         }
     }
 
@@ -165,17 +165,18 @@ class JanitorTest {
     void aRoundThatRestsBeginsWhenSomethingWasWritten() throws Exception {
         try (Engine engine = open(1)) {
             Semaphore begun = new Semaphore(0);
-            PeriodicTask rounds = new PeriodicTask("test-rounds", TimeUnit.DAYS.toMillis(1), engine.handle(), () -> {
-                begun.release();
-                return false;
-            });
-            rounds.start();
+            Janitor.Task rounds =
+                    new Janitor.Task("test-rounds", () -> TimeUnit.DAYS.toMillis(1), engine.handle(), () -> {
+                        begun.release();
+                        return false;
+                    });
+            rounds.thread.start();
             assertTrue(begun.tryAcquire(180, TimeUnit.SECONDS));
             run(engine, "SET", "key", "v");
             rounds.wakeIfWritten();
             assertTrue(begun.tryAcquire(180, TimeUnit.SECONDS));
-            rounds.stop();
-            rounds.join();
+            rounds.thread.stop();
+            rounds.thread.join();
         }
     }
 }

@@ -12,6 +12,7 @@ import io.cairn.server.config.BackupDirectives;
 import io.cairn.server.config.Configuration;
 import io.cairn.server.config.Directives;
 import io.cairn.server.info.InfoSection;
+import io.cairn.wal.PeriodicTask;
 import io.cairn.wal.Wal;
 import java.io.IOException;
 import java.io.InterruptedIOException;
@@ -22,7 +23,6 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
@@ -64,8 +64,8 @@ public final class BackupService implements AutoCloseable {
     private final @Nullable Destination destination;
     private final @Nullable Archiver archiver;
     private final Semaphore idle = new Semaphore(1); // held while a base backup is in progress
-    private final Thread watch = new Thread(this::watch, "backup-watch");
-    private final CountDownLatch ended = new CountDownLatch(1);
+    private final PeriodicTask watch = new PeriodicTask("backup-watch", POLL_MILLIS, this::watch);
+    private boolean wasStalled; // confined to the watch thread
     private volatile boolean closed;
     private volatile @Nullable Thread taking; // the thread of the latest base backup
     private volatile @Nullable Manifest last;
@@ -87,7 +87,6 @@ public final class BackupService implements AutoCloseable {
         this.folder = engine.options().directory().resolve(FOLDER);
         this.destination = destination();
         this.archiver = destination == null ? null : new Archiver(engine, destination, folder, this::settings);
-        watch.setDaemon(true);
     }
 
     private Archiver.Settings settings() {
@@ -142,26 +141,18 @@ public final class BackupService implements AutoCloseable {
     // ---- base backups
 
     private void watch() {
-        boolean wasStalled = false;
-        while (!closed) {
-            Archiver running = archiver;
-            Progress progress = running == null ? null : running.progress();
-            if (running != null) {
-                running.limit();
-                String stall = running.stall();
-                if (stall != null && !wasStalled) {
-                    LOG.warn("WAL archiving is stalled reason=\"{}\"", stall);
-                }
-                wasStalled = stall != null;
+        Archiver running = archiver;
+        Progress progress = running == null ? null : running.progress();
+        if (running != null) {
+            running.limit();
+            String stall = running.stall();
+            if (stall != null && !wasStalled) {
+                LOG.warn("WAL archiving is stalled reason=\"{}\"", stall);
             }
-            if (progress != null && isDue(progress) && idle.tryAcquire()) {
-                startBase(this::takeDue);
-            }
-            try {
-                ended.await(POLL_MILLIS, TimeUnit.MILLISECONDS);
-            } catch (InterruptedException e) {
-                return;
-            }
+            wasStalled = stall != null;
+        }
+        if (progress != null && isDue(progress) && idle.tryAcquire()) {
+            startBase(this::takeDue);
         }
     }
 
@@ -398,7 +389,7 @@ public final class BackupService implements AutoCloseable {
     @Override
     public void close() {
         closed = true;
-        ended.countDown();
+        watch.stop();
         long started = System.nanoTime();
         Archiver running = archiver;
         if (running != null) {

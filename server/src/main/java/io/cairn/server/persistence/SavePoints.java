@@ -2,9 +2,8 @@ package io.cairn.server.persistence;
 
 import io.cairn.server.config.Configuration;
 import io.cairn.server.config.Directives;
+import io.cairn.wal.PeriodicTask;
 import java.util.List;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,8 +27,7 @@ public final class SavePoints implements AutoCloseable {
 
     private final Configuration configuration;
     private final SaveCommands saves;
-    private final Thread thread = new Thread(this::run, "save-points");
-    private final CountDownLatch closed = new CountDownLatch(1);
+    private final PeriodicTask task = new PeriodicTask("save-points", POLL_MILLIS, this::check);
     // The free bytes above min-free-disk-bytes when the last save started; confined to the thread.
     private long spaceBefore;
 
@@ -37,35 +35,24 @@ public final class SavePoints implements AutoCloseable {
     public SavePoints(Configuration configuration, SaveCommands saves) {
         this.configuration = configuration;
         this.saves = saves;
-        thread.setDaemon(true);
     }
 
     /** Starts the periodic check. */
     public void start() {
         saves.beginWithData();
-        thread.start();
+        task.startDelayed();
     }
 
-    private boolean rests() {
-        try {
-            return !closed.await(POLL_MILLIS, TimeUnit.MILLISECONDS);
-        } catch (InterruptedException e) {
-            return false;
+    private void check() {
+        long space = saves.usableBytes() - configuration.number(Directives.MIN_FREE);
+        boolean begins = !saves.isInProgress() && isDue(System.currentTimeMillis() / 1000, space);
+        if (begins) {
+            spaceBefore = space;
         }
-    }
-
-    private void run() {
-        while (rests()) {
-            long space = saves.usableBytes() - configuration.number(Directives.MIN_FREE);
-            boolean begins = !saves.isInProgress() && isDue(System.currentTimeMillis() / 1000, space);
-            if (begins) {
-                spaceBefore = space;
-            }
-            if (space < 0 && (begins || saves.isInProgress())) {
-                saves.yieldDiskSpace();
-            } else if (begins) {
-                saves.saveAsDue();
-            }
+        if (space < 0 && (begins || saves.isInProgress())) {
+            saves.yieldDiskSpace();
+        } else if (begins) {
+            saves.saveAsDue();
         }
     }
 
@@ -98,6 +85,6 @@ public final class SavePoints implements AutoCloseable {
     /** Stops starting new saves. */
     @Override
     public void close() {
-        closed.countDown();
+        task.stop();
     }
 }

@@ -1,5 +1,6 @@
 package io.cairn.server.tool;
 
+import io.cairn.wal.PeriodicTask;
 import java.io.PrintStream;
 import java.util.Locale;
 import java.util.function.Supplier;
@@ -17,7 +18,8 @@ public final class ProgressLine implements AutoCloseable {
 
     private final PrintStream out;
     private final boolean terminal = isTerminal();
-    private final Thread thread = new Thread(this::run, "progress");
+    private final PeriodicTask task =
+            new PeriodicTask("progress", terminal ? TERMINAL_MILLIS : LINES_MILLIS, this::show);
     private final Supplier<String> text;
     private int shown; // guarded by this
 
@@ -29,8 +31,7 @@ public final class ProgressLine implements AutoCloseable {
     public ProgressLine(PrintStream out, Supplier<String> text) {
         this.out = out;
         this.text = text;
-        thread.setDaemon(true);
-        thread.start();
+        task.startDelayed();
     }
 
     /** Whether the output is a terminal, as determined by the launcher. */
@@ -51,17 +52,6 @@ public final class ProgressLine implements AutoCloseable {
         return all < 3600
                 ? String.format(Locale.ROOT, "%d:%02d", all / 60, all % 60)
                 : String.format(Locale.ROOT, "%d:%02d:%02d", all / 3600, all / 60 % 60, all % 60);
-    }
-
-    private void run() {
-        try {
-            while (true) {
-                Thread.sleep(terminal ? TERMINAL_MILLIS : LINES_MILLIS);
-                show();
-            }
-        } catch (InterruptedException e) {
-            // closed
-        }
     }
 
     private synchronized void show() {
@@ -96,7 +86,7 @@ public final class ProgressLine implements AutoCloseable {
     /** Stops the display. */
     @Override
     public void close() {
-        thread.interrupt();
+        task.stop();
         synchronized (this) {
             clear();
             out.flush();
