@@ -381,11 +381,10 @@ public final class StoredStream {
         return all;
     }
 
-    /** Creates a group that does not exist yet. Its read count is capped at the number of entries ever added. */
+    /** Creates a group that does not exist yet. */
     public StreamGroup createGroup(byte[] name, StreamId last, long entriesRead) {
-        long read = Math.min(entriesRead, entriesAdded);
-        StreamGroup group = new StreamGroup(this, name, StreamRows.group(last, read, 0, 0));
-        group.lastId(last, read);
+        StreamGroup group = new StreamGroup(this, name, StreamRows.group(last, entriesRead, 0, 0));
+        group.lastId(last, entriesRead);
         group.store();
         groups++;
         changed = true;

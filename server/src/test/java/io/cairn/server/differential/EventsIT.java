@@ -229,6 +229,9 @@ final class EventsIT {
         // An error may come before or behind the look at the key.
         boolean failed = answer.toString().startsWith("-");
         Predicate<String> hidden = ignored.or(line -> failed && line.startsWith("keymiss "));
+        // Redis publishes the deletion of a key that had expired when it stores an empty result.
+        theirs.removeIf(line -> line.startsWith("del ")
+                && ours.stream().filter(ignored).anyMatch(line.replaceFirst("del", "expired")::equals));
         ours.removeIf(hidden);
         theirs.removeIf(hidden);
         if (Answers.text(args[0]).toLowerCase(Locale.ROOT).contains("sort")) {
