@@ -1,8 +1,8 @@
 package io.cairn.server.migration;
 
+import io.cairn.engine.entry.ValueType;
 import io.cairn.engine.keyspace.CommandBatch;
 import io.cairn.engine.types.Lists;
-import io.cairn.server.command.Numbers;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -36,11 +36,11 @@ final class ListChunks extends ValueChunks {
             return;
         }
         if (first > head) {
-            add("LPOP", List.of(Numbers.bytes(first - head)));
+            add("LPOP", first - head);
             head = first;
         }
         if (behind < end) {
-            add("RPOP", List.of(Numbers.bytes(end - behind)));
+            add("RPOP", end - behind);
             end = behind;
         }
     }
@@ -48,7 +48,7 @@ final class ListChunks extends ValueChunks {
     @Override
     boolean resend(CommandBatch batch, byte[] row, byte[] rowKey) {
         Lists.visitRow(batch, row, rowKey, head, end, (position, item) -> {
-            add("LSET", List.of(Numbers.bytes(position - head), item));
+            add("LSET", position - head, item);
             readAgain(item.length);
         });
         return true;
@@ -66,10 +66,10 @@ final class ListChunks extends ValueChunks {
         head = first;
         long to = Math.min(behind, end + elements());
         if (to > end) {
-            add("RPUSH", Lists.range(batch, row, end - first, to - first - 1));
+            add(commands.add(ValueType.LIST, Lists.range(batch, row, end - first, to - first - 1)));
         }
         if (over > 0) {
-            add("LPOP", List.of(Numbers.bytes(over)));
+            add("LPOP", over);
             over = 0;
         }
         appended(to - end);

@@ -8,7 +8,7 @@ import io.cairn.engine.types.Hashes;
 import io.cairn.engine.types.MemberRows;
 import io.cairn.engine.types.Sets;
 import io.cairn.engine.types.SortedSets;
-import io.cairn.server.command.Numbers;
+import io.cairn.server.command.Doubles;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -75,8 +75,10 @@ final class MemberChunks extends ValueChunks {
             addPresent();
         }
         // Removals come last, because removing the last member deletes the key.
-        add(type == ValueType.SET ? "SREM" : type == ValueType.ZSET ? "ZREM" : "HDEL", gone);
-        gone.clear();
+        if (!gone.isEmpty()) {
+            add(type == ValueType.SET ? "SREM" : type == ValueType.ZSET ? "ZREM" : "HDEL", gone);
+            gone.clear();
+        }
         return isOver;
     }
 
@@ -97,7 +99,7 @@ final class MemberChunks extends ValueChunks {
     }
 
     private void score(byte[] member, double score) {
-        Collections.addAll(present, ascii(Double.toString(score)), member);
+        Collections.addAll(present, Doubles.format(score), member);
     }
 
     private void field(CommandBatch batch, byte[] row, byte[] field, byte[] value) {
@@ -109,13 +111,10 @@ final class MemberChunks extends ValueChunks {
     }
 
     private void addPresent() {
-        add(type == ValueType.SET ? "SADD" : type == ValueType.ZSET ? "ZADD" : "HSET", present);
-        byTime.forEach((due, fields) -> {
-            List<byte[]> words = new ArrayList<>();
-            Collections.addAll(words, Numbers.bytes(due), ascii("FIELDS"), Numbers.bytes(fields.size()));
-            words.addAll(fields);
-            add("HPEXPIREAT", words);
-        });
+        if (!present.isEmpty()) {
+            add(commands.add(type, present));
+        }
+        byTime.forEach((due, fields) -> add("HPEXPIREAT", due, "FIELDS", fields.size(), fields));
         present.clear();
         byTime.clear();
     }

@@ -48,7 +48,7 @@ final class StreamChunks extends ValueChunks {
 
     private final Set<ByteBuffer> groups = new HashSet<>(); // The groups that exist in the copy.
     private final Set<Consumer> seen = new HashSet<>(); // Consumers whose activity times are wrong in the copy.
-    private final Map<Delivery, List<byte[]>> claims = new LinkedHashMap<>();
+    private final Map<Delivery, List<StreamId>> claims = new LinkedHashMap<>();
     private final List<byte[]> deleted = new ArrayList<>();
     // The producer messages of entries that have not been sent yet.
     private final NavigableMap<StreamId, StreamProducers.Message> messages = new TreeMap<>();
@@ -71,11 +71,7 @@ final class StreamChunks extends ValueChunks {
     void follow(CommandBatch batch, byte[] row) {
         stream = StoredStream.of(batch, row);
         if (!isBegun) {
-            add(
-                    "RESTORE",
-                    List.of(
-                            Numbers.bytes(MIN_UNFINISHED_MILLIS),
-                            Payload.ofGroups(batch, row).toArray()));
+            add("RESTORE", MIN_UNFINISHED_MILLIS, Payload.ofGroups(batch, row).toArray());
             for (StreamGroup group : stream.groups()) {
                 groups.add(ByteBuffer.wrap(group.name()));
                 group.consumers().stream()
@@ -141,32 +137,29 @@ final class StreamChunks extends ValueChunks {
     private void group(byte[] name, @Nullable StreamGroup group) {
         if (group == null) {
             if (groups.remove(ByteBuffer.wrap(name))) {
-                add("XGROUP DESTROY", List.of(name));
+                add("XGROUP DESTROY", name);
             }
             return;
         }
         boolean isNew = groups.add(ByteBuffer.wrap(name));
-        byte[] read = Numbers.bytes(group.entriesRead());
-        add(
-                isNew ? "XGROUP CREATE" : "XGROUP SETID",
-                List.of(name, group.lastId().text(), ascii("ENTRIESREAD"), read));
+        add(commands.group(isNew, name, group.lastId(), group.entriesRead()));
     }
 
     private void consumer(StreamGroup group, byte[] name) {
         Consumer consumer = Consumer.of(group, name);
         if (group.consumer(name) == null) {
             seen.remove(consumer);
-            add("XGROUP DELCONSUMER", List.of(group.name(), name));
+            add("XGROUP DELCONSUMER", group.name(), name);
         } else {
             seen.add(consumer);
-            add("XGROUP CREATECONSUMER", List.of(group.name(), name));
+            add(commands.consumer(group.name(), name));
         }
     }
 
     private void pending(StreamGroup group, StreamId id) {
         PendingEntry entry = group.pending(id);
         if (entry == null) {
-            add("XACK", List.of(group.name(), id.text()));
+            add("XACK", group.name(), id);
         } else {
             claim(group, entry);
         }
@@ -175,8 +168,7 @@ final class StreamChunks extends ValueChunks {
     private void claim(StreamGroup group, PendingEntry entry) {
         Consumer consumer = Consumer.of(group, entry.consumer());
         Delivery delivery = new Delivery(consumer, entry.deliveredMillis(), entry.deliveries());
-        claims.computeIfAbsent(delivery, same -> new ArrayList<>())
-                .add(entry.id().text());
+        claims.computeIfAbsent(delivery, same -> new ArrayList<>()).add(entry.id());
         seen.add(consumer);
     }
 
@@ -185,18 +177,17 @@ final class StreamChunks extends ValueChunks {
     @Override
     boolean more(CommandBatch batch, byte[] row) {
         StreamId to = sent.isLast() ? sent : entries();
-        claims.forEach((delivery, ids) -> {
-            List<byte[]> words = new ArrayList<>();
-            Collections.addAll(words, text(delivery.consumer.group), text(delivery.consumer.name), Numbers.bytes(0));
-            words.addAll(ids);
-            Collections.addAll(words, ascii("TIME"), Numbers.bytes(delivery.millis));
-            Collections.addAll(words, ascii("RETRYCOUNT"), Numbers.bytes(delivery.deliveries));
-            Collections.addAll(words, ascii("FORCE"), ascii("JUSTID"));
-            add("XCLAIM", words);
-        });
+        claims.forEach((delivery, ids) -> add(commands.claim(
+                text(delivery.consumer.group),
+                text(delivery.consumer.name),
+                ids,
+                delivery.millis,
+                delivery.deliveries)));
         claims.clear();
-        add("XDEL", deleted);
-        deleted.clear();
+        if (!deleted.isEmpty()) {
+            add("XDEL", deleted);
+            deleted.clear();
+        }
         trim();
         return to.isLast();
     }
@@ -246,12 +237,8 @@ final class StreamChunks extends ValueChunks {
         }
         Map<StreamId, StreamProducers.Message> named = messages.headMap(to, true);
         named.keySet().forEach(id -> standIn(entries, id));
-        entries.forEach((id, words) -> {
-            List<byte[]> all = new ArrayList<>(List.of(id.text()));
-            all.addAll(words);
-            add("XADD", all);
-        });
-        named.forEach((id, message) -> add("XIDMPRECORD", List.of(message.producer(), message.name(), id.text())));
+        entries.forEach((id, fields) -> add(commands.entry(id, fields)));
+        named.forEach((id, message) -> add(commands.message(message.producer(), message.name(), id)));
         named.clear();
         sent = to.isLast() && !entries.isEmpty() ? entries.lastKey() : to.isLast() ? sent : to;
         return to;
@@ -268,9 +255,9 @@ final class StreamChunks extends ValueChunks {
     private void trim() {
         StreamPart.State state = stream.state();
         if (state.length() == 0) {
-            add("XTRIM", List.of(ascii("MAXLEN"), Numbers.bytes(0)));
+            add("XTRIM", "MAXLEN", 0);
         } else {
-            add("XTRIM", List.of(ascii("MINID"), state.firstId().text()));
+            add("XTRIM", "MINID", state.firstId());
         }
     }
 
@@ -278,11 +265,7 @@ final class StreamChunks extends ValueChunks {
 
     @Override
     void end() {
-        StreamPart.State state = stream.state();
-        List<byte[]> words = new ArrayList<>(List.of(state.lastId().text(), ascii("ENTRIESADDED")));
-        words.addAll(List.of(Numbers.bytes(state.entriesAdded()), ascii("MAXDELETEDID")));
-        words.add(state.maxDeletedId().text());
-        add("XSETID", words);
+        add(commands.state(stream.state()));
         // Sets entries-read again, because it was capped at the number of entries added by then.
         for (ByteBuffer name : groups) {
             group(name.array(), stream.group(name.array()));

@@ -1,8 +1,8 @@
 package io.cairn.server.migration;
 
+import io.cairn.engine.entry.ValueType;
 import io.cairn.engine.keyspace.CommandBatch;
 import io.cairn.engine.types.Strings;
-import io.cairn.server.command.Numbers;
 import java.util.List;
 
 /**
@@ -22,7 +22,7 @@ final class StringChunks extends ValueChunks {
         long from = Strings.offset(rowKey);
         int count = (int) (Math.min(position, from + Strings.CHUNK_BYTES) - from);
         if (count > 0) {
-            add("SETRANGE", List.of(Numbers.bytes(from), Strings.readRange(batch, row, from, count)));
+            add("SETRANGE", from, Strings.readRange(batch, row, from, count));
             readAgain(count);
         }
         return true;
@@ -38,7 +38,7 @@ final class StringChunks extends ValueChunks {
         long length = Strings.length(row);
         int count = (int) Math.min(CHUNK_BYTES, length - position);
         if (count > 0) {
-            add("APPEND", List.of(Strings.readRange(batch, row, position, count)));
+            add(commands.add(ValueType.STRING, List.of(Strings.readRange(batch, row, position, count))));
         }
         position += count;
         appended(count);

@@ -1,8 +1,8 @@
 package io.cairn.server.migration;
 
 import io.cairn.engine.keyspace.CommandBatch;
+import io.cairn.server.command.keys.ValueCommands;
 import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -28,8 +28,10 @@ abstract class ValueChunks {
     /** The minimum TTL of an incomplete value on the target. */
     static final long MIN_UNFINISHED_MILLIS = 60_000;
 
-    private final byte[] name;
-    private List<byte[][]> commands = new ArrayList<>();
+    /** Builds the commands on the temporary key. */
+    final ValueCommands commands;
+
+    private List<byte[][]> chunk = new ArrayList<>();
     private long elements = 16;
     private long left;
     private long sentAgain;
@@ -40,7 +42,7 @@ abstract class ValueChunks {
      *     that the transfer can finish
      */
     ValueChunks(byte[] name, long length) {
-        this.name = name;
+        this.commands = new ValueCommands(name);
         this.left = 2 * length;
     }
 
@@ -61,7 +63,7 @@ abstract class ValueChunks {
      * @param unlock releases the key's lock; called before the slowest step, if the type allows that
      */
     final @Nullable List<byte[][]> next(CommandBatch batch, byte[] row, Set<ByteBuffer> written, Runnable unlock) {
-        commands = new ArrayList<>();
+        chunk = new ArrayList<>();
         sentAgain = 0;
         follow(batch, row);
         List<byte[]> keys = new ArrayList<>();
@@ -75,23 +77,23 @@ abstract class ValueChunks {
         if (hasIndependentRows()) {
             unlock.run();
         }
-        int known = commands.size();
+        int known = chunk.size();
         isAtEnd = more(batch, row);
         long bytes = 1;
-        for (byte[][] command : commands.subList(known, commands.size())) {
+        for (byte[][] command : chunk.subList(known, chunk.size())) {
             for (byte[] word : command) {
                 bytes += word.length;
             }
         }
         elements = Math.max(1, Math.min(MAX_ELEMENTS, Math.min(8 * elements, elements * CHUNK_BYTES / bytes)));
-        return commands;
+        return chunk;
     }
 
     /** Returns the final commands. The value must be locked. */
     final List<byte[][]> last() {
-        commands = new ArrayList<>();
+        chunk = new ArrayList<>();
         end();
-        return commands;
+        return chunk;
     }
 
     /** Adds the commands that follow from the meta row alone. Called first for each chunk. */
@@ -140,21 +142,13 @@ abstract class ValueChunks {
         sentAgain += bytes;
     }
 
-    /** Adds a command on the temporary key, unless {@code words} is empty. */
-    final void add(String command, List<byte[]> words) {
-        if (words.isEmpty()) {
-            return;
-        }
-        List<byte[]> all = new ArrayList<>();
-        for (String word : command.split(" ", -1)) {
-            all.add(ascii(word));
-        }
-        all.add(name);
-        all.addAll(words);
-        commands.add(all.toArray(byte[][]::new));
+    /** Adds a command to the chunk. */
+    final void add(byte[][] command) {
+        chunk.add(command);
     }
 
-    static byte[] ascii(String text) {
-        return text.getBytes(StandardCharsets.US_ASCII);
+    /** Adds a command on the temporary key to the chunk; see {@link ValueCommands#of}. */
+    final void add(String command, Object... arguments) {
+        add(commands.of(command, arguments));
     }
 }

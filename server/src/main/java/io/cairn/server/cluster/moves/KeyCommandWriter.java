@@ -5,10 +5,9 @@ import io.cairn.engine.entry.StreamId;
 import io.cairn.engine.entry.StreamPart;
 import io.cairn.engine.entry.ValueType;
 import io.cairn.server.command.Doubles;
-import io.cairn.server.command.Numbers;
+import io.cairn.server.command.keys.ValueCommands;
 import java.io.IOException;
 import java.io.InputStream;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -34,24 +33,10 @@ final class KeyCommandWriter implements EntrySink {
     private static final int STRING_BYTES = 1 << 20; // The chunk size for long strings.
     private static final StreamId FIRST = new StreamId(0, 1);
 
-    private static final byte[] SET = word("SET");
-    private static final byte[] APPEND = word("APPEND");
-    private static final byte[] PXAT = word("PXAT");
-    private static final byte[] PEXPIREAT = word("PEXPIREAT");
-    private static final byte[] HSETEX = word("HSETEX");
-    private static final byte[] FIELDS = word("FIELDS");
-    private static final byte[] ONE = word("1");
-
-    private static final byte[] XADD = word("XADD");
-    private static final byte[] XSETID = word("XSETID");
-    private static final byte[] XGROUP = word("XGROUP");
-    private static final byte[] XCLAIM = word("XCLAIM");
-    private static final byte[] ENTRIES_READ = word("ENTRIESREAD");
-
     private final Output output;
     private final boolean knowsProducers;
-    private final List<byte[]> words = new ArrayList<>(); // The command that is being filled with elements.
-    private byte[] key = {};
+    private final List<byte[]> buffered = new ArrayList<>(); // The elements for the next command.
+    private ValueCommands commands = new ValueCommands(new byte[0]);
     private long expireAtMillis;
     private ValueType type = ValueType.STRING;
     private int elements;
@@ -73,24 +58,21 @@ final class KeyCommandWriter implements EntrySink {
 
     @Override
     public void string(int db, byte[] name, long dueMillis, byte[] value) throws IOException {
-        if (dueMillis < 0) {
-            output.command(SET, name, value);
-        } else {
-            output.command(SET, name, value, PXAT, Numbers.bytes(dueMillis));
-        }
+        commands = new ValueCommands(name);
+        output.command(dueMillis < 0 ? commands.of("SET", value) : commands.of("SET", value, "PXAT", dueMillis));
     }
 
     @Override
     public void longString(int db, byte[] name, long dueMillis, int length, InputStream value) throws IOException {
         string(db, name, dueMillis, value.readNBytes(STRING_BYTES));
         for (byte[] part = value.readNBytes(STRING_BYTES); part.length > 0; part = value.readNBytes(STRING_BYTES)) {
-            output.command(APPEND, name, part);
+            output.command(commands.add(ValueType.STRING, List.of(part)));
         }
     }
 
     @Override
     public void begin(int db, byte[] name, long dueMillis, ValueType valueType, long count) {
-        key = name;
+        commands = new ValueCommands(name);
         expireAtMillis = dueMillis;
         type = valueType;
     }
@@ -116,25 +98,14 @@ final class KeyCommandWriter implements EntrySink {
             add(field, value);
         } else {
             sendElements(); // Preserves the order of the fields.
-            output.command(HSETEX, key, PXAT, Numbers.bytes(dueMillis), FIELDS, ONE, field, value);
+            output.command(commands.of("HSETEX", "PXAT", dueMillis, "FIELDS", 1, field, value));
         }
     }
 
     private void add(byte[]... element) throws IOException {
-        if (words.isEmpty()) {
-            words.add(
-                    switch (type) {
-                        case LIST -> word("RPUSH");
-                        case SET -> word("SADD");
-                        case ZSET -> word("ZADD");
-                        case HASH -> word("HSET");
-                        case STRING, STREAM -> throw new IllegalStateException(type + " has no elements");
-                    });
-            words.add(key);
-        }
-        for (byte[] word : element) {
-            words.add(word);
-            bytes += word.length;
+        for (byte[] argument : element) {
+            buffered.add(argument);
+            bytes += argument.length;
         }
         if (++elements == ELEMENTS || bytes >= BYTES) {
             sendElements();
@@ -142,9 +113,9 @@ final class KeyCommandWriter implements EntrySink {
     }
 
     private void sendElements() throws IOException {
-        if (!words.isEmpty()) {
-            output.command(words.toArray(byte[][]::new));
-            words.clear();
+        if (!buffered.isEmpty()) {
+            output.command(commands.add(type, buffered));
+            buffered.clear();
             elements = 0;
             bytes = 0;
         }
@@ -154,7 +125,7 @@ final class KeyCommandWriter implements EntrySink {
     public void end() throws IOException {
         sendElements();
         if (expireAtMillis >= 0) {
-            output.command(PEXPIREAT, key, Numbers.bytes(expireAtMillis));
+            output.command(commands.of("PEXPIREAT", expireAtMillis));
         }
     }
 
@@ -163,29 +134,22 @@ final class KeyCommandWriter implements EntrySink {
     @Override
     public void part(StreamPart part) throws IOException {
         if (part instanceof StreamPart.Entry entry) {
-            List<byte[]> all = new ArrayList<>(List.of(XADD, key, entry.id().text()));
-            all.addAll(List.of(entry.words()));
-            output.command(all.toArray(byte[][]::new));
+            output.command(commands.entry(entry.id(), List.of(entry.words())));
         } else if (part instanceof StreamPart.State state) {
             state(state);
         } else if (part instanceof StreamPart.Group next) {
             group = next.name();
             pending.begin(next.pending());
-            output.command(
-                    XGROUP,
-                    word("CREATE"),
-                    key,
-                    group,
-                    next.lastId().text(),
-                    ENTRIES_READ,
-                    Numbers.bytes(next.entriesRead()));
+            output.command(commands.group(true, group, next.lastId(), next.entriesRead()));
         } else if (part instanceof StreamPart.Pending next) {
             pending.add(next);
         } else if (part instanceof StreamPart.Consumer next) {
             consumer = next.name();
-            output.command(XGROUP, word("CREATECONSUMER"), key, group, consumer);
+            output.command(commands.consumer(group, consumer));
         } else if (part instanceof StreamPart.Claimed next) {
-            claim(next.id());
+            StreamPart.Pending entry = pending.find(next.id());
+            output.command(
+                    commands.claim(group, consumer, List.of(entry.id()), entry.deliveredMillis(), entry.deliveries()));
         } else if (knowsProducers) {
             ofProducers(part);
         }
@@ -193,18 +157,11 @@ final class KeyCommandWriter implements EntrySink {
 
     private void ofProducers(StreamPart part) throws IOException {
         if (part instanceof StreamPart.Producers all) {
-            output.command(
-                    word("XCFGSET"),
-                    key,
-                    word("IDMP-DURATION"),
-                    Numbers.bytes(all.durationSeconds()),
-                    word("IDMP-MAXSIZE"),
-                    Numbers.bytes(all.most()));
+            output.command(commands.of("XCFGSET", "IDMP-DURATION", all.durationSeconds(), "IDMP-MAXSIZE", all.most()));
         } else if (part instanceof StreamPart.Producer next) {
             producer = next.name();
         } else if (part instanceof StreamPart.Message next && !next.id().isBefore(keptFrom)) {
-            output.command(
-                    word("XIDMPRECORD"), key, producer, next.name(), next.id().text());
+            output.command(commands.message(producer, next.name(), next.id()));
         }
     }
 
@@ -214,38 +171,9 @@ final class KeyCommandWriter implements EntrySink {
                 ? StreamId.LAST
                 : deleted.isBefore(state.firstId()) ? state.firstId() : deleted.next();
         if (state.length() == 0) {
-            byte[] nothing = {};
             StreamId any = state.lastId().isZero() ? FIRST : state.lastId();
-            output.command(XADD, key, word("MAXLEN"), word("0"), any.text(), nothing, nothing);
+            output.command(commands.of("XADD", "MAXLEN", 0, any, "", ""));
         }
-        output.command(
-                XSETID,
-                key,
-                state.lastId().text(),
-                word("ENTRIESADDED"),
-                Numbers.bytes(state.entriesAdded()),
-                word("MAXDELETEDID"),
-                state.maxDeletedId().text());
-    }
-
-    private void claim(StreamId id) throws IOException {
-        StreamPart.Pending delivery = pending.find(id);
-        output.command(
-                XCLAIM,
-                key,
-                group,
-                consumer,
-                word("0"),
-                id.text(),
-                word("TIME"),
-                Numbers.bytes(delivery.deliveredMillis()),
-                word("RETRYCOUNT"),
-                Numbers.bytes(delivery.deliveries()),
-                word("JUSTID"),
-                word("FORCE"));
-    }
-
-    private static byte[] word(String word) {
-        return word.getBytes(StandardCharsets.US_ASCII);
+        output.command(commands.state(state));
     }
 }

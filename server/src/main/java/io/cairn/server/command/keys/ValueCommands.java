@@ -1,0 +1,101 @@
+package io.cairn.server.command.keys;
+
+import io.cairn.engine.entry.StreamId;
+import io.cairn.engine.entry.StreamPart;
+import io.cairn.engine.entry.ValueType;
+import io.cairn.server.command.Numbers;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+
+/**
+ * Builds the commands that recreate the parts of one value on another server. MIGRATE and atomic slot migration both
+ * use it; each decides which parts it sends, in which order, and how many per command.
+ *
+ * <p><i>Immutable.</i>
+ */
+public final class ValueCommands {
+    private final byte[] key;
+
+    /** Creates a builder of commands on the given key. */
+    public ValueCommands(byte[] key) {
+        this.key = key;
+    }
+
+    /**
+     * Returns a command on the key.
+     *
+     * @param name the command's name, followed by its subcommand if it has one
+     * @param arguments what follows the key: byte arrays, keywords, integers, stream IDs, or collections of these
+     */
+    public byte[][] of(String name, Object... arguments) {
+        List<byte[]> command = new ArrayList<>();
+        for (String part : name.split(" ", -1)) {
+            encode(part, command);
+        }
+        command.add(key);
+        for (Object argument : arguments) {
+            encode(argument, command);
+        }
+        return command.toArray(byte[][]::new);
+    }
+
+    private static void encode(Object argument, List<byte[]> command) {
+        if (argument instanceof byte[] bytes) {
+            command.add(bytes);
+        } else if (argument instanceof String keyword) {
+            command.add(keyword.getBytes(StandardCharsets.US_ASCII));
+        } else if (argument instanceof Long || argument instanceof Integer) {
+            command.add(Numbers.bytes(((Number) argument).longValue()));
+        } else if (argument instanceof StreamId id) {
+            command.add(id.text());
+        } else {
+            ((Collection<?>) argument).forEach(each -> encode(each, command));
+        }
+    }
+
+    /** Appends to a string or list, or adds members, score-member pairs or field-value pairs to a collection. */
+    public byte[][] add(ValueType type, List<byte[]> elements) {
+        return of(
+                switch (type) {
+                    case STRING -> "APPEND";
+                    case LIST -> "RPUSH";
+                    case SET -> "SADD";
+                    case ZSET -> "ZADD";
+                    case HASH -> "HSET";
+                    case STREAM -> throw new IllegalArgumentException("stream entries need IDs");
+                },
+                elements);
+    }
+
+    /** Appends a stream entry. */
+    public byte[][] entry(StreamId id, List<byte[]> fieldsAndValues) {
+        return of("XADD", id, fieldsAndValues);
+    }
+
+    /** Sets a stream's last ID and counters. */
+    public byte[][] state(StreamPart.State state) {
+        return of("XSETID", state.lastId(), "ENTRIESADDED", state.entriesAdded(), "MAXDELETEDID", state.maxDeletedId());
+    }
+
+    /** Creates a consumer group, or sets the position of an existing one. */
+    public byte[][] group(boolean isNew, byte[] name, StreamId lastId, long entriesRead) {
+        return of(isNew ? "XGROUP CREATE" : "XGROUP SETID", name, lastId, "ENTRIESREAD", entriesRead);
+    }
+
+    /** Creates a consumer. */
+    public byte[][] consumer(byte[] group, byte[] name) {
+        return of("XGROUP CREATECONSUMER", group, name);
+    }
+
+    /** Makes entries pending for a consumer, with the given delivery time and delivery count. */
+    public byte[][] claim(byte[] group, byte[] consumer, List<StreamId> ids, long millis, long deliveries) {
+        return of("XCLAIM", group, consumer, 0, ids, "TIME", millis, "RETRYCOUNT", deliveries, "JUSTID", "FORCE");
+    }
+
+    /** Records an entry as a message of an idempotent producer. */
+    public byte[][] message(byte[] producer, byte[] name, StreamId id) {
+        return of("XIDMPRECORD", producer, name, id);
+    }
+}
