@@ -211,12 +211,12 @@ public final class ReplicationService implements AutoCloseable {
 
     /** Returns the Replication section of INFO. */
     public InfoSection section() {
-        return new ReplicationFigures(engine, replication, failover, configuration).section();
+        return new ReplicationInfo(engine, replication, failover, configuration).section();
     }
 
     /** Returns the replication fields of the Stats section of INFO. */
     public InfoSection counters() {
-        return new ReplicationFigures(engine, replication, failover, configuration).counters();
+        return new ReplicationInfo(engine, replication, failover, configuration).counters();
     }
 
     /** Returns the wait for replicas that precedes a graceful shutdown. */

@@ -21,7 +21,7 @@ import java.util.List;
 import java.util.function.Function;
 
 /**
- * WAIT and WAITAOF: a client waits until what it wrote is on replicas, or on disks.
+ * WAIT and WAITAOF, which block a client until its writes are replicated or fsynced.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -101,14 +101,14 @@ final class WaitCommands {
         session.wire().channel().eventLoop().execute(() -> {
             waiting.waiter.begin();
             if (engine
-                    .isReplica()) { // since a moment: the change of role ended the others and did not know of this one
+                    .isReplica()) { // A concurrent role change has unblocked the other waiters and missed this one.
                 waiters.abandon();
             }
         });
         return Reply.SILENT;
     }
 
-    /** A waiting client, let go by news, time, another client or its own end: the first of them. */
+    /** A blocked client. The first of an acknowledgement, the timeout, CLIENT UNBLOCK or a disconnect ends its wait. */
     private final class BlockRequest implements Suspension {
         private final Session session;
         private final Wanted wanted;

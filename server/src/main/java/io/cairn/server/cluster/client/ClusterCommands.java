@@ -42,9 +42,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * CLUSTER, ASKING, READONLY and READWRITE. On a node that is in no cluster all of them are refused.
+ * CLUSTER, ASKING, READONLY and READWRITE. CLUSTER and ASKING are rejected when cluster mode is disabled.
  *
- * <p>What changes something waits for the disk, so it leaves the event loop.
+ * <p>Subcommands that change state wait for the disk, so they run off the event loop.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -52,15 +52,18 @@ public final class ClusterCommands {
     private static final String DISABLED = "ERR This instance has cluster support disabled";
     private static final String SET_SLOT =
             "ERR Invalid CLUSTER SETSLOT action or number of arguments. Try CLUSTER HELP";
-    private static final String BUSY = "BUSY A command that began before lasts, and may write to the slot: try again";
+    private static final String BUSY = "BUSY A long-running command may still write to the slot: try again";
     private static final int PORT_MAX = 65535;
 
-    /** So long is waited for commands that began before a slot leaves, even where scripts count as busy sooner. */
+    /**
+     * The minimum time to wait for commands that started before a slot migration, even if the busy script threshold is
+     * lower.
+     */
     private static final long AWAITED_MILLIS_LEAST = 5_000;
 
     private final @Nullable Node node;
 
-    /** What the commands work on in a cluster. */
+    /** The services that the commands use in cluster mode. */
     private record Node(
             ClusterControl control,
             SlotData slots,
@@ -72,19 +75,19 @@ public final class ClusterCommands {
         this.node = node;
     }
 
-    /** Of a node that is in no cluster. */
+    /** Creates the commands for a server with cluster mode disabled. */
     public static ClusterCommands disabled() {
         return new ClusterCommands(null);
     }
 
-    /** Of a node of a cluster. */
+    /** Creates the commands for a cluster node. */
     public static ClusterCommands of(
             ClusterControl control, SlotData slots, Configuration configuration, MoveService moves) {
         return new ClusterCommands(
                 new Node(control, slots, new ClusterReplies(control, configuration), configuration, moves));
     }
 
-    /** What CLUSTER INFO says; nothing if this is no node of a cluster. */
+    /** Returns the text of CLUSTER INFO, or an empty string if cluster mode is disabled. */
     public String info() {
         Node known = node;
         return known != null && known.replies().info() instanceof Reply.Verbatim told
@@ -106,7 +109,7 @@ public final class ClusterCommands {
 
     // ---- declarations
 
-    /** The declarations. */
+    /** Returns the command declarations. */
     public List<Command> commands() {
         return List.of(
                 cluster(),
@@ -133,7 +136,10 @@ public final class ClusterCommands {
                         .build());
     }
 
-    /** Outside of a cluster READONLY and READWRITE mean nothing, and clients that send them to any replica go on, as with Valkey 9. */
+    /**
+     * Declares a command that sets a connection flag. As in Valkey 9, READONLY and READWRITE succeed without effect
+     * outside a cluster, because some clients send them to any replica.
+     */
     private Command.Builder mode(String name, Consumer<Session> change) {
         return Command.of(name, 1, call -> {
                     change.accept(Session.of(call));
@@ -314,13 +320,13 @@ public final class ClusterCommands {
         return ok(control -> control.deleteSlots(slots));
     }
 
-    /** What moves in one piece is not to be touched otherwise: its new owner would not learn of it. */
+    /** Rejects changes to slots in an atomic slot migration, because the target would not learn of them. */
     private void requireStill(BitSet slots) {
         BitSet moving = node().moves().moves().slots();
         moving.and(slots);
         if (!moving.isEmpty()) {
             throw new CommandException("ERR slot " + moving.nextSetBit(0)
-                    + " is moving in one piece: wait, or end that with CLUSTER CANCELSLOTMIGRATIONS");
+                    + " is in an atomic slot migration: wait, or cancel it with CLUSTER CANCELSLOTMIGRATIONS");
         }
     }
 
@@ -347,13 +353,14 @@ public final class ClusterCommands {
     }
 
     /**
-     * From now on no key is new here in that slot. A command that began before may still make one, such as a script that lasts: it would be
-     * left behind. So this waits for those. If one lasts too long, the slot goes on leaving all the same: clients were sent to its new owner
-     * to make keys there.
+     * Marks the slot as migrating, after which no key is created in it on this node. A command that started earlier,
+     * such as a long-running script, could still create one that the migration would miss, so this waits for such
+     * commands. If the wait times out, the slot stays migrating, because clients have already been redirected to create
+     * keys on the target.
      */
     private Reply migrate(Call call, int slot, String node) {
         if (call.batch().isOpen()) {
-            call.batch().wants().requireAlone(); // in a transaction, for which others may wait
+            call.batch().wants().requireAlone(); // Inside a transaction, other batches may be waiting for this one.
             return ok(control -> control.migrate(slot, node));
         }
         control().migrate(slot, node);
@@ -364,7 +371,10 @@ public final class ClusterCommands {
         return Reply.OK;
     }
 
-    /** For how long Valkey waits for its replicas: here they learn it on the bus, and nobody waits. */
+    /**
+     * Validates the TIMEOUT option and returns the argument count without it. Valkey uses it to wait for its replicas;
+     * here they learn of the change on the cluster bus, so it is ignored.
+     */
     private static int withoutTimeout(Call call) {
         int at = call.is(3, "stable") ? 4 : 5;
         if (at >= call.count() || !call.is(at, "timeout")) {
@@ -425,9 +435,9 @@ public final class ClusterCommands {
         return ok(control -> control.meet(call.text(2), (int) port, (int) busPort));
     }
 
-    /** Whether other nodes can be told it: numbers, no name and no zone. */
+    /** Returns whether the text is an IP literal without a zone, which can be announced to other nodes. */
     private static boolean isAddress(String text) {
-        return NetUtil.isValidIpV4Address(text) && !text.matches("(.*\\.)?0\\d.*") // that could be octal
+        return NetUtil.isValidIpV4Address(text) && !text.matches("(.*\\.)?0\\d.*") // A leading zero could mean octal.
                 || NetUtil.isValidIpV6Address(text) && text.matches("[0-9A-Fa-f:.]*");
     }
 
@@ -439,7 +449,7 @@ public final class ClusterCommands {
         return node;
     }
 
-    /** Whether ports for TLS are of use to whoever asks. */
+    /** Returns whether the client uses TLS, and should therefore be given TLS ports. */
     private static boolean isSecure(Call call) {
         return Session.of(call).isSecure();
     }
@@ -507,47 +517,47 @@ public final class ClusterCommands {
     private static final Reply HELP = Reply.array(List.of(
                     "CLUSTER <subcommand> [<arg> [value] [opt] ...]. Subcommands are:",
                     "ADDSLOTS <slot> [<slot> ...]",
-                    "    Give this node slots that nobody has.",
+                    "    Assign unassigned slots to this node.",
                     "ADDSLOTSRANGE <start slot> <end slot> [<start slot> <end slot> ...]",
-                    "    The same for ranges of slots.",
+                    "    Assign ranges of unassigned slots to this node.",
                     "BUMPEPOCH",
-                    "    Give this node an epoch above all others.",
+                    "    Give this node the highest config epoch.",
                     "CANCELSLOTMIGRATIONS",
-                    "    End all moves of MIGRATESLOTS from this node.",
+                    "    Cancel all MIGRATESLOTS migrations from this node.",
                     "COUNT-FAILURE-REPORTS <node-id>",
-                    "    Return how many nodes say that this one has failed.",
+                    "    Return the number of failure reports for a node.",
                     "COUNTKEYSINSLOT <slot>",
-                    "    Return how many keys this node has in a slot.",
+                    "    Return the number of keys in a slot on this node.",
                     "DELSLOTS <slot> [<slot> ...]",
-                    "    Forget who has slots, on this node only.",
+                    "    Mark slots as unassigned, on this node only.",
                     "DELSLOTSRANGE <start slot> <end slot> [<start slot> <end slot> ...]",
-                    "    The same for ranges of slots.",
+                    "    Mark ranges of slots as unassigned, on this node only.",
                     "FAILOVER [FORCE|TAKEOVER]",
-                    "    Have this replica take over from its primary.",
+                    "    Promote this replica to replace its primary.",
                     "FLUSHSLOT <slot> [ASYNC|SYNC]",
                     "    Delete the keys of a slot.",
                     "FLUSHSLOTS",
-                    "    Forget that this node has slots.",
+                    "    Mark all slots of this node as unassigned.",
                     "FORGET <node-id>",
-                    "    Forget a node; send it to all others within a minute.",
+                    "    Remove a node. Send this command to all other nodes within a minute.",
                     "GETKEYSINSLOT <slot> <count>",
-                    "    Return keys that this node has in a slot.",
+                    "    Return the names of keys in a slot on this node.",
                     "GETSLOTMIGRATIONS",
-                    "    Return the moves of MIGRATESLOTS from and to this node, newest first.",
+                    "    Return the MIGRATESLOTS migrations from and to this node, newest first.",
                     "INFO",
-                    "    Return figures of the cluster.",
+                    "    Return the cluster state and statistics.",
                     "KEYSLOT <key>",
                     "    Return the slot of a key.",
                     "LINKS",
-                    "    Return the connections to other nodes.",
+                    "    Return the cluster bus connections.",
                     "MEET <ip> <port> [<bus-port>]",
-                    "    Make this node and another known to each other.",
+                    "    Start a handshake with another node.",
                     "MIGRATESLOTS SLOTSRANGE <start slot> <end slot> [<start slot> <end slot> ...] NODE <node-id> [SLOTSRANGE ...]",
-                    "    Begin to move slots with their keys to other nodes.",
+                    "    Start an atomic migration of slots and their keys to other nodes.",
                     "MYID",
                     "    Return this node's id.",
                     "MYSHARDID",
-                    "    Return the id of a primary and its replicas.",
+                    "    Return this node's shard id.",
                     "NODES",
                     "    Return the nodes: <id> <ip:port@bus-port> <flags> <primary> <ping> <pong> <epoch> <link> <slot> ...",
                     "REPLICAS <node-id>",
@@ -557,19 +567,19 @@ public final class ClusterCommands {
                     "REPLICATE NO ONE",
                     "    Make this replica a primary without keys and slots.",
                     "RESET [HARD|SOFT]",
-                    "    Forget the cluster; with HARD also this node's id.",
+                    "    Forget all other nodes and slot assignments. HARD also generates a new node id.",
                     "SAVECONFIG",
                     "    Write nodes.conf.",
                     "SET-CONFIG-EPOCH <epoch>",
-                    "    Set the epoch of a new node.",
+                    "    Set the config epoch of a new node.",
                     "SETSLOT <slot> (IMPORTING <node-id>|MIGRATING <node-id>|STABLE|NODE <node-id>) [TIMEOUT <millis>]",
-                    "    Say where a slot is, or where it is going.",
+                    "    Set the owner or the migration state of a slot.",
                     "SHARDS",
                     "    Return primaries with their slots and replicas.",
                     "SLOT-STATS (SLOTSRANGE <start slot> <end slot>|ORDERBY KEY-COUNT [LIMIT <limit>] [ASC|DESC])",
-                    "    Return how many keys the slots of this shard have.",
+                    "    Return the number of keys in each slot of this shard.",
                     "SLOTS",
-                    "    Return which nodes have which slots.",
+                    "    Return the slot ranges and the nodes that serve them.",
                     "HELP",
                     "    Prints this help.")
             .stream()

@@ -19,11 +19,11 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The section Replication of INFO: Redis's fields under Redis's names, then what only a log on disk can tell.
+ * The Replication section of INFO: Redis's fields, followed by Cairn's fields about the WAL.
  *
  * <p><i>Thread-safe.</i>
  */
-final class ReplicationFigures {
+final class ReplicationInfo {
     private static final String NO_ID = "0".repeat(40);
 
     private final Engine engine;
@@ -31,7 +31,7 @@ final class ReplicationFigures {
     private final Failover failover;
     private final Configuration configuration;
 
-    ReplicationFigures(Engine engine, Replication replication, Failover failover, Configuration configuration) {
+    ReplicationInfo(Engine engine, Replication replication, Failover failover, Configuration configuration) {
         this.failover = failover;
         this.engine = engine;
         this.replication = replication;
@@ -42,7 +42,7 @@ final class ReplicationFigures {
         return new InfoSection("Replication", true, this::fields);
     }
 
-    /** Redis's counters of synchronizations, under its names. */
+    /** Returns Redis's resynchronization counters. */
     InfoSection counters() {
         return new InfoSection("Synchronizations", false, fields -> {
             long refused = sum(
@@ -180,7 +180,7 @@ final class ReplicationFigures {
         }
     }
 
-    /** Age of the oldest record behind a position; 0 if there is none. */
+    /** Returns the age of the oldest WAL record after a position, or 0 if there is none. */
     private long ageMillis(long position) {
         Wal wal = engine.wal();
         if (wal == null || position >= wal.end() || position < wal.start()) {
@@ -189,7 +189,7 @@ final class ReplicationFigures {
         try {
             return Math.max(0, System.currentTimeMillis() - wal.millisAt(position + 1));
         } catch (IOException e) {
-            return -1; // retention took it a moment ago
+            return -1; // Retention has just removed the record.
         }
     }
 
@@ -209,8 +209,8 @@ final class ReplicationFigures {
     }
 
     /**
-     * How long a replica that leaves now may stay away and be sent what it has missed alone, if as much is written as has been since the log's
-     * oldest record; -1 if nothing says when it would be too long.
+     * Estimates how long a replica can be disconnected and still get a partial resync, at the average write rate of the
+     * retained WAL. Returns -1 if there is no limit.
      */
     private long absenceSeconds(Wal wal, long ageMillis) {
         long held = wal.end() - wal.start();
@@ -219,9 +219,9 @@ final class ReplicationFigures {
         long room = free < 0
                 ? Long.MAX_VALUE / 2
                 : Math.max(0, free - engine.janitor().leastBytes());
-        long most = Math.min(retained == 0 ? Long.MAX_VALUE : retained, held + room);
+        long max = Math.min(retained == 0 ? Long.MAX_VALUE : retained, held + room);
         double bytesPerSecond = held * 1000.0 / Math.max(1000, ageMillis);
-        long byBytes = held == 0 ? Long.MAX_VALUE : (long) (most / bytesPerSecond);
+        long byBytes = held == 0 ? Long.MAX_VALUE : (long) (max / bytesPerSecond);
         long bySeconds = configuration.number(Directives.WAL_RETENTION_SECONDS);
         long seconds = Math.min(byBytes, bySeconds == 0 ? Long.MAX_VALUE : bySeconds);
         return seconds == Long.MAX_VALUE ? -1 : seconds;
