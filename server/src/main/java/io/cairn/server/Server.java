@@ -1,5 +1,8 @@
 package io.cairn.server;
 
+import io.cairn.server.config.EngineSettings;
+import io.cairn.server.replay.ReplicatedCommands;
+import io.cairn.server.replay.FileCommands;
 import io.cairn.engine.Engine;
 import io.cairn.engine.keyspace.CommandBatch;
 import io.cairn.engine.keyspace.StepObserver;
@@ -296,7 +299,7 @@ public final class Server implements AutoCloseable {
         Broker broker = new Broker();
         Succession succession = new Succession();
         StreamExecutor executor = new StreamExecutor(
-                new CommandTable(replayed(broker, FunctionEngine.TRUSTING, succession)), new Counters());
+                new CommandTable(ReplicatedCommands.replayed(broker, FunctionEngine.TRUSTING, succession)), new Counters());
         configuration.follow(Directives.PROPAGATION_ERRORS, value -> executor.passOverErrors(value.equals("ignore")));
         DumpFile dump = new DumpFile(configuration);
         Engine engine = Engine.take(settings.options(), executor, steps);
@@ -326,7 +329,7 @@ public final class Server implements AutoCloseable {
         settings.followLog(engine);
         dump.deleteUnfinished();
         CommandExecutor ofFiles =
-                FileCommands.executor(engine.handle(), functions -> replayed(broker, functions, new Succession()));
+                FileCommands.executor(engine.handle(), functions -> ReplicatedCommands.replayed(broker, functions, new Succession()));
         new FirstStart(configuration, dump, loading, ofFiles).load(engine);
         ReplicationService.takeRole(engine, configuration);
         executor.showTo(new AppliedCommands(table(), counters, replication::primaryAddress));
@@ -347,19 +350,6 @@ public final class Server implements AutoCloseable {
         network.accept();
     }
 
-    static List<Command> stream(Broker broker, FunctionEngine functions) {
-        List<Command> commands = new ArrayList<>(Families.data(functions));
-        commands.addAll(new PublishCommands(broker).commands());
-        return commands;
-    }
-
-    /** Those, and what only servers of other makes log. */
-    static List<Command> replayed(Broker broker, FunctionEngine functions, Succession succession) {
-        List<Command> commands = stream(broker, functions);
-        commands.addAll(SlotRemoval.ofStreams(succession));
-        return commands;
-    }
-
     private void notifyEvents(String letters) {
         EventClasses classes = EventClasses.parse(letters);
         broker.events(classes);
@@ -368,7 +358,7 @@ public final class Server implements AutoCloseable {
 
     private List<Command> commands(
             Transactions transactions, Info info, Predicate<Session> mayProtected, ServerCommands.Shutdown shutdown) {
-        List<Command> commands = new ArrayList<>(stream(broker, scripts.functions()));
+        List<Command> commands = new ArrayList<>(ReplicatedCommands.stream(broker, scripts.functions()));
         commands.addAll(new SubscriptionCommands(broker).commands());
         commands.addAll(transactions.commands());
         commands.addAll(new ScriptCommands(scripts).commands());

@@ -1,5 +1,6 @@
 package io.cairn.server;
 
+import io.cairn.server.config.EngineSettings;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.cairn.engine.rows.rocks.RocksOptions;

@@ -12,7 +12,7 @@ import io.cairn.engine.replay.UnitFailedException;
 import io.cairn.engine.resp.ProtocolException;
 import io.cairn.engine.rows.StorageException;
 import io.cairn.engine.rows.StoreFullException;
-import io.cairn.server.FileCommands;
+import io.cairn.server.replay.FileCommands;
 import java.io.FileOutputStream;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;

@@ -3,7 +3,6 @@ package io.cairn.server.execution;
 import io.cairn.engine.keyspace.CommandBatch;
 import io.cairn.engine.keyspace.EngineContext;
 import io.cairn.server.acl.Denial;
-import io.cairn.server.cluster.client.SlotRouter;
 import io.cairn.server.command.CommandTable;
 import io.cairn.server.command.Flag;
 import io.cairn.server.command.Reply;
@@ -83,7 +82,7 @@ public final class Admission {
         if (refusal == null && entry != null) {
             refusal = unauthorized(session, entry, args);
         }
-        SlotRouter router = policy.router();
+        ClusterRouting router = policy.router();
         if (refusal == null && entry != null && router != null) {
             String elsewhere = router.refusesToAdmit(batch, session, entry, args, entry == exec);
             if (elsewhere != null) {

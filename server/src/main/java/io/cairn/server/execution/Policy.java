@@ -1,7 +1,6 @@
 package io.cairn.server.execution;
 
 import io.cairn.server.acl.Denial;
-import io.cairn.server.cluster.client.SlotRouter;
 import io.cairn.server.command.CommandTable;
 import io.cairn.server.session.Session;
 import org.jspecify.annotations.Nullable;
@@ -43,7 +42,7 @@ public interface Policy {
     }
 
     /** Says where requests run, on a node of a cluster; else null. */
-    default @Nullable SlotRouter router() {
+    default @Nullable ClusterRouting router() {
         return null;
     }
 

@@ -6,7 +6,6 @@ import io.cairn.engine.keyspace.EngineContext;
 import io.cairn.engine.rows.StorageException;
 import io.cairn.engine.rows.WouldBlockException;
 import io.cairn.server.acl.Denial;
-import io.cairn.server.cluster.client.SlotRouter;
 import io.cairn.server.command.CommandException;
 import io.cairn.server.command.CommandTable;
 import io.cairn.server.command.Flag;
@@ -83,7 +82,7 @@ public final class ScriptCalls implements ScriptedCommands {
         try {
             CommandTable.Entry entry = known(found, args);
             refuseForbidden(session, entry, args, limits);
-            SlotRouter router = policy.router();
+            ClusterRouting router = policy.router();
             String elsewhere = router == null
                     ? null
                     : router.refusesInScript(batch, session, entry, args, limits.contains(Limit.CROSS_SLOTS));

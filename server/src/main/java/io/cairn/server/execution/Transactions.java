@@ -7,7 +7,6 @@ import io.cairn.engine.keyspace.Outcome;
 import io.cairn.engine.rows.StorageException;
 import io.cairn.server.acl.Account;
 import io.cairn.server.acl.Denial;
-import io.cairn.server.cluster.client.SlotRouter;
 import io.cairn.server.command.Call;
 import io.cairn.server.command.Command;
 import io.cairn.server.command.CommandException;
@@ -98,7 +97,7 @@ public final class Transactions {
 
     /** Says where requests run, on a node of a cluster; else null. */
     @Nullable
-    SlotRouter router() {
+    ClusterRouting router() {
         return policy.router();
     }
 

@@ -9,7 +9,6 @@ import io.cairn.engine.rows.StorageException;
 import io.cairn.engine.rows.WouldBlockException;
 import io.cairn.server.blocking.BlockedClientServer;
 import io.cairn.server.blocking.Waiters;
-import io.cairn.server.cluster.client.SlotRouter;
 import io.cairn.server.command.BlockRequest;
 import io.cairn.server.command.Call;
 import io.cairn.server.command.CommandTable;
@@ -301,7 +300,7 @@ public final class Worker implements Committer {
 
     /** Why a command that was admitted does not run here any more, or null if it does. */
     private @Nullable Reply refusal(Session session, CommandTable.Entry entry, byte[][] args) {
-        SlotRouter router = transactions.router();
+        ClusterRouting router = transactions.router();
         if (router != null) {
             boolean isExec = requirements.isExec(entry);
             String elsewhere = router.refusesToRun(batch, session, entry, args, isExec);

@@ -7,8 +7,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.engine.Engine;
 import io.cairn.engine.SnapshotSource;
-import io.cairn.server.EngineSettings;
-import io.cairn.server.FileCommands;
+import io.cairn.server.config.EngineSettings;
+import io.cairn.server.replay.FileCommands;
 import io.cairn.server.config.ConfigFile;
 import io.cairn.server.config.Configuration;
 import io.cairn.snapshot.peer.Await;

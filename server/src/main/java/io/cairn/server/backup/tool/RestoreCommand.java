@@ -1,7 +1,7 @@
 package io.cairn.server.backup.tool;
 
 import io.cairn.engine.EngineOptions;
-import io.cairn.server.EngineSettings;
+import io.cairn.server.config.EngineSettings;
 import io.cairn.server.backup.Archive;
 import io.cairn.server.backup.Expiring;
 import io.cairn.server.backup.Manifest;

@@ -1,5 +1,6 @@
 package io.cairn.server.cluster.client;
 
+import io.cairn.server.execution.ClusterRouting;
 import io.cairn.engine.keyspace.CommandBatch;
 import io.cairn.engine.keyspace.KeySlot;
 import io.cairn.engine.keyspace.MetaRow;
@@ -35,7 +36,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p><i>Thread-safe.</i>
  */
-public final class SlotRouter {
+public final class SlotRouter implements ClusterRouting {
     private static final String CROSS_SLOT = "CROSSSLOT Keys in request don't hash to the same slot";
     private static final String DOWN = "CLUSTERDOWN The cluster is down";
     private static final String READ_ONLY = "CLUSTERDOWN The cluster is down and only accepts read commands";
@@ -65,6 +66,7 @@ public final class SlotRouter {
     }
 
     /** Checks a request on admission. Returns the error reply, or null if this node accepts the request. */
+    @Override
     public @Nullable String refusesToAdmit(
             CommandBatch batch, Session session, CommandTable.Entry entry, byte[][] args, boolean isExec) {
         session.slots().nextRequest(session.transaction().isOpen());
@@ -77,6 +79,7 @@ public final class SlotRouter {
      *
      * @throws WouldBlockException if the check must be retried on a thread that may block
      */
+    @Override
     public @Nullable String refusesToRun(
             CommandBatch batch, Session session, CommandTable.Entry entry, byte[][] args, boolean isExec) {
         return refuses(batch, session, entry, args, isExec, Look.EXACT);
@@ -215,6 +218,7 @@ public final class SlotRouter {
      *
      * @param mayCross whether the script may use keys of several local slots
      */
+    @Override
     public @Nullable String refusesInScript(
             CommandBatch batch, Session session, CommandTable.Entry entry, byte[][] args, boolean mayCross) {
         if (entry.onlyKey() == 0) {

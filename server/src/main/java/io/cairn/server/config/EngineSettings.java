@@ -1,4 +1,4 @@
-package io.cairn.server;
+package io.cairn.server.config;
 
 import io.cairn.engine.Engine;
 import io.cairn.engine.EngineOptions;
@@ -9,11 +9,6 @@ import io.cairn.engine.rows.UsageClock;
 import io.cairn.engine.rows.rocks.DirectReads;
 import io.cairn.engine.rows.rocks.MemoryBudget;
 import io.cairn.engine.rows.rocks.RocksOptions;
-import io.cairn.server.config.ClusterDirectives;
-import io.cairn.server.config.ConfigException;
-import io.cairn.server.config.Configuration;
-import io.cairn.server.config.Directive;
-import io.cairn.server.config.Directives;
 import io.cairn.wal.SyncPolicy;
 import io.cairn.wal.Wal;
 import io.cairn.wal.WalOptions;
@@ -71,7 +66,7 @@ public final class EngineSettings {
     }
 
     /** How the memory of the process is divided, where nothing else is configured. */
-    MemoryBudget budget() {
+    public MemoryBudget budget() {
         try {
             return MemoryBudget.of(number(Directives.MEMORY_BUDGET));
         } catch (IllegalArgumentException e) {
@@ -121,7 +116,7 @@ public final class EngineSettings {
     }
 
     /** Makes changes of the configuration count. */
-    void follow(Engine engine) {
+    public void follow(Engine engine) {
         EngineContext handle = engine.handle();
         configuration.follow(Directives.LAZY_EXPIRE, value -> handle.lazyExpire(value.equals("yes")));
         configuration.follow(Directives.IMPORT_MODE, value -> handle.importMode(value.equals("yes")));
@@ -164,7 +159,7 @@ public final class EngineSettings {
     }
 
     /** Makes changes count for the log; it is open now. */
-    void followLog(Engine engine) {
+    public void followLog(Engine engine) {
         configuration.follow(Directives.APPENDFSYNC, value -> sync(engine, policy(value)));
         configuration.follow(Directives.WAL_RETENTION_BYTES, value -> retain(engine));
         configuration.follow(Directives.WAL_RETENTION_SECONDS, value -> retain(engine));

@@ -1,5 +1,9 @@
-package io.cairn.server;
+package io.cairn.server.replay;
 
+import io.cairn.server.pubsub.Broker;
+import io.cairn.server.command.pubsub.PublishCommands;
+import io.cairn.server.cluster.client.SlotRemoval;
+import io.cairn.server.cluster.client.Succession;
 import io.cairn.server.command.Command;
 import io.cairn.server.command.admin.DatabaseCommands;
 import io.cairn.server.command.functions.FunctionCommands;
@@ -17,10 +21,15 @@ import io.cairn.server.command.strings.StringCommands;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The families of commands that change data: those that may come out of a stream too. */
-final class Families {
-    private Families() {}
+/**
+ * The commands that can appear in the WAL and in a replication stream.
+ *
+ * <p><i>Immutable.</i>
+ */
+public final class ReplicatedCommands {
+    private ReplicatedCommands() {}
 
+    /** The commands of all data types, of function libraries and of whole databases. */
     static List<Command> data(FunctionEngine functions) {
         List<Command> all = new ArrayList<>();
         all.addAll(StringCommands.commands());
@@ -36,5 +45,19 @@ final class Families {
         all.addAll(new FunctionCommands(functions).commands());
         all.addAll(DatabaseCommands.commands());
         return all;
+    }
+
+    /** The data commands and PUBLISH: everything that this server logs. */
+    public static List<Command> stream(Broker broker, FunctionEngine functions) {
+        List<Command> commands = data(functions);
+        commands.addAll(new PublishCommands(broker).commands());
+        return commands;
+    }
+
+    /** The commands of {@link #stream}, and those that only Redis or Valkey primaries send. */
+    public static List<Command> replayed(Broker broker, FunctionEngine functions, Succession succession) {
+        List<Command> commands = stream(broker, functions);
+        commands.addAll(SlotRemoval.ofStreams(succession));
+        return commands;
     }
 }

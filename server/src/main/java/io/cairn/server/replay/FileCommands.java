@@ -1,4 +1,4 @@
-package io.cairn.server;
+package io.cairn.server.replay;
 
 import io.cairn.engine.keyspace.CommandBatch;
 import io.cairn.engine.keyspace.EngineContext;
@@ -62,7 +62,7 @@ public final class FileCommands {
     /** Runs what a server has logged, or its primary, as a replica does; nobody listens to messages. */
     public static CommandExecutor ofLog() {
         StreamExecutor executor = new StreamExecutor(
-                new CommandTable(Server.replayed(new Broker(), FunctionEngine.TRUSTING, new Succession())),
+                new CommandTable(ReplicatedCommands.replayed(new Broker(), FunctionEngine.TRUSTING, new Succession())),
                 new Counters());
         executor.passOverErrors(true);
         return executor;
@@ -80,18 +80,18 @@ public final class FileCommands {
 
     /** Made when it is first asked for. */
     private static final class OfData {
-        private static final Map<String, Command> BY_NAME = Families.data(FunctionEngine.TRUSTING).stream()
+        private static final Map<String, Command> BY_NAME = ReplicatedCommands.data(FunctionEngine.TRUSTING).stream()
                 .collect(Collectors.toMap(Command::name, command -> command));
     }
 
     /** Runs them where nobody listens to messages. */
     public static CommandExecutor executor(EngineContext handle) {
         Broker nobody = new Broker();
-        return executor(handle, functions -> Server.stream(nobody, functions));
+        return executor(handle, functions -> ReplicatedCommands.stream(nobody, functions));
     }
 
     /** @param ofStreams the commands of streams, for what runs functions */
-    static CommandExecutor executor(EngineContext handle, Function<FunctionEngine, List<Command>> ofStreams) {
+    public static CommandExecutor executor(EngineContext handle, Function<FunctionEngine, List<Command>> ofStreams) {
         AtomicReference<CommandTable> made = new AtomicReference<>();
         Counters counters = new Counters();
         CommandRunner calls = new CommandRunner(counters, () -> Objects.requireNonNull(made.get()));
