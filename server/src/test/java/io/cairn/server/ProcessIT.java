@@ -127,7 +127,6 @@ final class ProcessIT {
     /** The other server checks that all of a payload has arrived. */
     @Test
     void sendsValuesLargerThanItsHeapToARealServer() throws Exception {
-        assumeTrue(Peer.isInstalled(), "no redis-server on this machine");
         int port = FreePort.find();
         Files.createDirectories(directory.resolve("data"));
         Process process = startServer(port);

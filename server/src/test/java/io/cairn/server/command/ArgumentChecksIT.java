@@ -78,7 +78,6 @@ final class ArgumentChecksIT {
 
     @Test
     void whatAnOlderPrimaryAcceptedIsApplied() throws IOException {
-        assumeTrue(Peer.isInstalled(), "no redis-server on this machine");
         try (Peer primary = Peer.startInstalled();
                 RunningServer server = RunningServer.start("--replicaof", "127.0.0.1 " + primary.port());
                 RespClient replica = new RespClient(server.port())) {

@@ -90,7 +90,6 @@ class ClusterFailoverIT {
     }
 
     private void run(List<String> programs, Round story) throws Exception {
-        assumeTrue(Peer.isInstalled(), "no redis-server here");
         try (ProcessCluster cluster = new ProcessCluster(path, TIMEOUT_MILLIS, programs)) {
             List<Thread> writers = new ArrayList<>();
             for (int i = 0; i < WRITERS; i++) {

@@ -33,7 +33,6 @@ class ClusterReshardIT {
 
     @Test
     void betweenCairnAndRealNodes() throws Exception {
-        assumeTrue(Peer.isInstalled(), "no redis-server here");
         try (ProcessCluster cluster = new ProcessCluster(path, 15_000, List.of(CAIRN, REDIS, CAIRN))) {
             List<CountingWriter> writers = new ArrayList<>();
             for (int i = 0; i < WRITERS; i++) {

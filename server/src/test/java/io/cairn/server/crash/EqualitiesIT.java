@@ -41,13 +41,11 @@ final class EqualitiesIT {
 
     @Seeded(runs = 1, longRuns = 10)
     void dataIsTheSameEverywhere(long seed) throws Exception {
-        assumeTrue(Peer.isInstalled(), "no redis-server on this machine");
         equal(seed, List.of());
     }
 
     @Seeded(runs = 1, longRuns = 10)
     void dataIsTheSameEverywhereInRows(long seed) throws Exception {
-        assumeTrue(Peer.isInstalled(), "no redis-server on this machine");
         equal(seed, SMALL);
     }
 

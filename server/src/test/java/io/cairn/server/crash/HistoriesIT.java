@@ -29,7 +29,6 @@ class HistoriesIT {
     }
 
     private RedisProcess startRedis() throws IOException {
-        assumeTrue(Peer.isInstalled(), "no redis-server here");
         return RedisProcess.start(Files.createDirectories(path.resolve("redis")), "--repl-ping-replica-period", "3600");
     }
 

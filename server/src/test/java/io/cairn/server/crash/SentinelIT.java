@@ -45,7 +45,6 @@ class SentinelIT {
     }
 
     private void run(List<Boolean> redis) throws Exception {
-        assumeTrue(Peer.isInstalled(), "no redis-server here");
         List<List<Boolean>> kinds = new ArrayList<>(List.of(redis));
         if (System.getProperty("cairn.rounds") != null) {
             kinds.add(REDISES);

@@ -46,7 +46,6 @@ class UnrunnableCommandIT {
 
     @Test
     void notesWhatFailedAndGoesOnUntilItIsSynchronizedAnew() throws Exception {
-        assumeTrue(Peer.isInstalled(), "no redis-server here");
         try (Peer primary = Peer.startInstalled();
                 RespClient writes = new RespClient(primary.port())) {
             String port = Integer.toString(primary.port());
@@ -88,7 +87,6 @@ class UnrunnableCommandIT {
 
     @Test
     void stopsThereIfItIsToldTo() throws Exception {
-        assumeTrue(Peer.isInstalled(), "no redis-server here");
         try (Peer primary = Peer.startInstalled();
                 RespClient writes = new RespClient(primary.port());
                 ServerChild replica = start(
@@ -108,7 +106,6 @@ class UnrunnableCommandIT {
 
     @Test
     void staysStoppedOverARestartAndKeepsWhatIsAppliedWithoutItsPrimary() throws Exception {
-        assumeTrue(Peer.isInstalled(), "no redis-server here");
         try (Peer primary = Peer.startInstalled("--rename-command", "APPEND", "STRANGE");
                 RespClient writes = new RespClient(primary.port())) {
             String[] replicaOf = {"--replicaof", "127.0.0.1", Integer.toString(primary.port())};

@@ -18,7 +18,6 @@ import java.util.stream.Stream;
  * <p><i>Confined to the test's thread.</i>
  */
 public final class Peer implements Subject {
-    private static final String PROGRAM = "redis-server";
 
     private final RedisProcess process;
     private final Path directory;
@@ -28,11 +27,6 @@ public final class Peer implements Subject {
         this.process = process;
         this.directory = directory;
         this.client = new RespClient(process.port());
-    }
-
-    /** Whether there is a redis-server on this machine. */
-    public static boolean isInstalled() {
-        return Stream.of(System.getenv("PATH").split(":")).anyMatch(path -> Files.isExecutable(Path.of(path, PROGRAM)));
     }
 
     /** Starts Redis 8.6, the reference for behaviour, with these further options. */

@@ -139,7 +139,6 @@ final class LargeMoveIT {
 
     @Test
     void aRealReplicaOfTheTargetHasTheStream() throws IOException {
-        assumeTrue(Peer.isInstalled(), "no redis-server on this machine");
         FixedCluster cluster = new FixedCluster();
         try (RunningServer one = source(cluster);
                 RunningServer other = target();

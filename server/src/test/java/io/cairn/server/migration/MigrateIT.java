@@ -106,7 +106,6 @@ final class MigrateIT {
 
     @Test
     void valuesSurviveTheWayThroughARealServerAndBack() throws IOException {
-        assumeTrue(Peer.isInstalled(), "no redis-server on this machine");
         try (Peer peer = Peer.startInstalled();
                 RunningServer one = RunningServer.start();
                 RunningServer other = RunningServer.inMemory();
@@ -227,7 +226,6 @@ final class MigrateIT {
     /** A real server has no name for what is on its way, so it gets each at once. */
     @Test
     void largeCollectionsLeaveANodeOfAClusterWhole() throws IOException {
-        assumeTrue(Peer.isInstalled(), "no redis-server on this machine");
         try (Peer peer = Peer.startInstalled();
                 RunningServer one = clusterNode();
                 RawClient wire = one.connect();
@@ -247,7 +245,6 @@ final class MigrateIT {
     /** Each at once: outside of a cluster clients may read it there before it is gone here. */
     @Test
     void largeCollectionsSurviveTheWayThroughARealServerAndBack() throws IOException {
-        assumeTrue(Peer.isInstalled(), "no redis-server on this machine");
         try (Peer peer = Peer.startInstalled();
                 RunningServer one = RunningServer.start();
                 RawClient wire = one.connect();
@@ -514,7 +511,6 @@ final class MigrateIT {
 
     @Test
     void aHashWhoseFieldsExpireStaysIfTheTargetDoesNotKnowSuch() throws IOException {
-        assumeTrue(Peer.isInstalled(), "no redis-server on this machine");
         try (Peer target = Peer.startInstalled();
                 RunningServer server = RunningServer.inMemory();
                 RawClient wire = server.connect();

@@ -24,13 +24,11 @@ final class AppendOnlyFilesIT {
 
     @Seeded(runs = 1, longRuns = 10)
     void servesWhatTheRealServerServes(long seed) throws Exception {
-        assumeTrue(Peer.isInstalled(), "no redis-server on this machine");
         sameAsARealServer(seed, "rocksdb", "yes");
     }
 
     @Seeded(runs = 1, longRuns = 10)
     void servesTheSameInMemoryFromFilesWithoutSnapshot(long seed) throws Exception {
-        assumeTrue(Peer.isInstalled(), "no redis-server on this machine");
         sameAsARealServer(seed, "memory", "no");
     }
 

@@ -45,7 +45,6 @@ final class ExportIT {
 
     @Test
     void hasFunctionsAloneIfAskedFor() throws Exception {
-        assumeTrue(Peer.isInstalled(), "redis-server is not installed");
         try (RunningServer server = RunningServer.start();
                 RawClient wire = server.connect()) {
             assertEquals("$3\r\nlib\r\n", wire.call("FUNCTION", "LOAD", CODE));

@@ -392,7 +392,6 @@ final class PubsubIT {
 
     @Test
     void realReplicaAndRealPrimaryPassMessagesOn() throws Exception {
-        assumeTrue(Peer.isInstalled(), "no redis-server here");
         try (RunningServer top = RunningServer.start();
                 Peer middle = Peer.startInstalled("--replicaof", "127.0.0.1", Integer.toString(top.port()));
                 RespClient asksMiddle = new RespClient(middle.port())) {

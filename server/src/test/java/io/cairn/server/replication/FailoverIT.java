@@ -69,7 +69,6 @@ class FailoverIT {
 
     @Test
     void toARealRedis() throws Exception {
-        assumeTrue(Peer.isInstalled(), "no redis-server here");
         try (RunningServer one = RunningServer.start();
                 Peer other = Peer.startInstalled()) {
             handOver(one.port(), other.port());
@@ -78,7 +77,6 @@ class FailoverIT {
 
     @Test
     void fromARealRedis() throws Exception {
-        assumeTrue(Peer.isInstalled(), "no redis-server here");
         try (Peer one = Peer.startInstalled();
                 RunningServer other = RunningServer.start()) {
             handOver(one.port(), other.port());

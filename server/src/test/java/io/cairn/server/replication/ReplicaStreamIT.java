@@ -43,7 +43,6 @@ class ReplicaStreamIT {
 
     @Test
     void stopsAtACommandThatItDoesNotKnowUntilItIsToldToBeginAnew() throws Exception {
-        assumeTrue(Peer.isInstalled(), "no redis-server here");
         try (Peer primary = strangePrimary();
                 RespClient writes = new RespClient(primary.port());
                 RunningServer server = replicaOf(primary);
@@ -65,7 +64,6 @@ class ReplicaStreamIT {
 
     @Test
     void whoReadsAStreamThatComesFromAnotherDatabaseIsServed() throws Exception {
-        assumeTrue(Peer.isInstalled(), "no redis-server here");
         try (Peer primary = Peer.startInstalled();
                 RespClient writes = new RespClient(primary.port());
                 RunningServer server = replicaOf(primary);
@@ -84,7 +82,6 @@ class ReplicaStreamIT {
 
     @Test
     void promotionOfAStoppedReplicaKeepsWhatIsApplied() throws Exception {
-        assumeTrue(Peer.isInstalled(), "no redis-server here");
         try (Peer primary = strangePrimary();
                 RespClient writes = new RespClient(primary.port());
                 RunningServer server = replicaOf(primary);
@@ -107,7 +104,6 @@ class ReplicaStreamIT {
 
     @Test
     void takesWhatConcernsNoDataAndValuesOfAnySize() throws Exception {
-        assumeTrue(Peer.isInstalled(), "no redis-server here");
         try (Peer primary = Peer.startInstalled();
                 RespClient writes = new RespClient(primary.port());
                 RunningServer server = replicaOf(primary);
@@ -134,7 +130,6 @@ class ReplicaStreamIT {
 
     @Test
     void promotionInATransactionAppliesWhatIsLogged() throws Exception {
-        assumeTrue(Peer.isInstalled(), "no redis-server here");
         try (Peer primary = Peer.startInstalled();
                 RespClient writes = new RespClient(primary.port());
                 RunningServer server = replicaOf(primary);

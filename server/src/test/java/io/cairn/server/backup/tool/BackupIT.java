@@ -593,7 +593,6 @@ final class BackupIT {
     /** A command that failed on the archiving replica is skipped by a restore too. */
     @Test
     void aRestoreSaysWhatItLeavesOut() throws Exception {
-        assumeTrue(Peer.isInstalled(), "no redis-server here");
         try (Peer peer = Peer.startInstalled();
                 RespClient writes = new RespClient(peer.port())) {
             writes.succeed("SET", "text", "1");

@@ -95,7 +95,6 @@ final class FieldExpiryIT {
 
     @Test
     void aRealServerGetsPlainHashesAndTheDeletions() throws Exception {
-        assumeTrue(Peer.isInstalled(), "no redis-server on this machine");
         try (Peer peer = Peer.startInstalled();
                 RunningServer server = RunningServer.start();
                 RespClient primary = new RespClient(server.port())) {
@@ -119,7 +118,6 @@ final class FieldExpiryIT {
 
     @Test
     void manyFieldsThatAreDueAtOnceGoEverywhere() throws Exception {
-        assumeTrue(Peer.isInstalled(), "no redis-server on this machine");
         int many = 9000;
         int more = 50;
         try (Peer peer = Peer.startInstalled();
