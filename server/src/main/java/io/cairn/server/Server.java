@@ -1,8 +1,5 @@
 package io.cairn.server;
 
-import io.cairn.server.config.EngineSettings;
-import io.cairn.server.replay.ReplicatedCommands;
-import io.cairn.server.replay.FileCommands;
 import io.cairn.engine.Engine;
 import io.cairn.engine.keyspace.CommandBatch;
 import io.cairn.engine.keyspace.StepObserver;
@@ -19,7 +16,6 @@ import io.cairn.server.cluster.SlotData;
 import io.cairn.server.cluster.client.ClusterClients;
 import io.cairn.server.cluster.client.ClusterCommands;
 import io.cairn.server.cluster.client.KeyspaceSlots;
-import io.cairn.server.cluster.client.SlotRemoval;
 import io.cairn.server.cluster.client.SlotRouter;
 import io.cairn.server.cluster.client.Succession;
 import io.cairn.server.cluster.moves.MoveService;
@@ -42,11 +38,11 @@ import io.cairn.server.command.connection.AclCommands;
 import io.cairn.server.command.connection.ClientCommands;
 import io.cairn.server.command.connection.ConnectionCommands;
 import io.cairn.server.command.functions.FunctionEngine;
-import io.cairn.server.command.pubsub.PublishCommands;
 import io.cairn.server.command.pubsub.SubscriptionCommands;
 import io.cairn.server.config.ClusterDirectives;
 import io.cairn.server.config.Configuration;
 import io.cairn.server.config.Directives;
+import io.cairn.server.config.EngineSettings;
 import io.cairn.server.config.EventClasses;
 import io.cairn.server.config.TlsDirectives;
 import io.cairn.server.execution.Admission;
@@ -75,6 +71,8 @@ import io.cairn.server.persistence.Loading;
 import io.cairn.server.persistence.SaveCommands;
 import io.cairn.server.persistence.SavePoints;
 import io.cairn.server.pubsub.Broker;
+import io.cairn.server.replay.FileCommands;
+import io.cairn.server.replay.ReplicatedCommands;
 import io.cairn.server.replication.ReplicationService;
 import io.cairn.server.script.ScriptCommands;
 import io.cairn.server.script.Scripts;
@@ -299,7 +297,8 @@ public final class Server implements AutoCloseable {
         Broker broker = new Broker();
         Succession succession = new Succession();
         StreamExecutor executor = new StreamExecutor(
-                new CommandTable(ReplicatedCommands.replayed(broker, FunctionEngine.TRUSTING, succession)), new Counters());
+                new CommandTable(ReplicatedCommands.replayed(broker, FunctionEngine.TRUSTING, succession)),
+                new Counters());
         configuration.follow(Directives.PROPAGATION_ERRORS, value -> executor.passOverErrors(value.equals("ignore")));
         DumpFile dump = new DumpFile(configuration);
         Engine engine = Engine.take(settings.options(), executor, steps);
@@ -328,8 +327,8 @@ public final class Server implements AutoCloseable {
         engine.recover(dump);
         settings.followLog(engine);
         dump.deleteUnfinished();
-        CommandExecutor ofFiles =
-                FileCommands.executor(engine.handle(), functions -> ReplicatedCommands.replayed(broker, functions, new Succession()));
+        CommandExecutor ofFiles = FileCommands.executor(
+                engine.handle(), functions -> ReplicatedCommands.replayed(broker, functions, new Succession()));
         new FirstStart(configuration, dump, loading, ofFiles).load(engine);
         ReplicationService.takeRole(engine, configuration);
         executor.showTo(new AppliedCommands(table(), counters, replication::primaryAddress));

@@ -1,11 +1,11 @@
 package io.cairn.server;
 
-import io.cairn.server.config.EngineSettings;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.cairn.engine.rows.rocks.RocksOptions;
 import io.cairn.server.config.ConfigFile;
 import io.cairn.server.config.Configuration;
+import io.cairn.server.config.EngineSettings;
 import org.junit.jupiter.api.Test;
 
 class EngineSettingsTest {

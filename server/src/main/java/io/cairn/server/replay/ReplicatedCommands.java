@@ -1,7 +1,5 @@
 package io.cairn.server.replay;
 
-import io.cairn.server.pubsub.Broker;
-import io.cairn.server.command.pubsub.PublishCommands;
 import io.cairn.server.cluster.client.SlotRemoval;
 import io.cairn.server.cluster.client.Succession;
 import io.cairn.server.command.Command;
@@ -13,11 +11,13 @@ import io.cairn.server.command.hashes.HashCommands;
 import io.cairn.server.command.hyperloglog.HyperLogLogCommands;
 import io.cairn.server.command.keys.KeyCommands;
 import io.cairn.server.command.lists.ListCommands;
+import io.cairn.server.command.pubsub.PublishCommands;
 import io.cairn.server.command.sets.SetCommands;
 import io.cairn.server.command.sortedsets.SortedSetCommands;
 import io.cairn.server.command.streams.StreamCommands;
 import io.cairn.server.command.strings.BitmapCommands;
 import io.cairn.server.command.strings.StringCommands;
+import io.cairn.server.pubsub.Broker;
 import java.util.ArrayList;
 import java.util.List;
 

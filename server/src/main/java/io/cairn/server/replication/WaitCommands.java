@@ -100,8 +100,7 @@ final class WaitCommands {
         session.defer(waiting.deferral);
         session.wire().channel().eventLoop().execute(() -> {
             waiting.waiter.begin();
-            if (engine
-                    .isReplica()) { // A concurrent role change has unblocked the other waiters and missed this one.
+            if (engine.isReplica()) { // A concurrent role change has unblocked the other waiters and missed this one.
                 waiters.abandon();
             }
         });

@@ -6,9 +6,9 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.engine.EngineOptions;
-import io.cairn.server.config.EngineSettings;
 import io.cairn.server.config.ConfigFile;
 import io.cairn.server.config.Configuration;
+import io.cairn.server.config.EngineSettings;
 import io.cairn.wal.LogIdentity;
 import java.io.IOException;
 import java.io.OutputStream;

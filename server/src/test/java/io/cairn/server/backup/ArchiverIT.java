@@ -7,10 +7,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.engine.Engine;
 import io.cairn.engine.SnapshotSource;
-import io.cairn.server.config.EngineSettings;
-import io.cairn.server.replay.FileCommands;
 import io.cairn.server.config.ConfigFile;
 import io.cairn.server.config.Configuration;
+import io.cairn.server.config.EngineSettings;
+import io.cairn.server.replay.FileCommands;
 import io.cairn.snapshot.peer.Await;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -3,7 +3,6 @@ package io.cairn.server.command;
 import static io.cairn.snapshot.peer.Await.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.cairn.server.differential.Differential;
 import io.cairn.server.differential.Peer;

@@ -2,9 +2,7 @@ package io.cairn.server.crash;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.cairn.server.differential.Peer;
 import io.cairn.wal.simulation.Seeded;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;

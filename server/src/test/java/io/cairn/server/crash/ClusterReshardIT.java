@@ -1,9 +1,7 @@
 package io.cairn.server.crash;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.cairn.server.differential.Peer;
 import io.cairn.snapshot.peer.RespClient;
 import java.io.IOException;
 import java.nio.file.Path;

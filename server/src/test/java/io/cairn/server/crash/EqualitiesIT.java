@@ -1,7 +1,6 @@
 package io.cairn.server.crash;
 
 import static io.cairn.snapshot.peer.Await.awaitInStep;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.cairn.server.differential.CommandGenerator;
 import io.cairn.server.differential.Differential;

@@ -3,9 +3,7 @@ package io.cairn.server.crash;
 import static io.cairn.snapshot.peer.Await.awaitInStep;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.cairn.server.differential.Peer;
 import io.cairn.snapshot.peer.Await;
 import io.cairn.snapshot.peer.RedisProcess;
 import io.cairn.snapshot.peer.RespClient;

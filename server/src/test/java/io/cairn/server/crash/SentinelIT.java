@@ -1,8 +1,5 @@
 package io.cairn.server.crash;
 
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
-
-import io.cairn.server.differential.Peer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;

@@ -3,7 +3,6 @@ package io.cairn.server.migration;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.cairn.engine.keyspace.KeySlot;
 import io.cairn.server.differential.Peer;

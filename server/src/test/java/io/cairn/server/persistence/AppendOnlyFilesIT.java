@@ -1,7 +1,6 @@
 package io.cairn.server.persistence;
 
 import static io.cairn.snapshot.peer.Await.awaitText;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.cairn.server.differential.Differential;
 import io.cairn.server.differential.Families;

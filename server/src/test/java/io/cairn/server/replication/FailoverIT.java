@@ -4,7 +4,6 @@ import static io.cairn.snapshot.peer.Await.await;
 import static io.cairn.snapshot.peer.Await.awaitInfo;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.cairn.server.differential.Peer;
 import io.cairn.server.support.RunningServer;

@@ -98,7 +98,10 @@ class NewerPeersIT {
             for (String key : List.of("string", "list", "set", "hash", "zset", "stream")) {
                 primary.succeed("RESTORE", key, 0, source.succeed("DUMP", key));
             }
+            source.succeed("FUNCTION", "LOAD", "#!lua name=lib\nredis.register_function('f', function() return 1 end)");
+            primary.succeed("FUNCTION", "RESTORE", source.succeed("FUNCTION", "DUMP"));
             awaitInStep(primary, replica);
+            assertEquals(1, replica.list("FUNCTION", "LIST").size(), peer.logText());
             assertEquals(6L, replica.call("DBSIZE"), peer.logText());
             assertEquals("value", replica.text("GET", "string"));
             assertEquals(2L, replica.call("SCARD", "set"));

@@ -1,13 +1,13 @@
 package io.cairn.server.backup.tool;
 
 import io.cairn.engine.EngineOptions;
-import io.cairn.server.config.EngineSettings;
 import io.cairn.server.backup.Archive;
 import io.cairn.server.backup.Expiring;
 import io.cairn.server.backup.Manifest;
 import io.cairn.server.backup.Moments;
 import io.cairn.server.backup.Restorer;
 import io.cairn.server.backup.Target;
+import io.cairn.server.config.EngineSettings;
 import io.cairn.server.tool.Console;
 import java.io.IOException;
 import java.nio.file.Path;

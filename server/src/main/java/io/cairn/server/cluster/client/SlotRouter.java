@@ -1,6 +1,5 @@
 package io.cairn.server.cluster.client;
 
-import io.cairn.server.execution.ClusterRouting;
 import io.cairn.engine.keyspace.CommandBatch;
 import io.cairn.engine.keyspace.KeySlot;
 import io.cairn.engine.keyspace.MetaRow;
@@ -18,6 +17,7 @@ import io.cairn.server.command.KeySpec;
 import io.cairn.server.command.MayWrite;
 import io.cairn.server.config.ClusterDirectives;
 import io.cairn.server.config.Configuration;
+import io.cairn.server.execution.ClusterRouting;
 import io.cairn.server.session.Session;
 import io.cairn.server.session.SlotMode;
 import io.cairn.server.session.Transaction;

@@ -194,7 +194,10 @@ public final class FunctionCommands {
             kept.put(library.name(), library);
             Libraries.put(call.batch(), library);
         }
-        call.changed();
+        // A replica would reject a payload of a newer RDB version or of the other fork.
+        byte[][] effect = call.args().clone();
+        effect[2] = LibraryPayload.of(restored);
+        call.propagate(effect);
         return Reply.OK;
     }
 

@@ -355,7 +355,8 @@ class PlayedTargetIT {
                 {"CLUSTER", "DELSLOTSRANGE", 3000, 3400}
             }) {
                 assertTrue(
-                        Texts.of(client.call(command)).contains("slot 3300 is in an atomic slot migration"), command[1] + "");
+                        Texts.of(client.call(command)).contains("slot 3300 is in an atomic slot migration"),
+                        command[1] + "");
             }
             link.cut();
         }
