@@ -1,5 +1,6 @@
 package io.cairn.engine;
 
+import io.cairn.engine.resp.RequestEncoder;
 import io.cairn.engine.keyspace.Keyspace;
 import io.cairn.engine.replay.LogTail;
 import io.cairn.wal.LogIdentity;
@@ -9,7 +10,6 @@ import java.io.Closeable;
 import java.io.FileOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
@@ -150,18 +150,18 @@ final class LostWrites implements LogTail.Changes, Closeable {
     public void unit(List<LogTail.Change> unit) throws IOException {
         OutputStream to = open();
         if (unit.size() > 1) {
-            write(to, "MULTI");
+            to.write(RequestEncoder.encode("MULTI"));
         }
         for (LogTail.Change change : unit) {
             int db = Math.max(change.db(), 0);
             if (db != selected) {
-                write(to, "SELECT", Integer.toString(db));
+                to.write(RequestEncoder.encode("SELECT", Integer.toString(db)));
                 selected = db;
             }
-            write(to, change.args());
+            RequestEncoder.write(to, change.args());
         }
         if (unit.size() > 1) {
-            write(to, "EXEC");
+            to.write(RequestEncoder.encode("EXEC"));
         }
         commands += unit.size();
     }
@@ -175,28 +175,6 @@ final class LostWrites implements LogTail.Changes, Closeable {
             out = open;
         }
         return open;
-    }
-
-    private static void write(OutputStream to, String... words) throws IOException {
-        byte[][] args = new byte[words.length][];
-        for (int i = 0; i < words.length; i++) {
-            args[i] = words[i].getBytes(StandardCharsets.US_ASCII);
-        }
-        write(to, args);
-    }
-
-    private static void write(OutputStream to, byte[][] args) throws IOException {
-        line(to, '*', args.length);
-        for (byte[] arg : args) {
-            line(to, '$', arg.length);
-            to.write(arg);
-            to.write('\r');
-            to.write('\n');
-        }
-    }
-
-    private static void line(OutputStream to, char kind, int number) throws IOException {
-        to.write((kind + Integer.toString(number) + "\r\n").getBytes(StandardCharsets.US_ASCII));
     }
 
     /**

@@ -20,6 +20,9 @@ import org.jspecify.annotations.Nullable;
  * <p>At a fixed rate, latency is measured from a request's scheduled time, not from when a connection became free. This
  * avoids coordinated omission: a one-second stall shows in every request scheduled during it.
  *
+ * <p>This class has its own client, because one thread must drive many non-blocking connections and only count the
+ * replies. Otherwise the load generator would compete with the server for CPU time.
+ *
  * <p><i>Confined to the calling thread.</i>
  */
 final class Load {

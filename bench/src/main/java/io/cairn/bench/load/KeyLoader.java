@@ -1,13 +1,12 @@
 package io.cairn.bench.load;
 
-import java.io.BufferedInputStream;
+import static io.cairn.server.command.TextBytes.ascii;
+
+import java.util.Arrays;
+import io.cairn.server.peers.PeerConnection;
+import io.cairn.engine.resp.RequestEncoder;
 import java.io.ByteArrayOutputStream;
-import java.io.EOFException;
 import java.io.IOException;
-import java.io.InputStream;
-import java.io.OutputStream;
-import java.net.Socket;
-import java.nio.charset.StandardCharsets;
 import java.util.Random;
 
 /**
@@ -19,6 +18,7 @@ import java.util.Random;
  * <p><i>Immutable.</i>
  */
 public final class KeyLoader {
+    private static final byte[] SET = ascii("SET");
     private static final int BATCH = 1000;
 
     /**
@@ -44,10 +44,7 @@ public final class KeyLoader {
 
     /** Does the same with a different key prefix. */
     public long load(String host, int port, String prefix, long from, long to) throws IOException {
-        try (Socket socket = new Socket(host, port)) {
-            socket.setTcpNoDelay(true);
-            OutputStream out = socket.getOutputStream();
-            InputStream in = new BufferedInputStream(socket.getInputStream(), 1 << 16);
+        try (PeerConnection connection = PeerConnection.connect(host, port, Long.MAX_VALUE)) {
             Random random = new Random(seed);
             ByteArrayOutputStream batch = new ByteArrayOutputStream(BATCH * (valueBytes + 64));
             long sent = 0;
@@ -58,13 +55,14 @@ public final class KeyLoader {
                 for (; count < BATCH && next < to; count++, next++) {
                     append(batch, name(prefix, next), random.nextInt(PLACES));
                 }
-                batch.writeTo(out);
+                batch.writeTo(connection.output());
+                connection.flush();
                 sent += batch.size();
                 // One batch stays in flight while the next is built.
-                expectOk(in, awaited);
+                expectOk(connection, awaited);
                 awaited = count;
             }
-            expectOk(in, awaited);
+            expectOk(connection, awaited);
             return sent;
         }
     }
@@ -75,26 +73,15 @@ public final class KeyLoader {
         return prefix + "0".repeat(12 - digits.length()) + digits;
     }
 
-    private void append(ByteArrayOutputStream batch, String key, int from) {
-        batch.writeBytes(("*3\r\n$3\r\nSET\r\n$" + key.length() + "\r\n" + key + "\r\n$" + valueBytes + "\r\n")
-                .getBytes(StandardCharsets.ISO_8859_1));
-        batch.write(text, from, valueBytes);
-        batch.write('\r');
-        batch.write('\n');
+    private void append(ByteArrayOutputStream batch, String key, int from) throws IOException {
+        RequestEncoder.write(batch, SET, ascii(key), Arrays.copyOfRange(text, from, from + valueBytes));
     }
 
-    private static void expectOk(InputStream in, long replies) throws IOException {
+    private static void expectOk(PeerConnection connection, long replies) throws IOException {
         for (long i = 0; i < replies; i++) {
-            int first = in.read();
-            StringBuilder rest = new StringBuilder();
-            for (int c = in.read(); c != '\n'; c = in.read()) {
-                if (c < 0) {
-                    throw new EOFException("the server closed the connection");
-                }
-                rest.append((char) c);
-            }
-            if (first != '+') {
-                throw new IOException("the server answered " + (char) first + rest);
+            String line = connection.line();
+            if (!line.startsWith("+")) {
+                throw new IOException("the server answered " + line);
             }
         }
     }

@@ -105,7 +105,7 @@ class ArchitectureTest {
                     "engine.rows.rocks"),
             new Arrow("engine.rows.memory", "engine.rows"),
             new Arrow("engine.rows.rocks", "engine.rows", "engine.rows.buffer"),
-            new Arrow("engine.keyspace", "engine.entry", "engine.rows"),
+            new Arrow("engine.keyspace", "engine.entry", "engine.resp", "engine.rows"),
             new Arrow("engine.replay", "engine.keyspace", "engine.resp", "engine.rows"),
             new Arrow("engine.types", "engine.entry", "engine.keyspace", "engine.rows"),
             new Arrow("snapshot.digest"),

@@ -1,5 +1,6 @@
 package io.cairn.engine.keyspace;
 
+import io.cairn.engine.resp.RequestEncoder;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -20,8 +21,8 @@ final class LogBuffer {
     private static final int REFERRED_BYTES = 16 << 10;
     private static final int FRAME_BYTES = 16; // per argument: its length prefix and line terminators
     private static final int FEW = 64;
-    private static final byte[] MULTI = "*1\r\n$5\r\nMULTI\r\n".getBytes(StandardCharsets.US_ASCII);
-    private static final byte[] EXEC = "*1\r\n$4\r\nEXEC\r\n".getBytes(StandardCharsets.US_ASCII);
+    private static final byte[] MULTI = RequestEncoder.encode("MULTI");
+    private static final byte[] EXEC = RequestEncoder.encode("EXEC");
     private static final byte[] SELECT = "SELECT".getBytes(StandardCharsets.US_ASCII);
 
     /** A large argument that belongs at index {@code at} of the buffer. */
@@ -34,9 +35,7 @@ final class LogBuffer {
 
     /** The bytes of a SELECT command. */
     static byte[] select(int db) {
-        LogBuffer one = new LogBuffer();
-        one.appendSelect(db);
-        return Arrays.copyOf(one.bytes, one.size);
+        return RequestEncoder.encode("SELECT", Integer.toString(db));
     }
 
     int size() {
@@ -77,9 +76,9 @@ final class LogBuffer {
         if (args.length > FEW) {
             expect(copiedBytes(args));
         }
-        number('*', args.length);
+        header('*', args.length);
         for (byte[] arg : args) {
-            number('$', arg.length);
+            header('$', arg.length);
             if (arg.length < REFERRED_BYTES) {
                 reserve(arg.length + 2);
                 System.arraycopy(arg, 0, bytes, size, arg.length);
@@ -138,24 +137,9 @@ final class LogBuffer {
         size += constant.length;
     }
 
-    private void number(char prefix, int value) {
-        reserve(14);
-        bytes[size++] = (byte) prefix;
-        int digits = digits(value);
-        for (int at = size + digits - 1, rest = value; at >= size; at--, rest /= 10) {
-            bytes[at] = (byte) ('0' + rest % 10);
-        }
-        size += digits;
-        bytes[size++] = '\r';
-        bytes[size++] = '\n';
-    }
-
-    private static int digits(int value) {
-        int digits = 1;
-        for (int rest = value / 10; rest > 0; rest /= 10) {
-            digits++;
-        }
-        return digits;
+    private void header(char type, int length) {
+        reserve(RequestEncoder.MAX_HEADER_BYTES);
+        size = RequestEncoder.putHeader(bytes, size, type, length);
     }
 
     private void reserve(int more) {

@@ -60,6 +60,11 @@ public final class TextBytes {
         return bytes.toByteArray();
     }
 
+    /** Returns the bytes of an ASCII string, such as a command name or an option. */
+    public static byte[] ascii(String text) {
+        return text.getBytes(StandardCharsets.US_ASCII);
+    }
+
     private static int nextStray(String text, int from) {
         int at = from;
         while (at < text.length()) {

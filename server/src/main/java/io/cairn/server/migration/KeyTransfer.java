@@ -1,5 +1,6 @@
 package io.cairn.server.migration;
 
+import io.cairn.engine.resp.RequestEncoder;
 import io.cairn.engine.keyspace.CommandBatch;
 import io.cairn.server.command.Numbers;
 import io.cairn.server.command.keys.Payload;
@@ -111,7 +112,7 @@ final class KeyTransfer {
     }
 
     private void beginRestore(byte[] key, long ttlMillis, long bytes, boolean replace) throws IOException {
-        header(replace ? 5 : 4);
+        RequestEncoder.writeHeader(connection.output(), '*', replace ? 5 : 4);
         argument(asks ? RESTORE_ASKING : RESTORE);
         argument(key);
         argument(Numbers.bytes(ttlMillis));
@@ -185,14 +186,8 @@ final class KeyTransfer {
         target.db(db);
     }
 
-    private void header(int count) throws IOException {
-        connection.send(ByteBuffer.wrap(ascii("*" + count + "\r\n")));
-    }
-
     private void argument(byte[] arg) throws IOException {
-        byte[] length = ascii("$" + arg.length + "\r\n");
-        ByteBuffer bytes = ByteBuffer.allocate(length.length + arg.length + LINE_END.length);
-        connection.send(bytes.put(length).put(arg).put(LINE_END).flip());
+        RequestEncoder.writeArgument(connection.output(), arg);
     }
 
     private static byte[] ascii(String text) {

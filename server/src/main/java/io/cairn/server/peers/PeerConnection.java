@@ -1,5 +1,13 @@
 package io.cairn.server.peers;
 
+import javax.net.ssl.SSLEngine;
+import java.util.function.Function;
+import java.util.List;
+import java.util.ArrayList;
+import java.nio.file.Path;
+import java.net.UnixDomainSocketAddress;
+import java.io.OutputStream;
+import io.cairn.engine.resp.RequestEncoder;
 import io.cairn.server.tls.SecureSocket;
 import io.cairn.server.tls.Tls;
 import java.io.ByteArrayOutputStream;
@@ -17,9 +25,9 @@ import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A blocking connection to another server. Connecting must complete within the given timeout. Aborting later could
- * leave an operation half done on both sides, so each later step gets at least {@value #MIN_STEP_MILLIS} ms, which a
- * newly started server may need.
+ * The blocking RESP client, used by MIGRATE, slot migration and the command-line tools. Connecting must complete within
+ * the given timeout. Aborting later could leave an operation half done on both sides, so each later step gets at least
+ * {@value #MIN_STEP_MILLIS} ms, which a newly started server may need.
  *
  * <p>{@link #abort} may be called from any thread.
  *
@@ -27,6 +35,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class PeerConnection implements AutoCloseable {
     private static final int LINE_MAX = 1024; // The length to which Redis truncates a relayed error.
+    private static final int REPLY_LINE_MAX = 64 << 10;
+    private static final int MAX_DEPTH = 32;
     private static final int IN_BYTES = 4 << 10;
     private static final long MIN_STEP_MILLIS = 5000;
     private static final int OUT_BYTES = 64 << 10;
@@ -37,8 +47,14 @@ public final class PeerConnection implements AutoCloseable {
     private final SelectionKey key;
     private final ByteBuffer out = ByteBuffer.allocate(OUT_BYTES);
     private final ByteBuffer in = ByteBuffer.allocate(IN_BYTES).limit(0);
+    private final OutputStream output = new Output();
     private volatile boolean aborted;
-    private long timeoutMillis;
+    private long timeoutMillis = Long.MAX_VALUE;
+
+    /** A step that prepares a new connection. */
+    private interface Setup {
+        void run(PeerConnection connection) throws IOException;
+    }
 
     private PeerConnection(SocketChannel channel, Selector selector, SelectionKey key) {
         this.channel = channel;
@@ -51,25 +67,36 @@ public final class PeerConnection implements AutoCloseable {
             throws IOException {
         InetSocketAddress address = new InetSocketAddress(InetAddress.getByName(host), port);
         InetSocketAddress from = source.towards(address);
-        SocketChannel channel = SocketChannel.open();
+        return open(SocketChannel.open(), connection -> {
+            if (from != null) {
+                connection.channel.bind(from);
+            }
+            connection.connectTo(address, timeoutMillis);
+            if (tls.isForCluster()) {
+                connection.startTls(tls.newClientEngine(address.getHostString(), port));
+            }
+        });
+    }
+
+    /** Connects over TCP, without TLS. Fails on timeout. */
+    public static PeerConnection connect(String host, int port, long timeoutMillis) throws IOException {
+        InetSocketAddress address = new InetSocketAddress(InetAddress.getByName(host), port);
+        return open(SocketChannel.open(), connection -> connection.connectTo(address, timeoutMillis));
+    }
+
+    /** Connects to a Unix socket. The connection has no timeout until one is set. */
+    public static PeerConnection connect(Path socket) throws IOException {
+        return open(SocketChannel.open(UnixDomainSocketAddress.of(socket)), connection -> {});
+    }
+
+    /** Takes ownership of the channel, and closes it if the setup fails. */
+    private static PeerConnection open(SocketChannel channel, Setup setup) throws IOException {
         PeerConnection connection = null;
         try {
             channel.configureBlocking(false);
-            if (from != null) {
-                channel.bind(from);
-            }
-            channel.setOption(StandardSocketOptions.TCP_NODELAY, true);
             Selector selector = Selector.open();
             connection = new PeerConnection(channel, selector, channel.register(selector, 0));
-            connection.timeout(timeoutMillis);
-            boolean connected = channel.connect(address);
-            while (!connected) {
-                connection.await(SelectionKey.OP_CONNECT);
-                connected = channel.finishConnect();
-            }
-            if (tls.isForCluster()) {
-                connection.secure(new SecureSocket(tls, channel, address.getHostString(), address.getPort()));
-            }
+            setup.run(connection);
             return connection;
         } catch (IOException | RuntimeException e) {
             if (connection == null) {
@@ -81,7 +108,17 @@ public final class PeerConnection implements AutoCloseable {
         }
     }
 
-    private void secure(SecureSocket socket) throws IOException {
+    private void connectTo(InetSocketAddress address, long millis) throws IOException {
+        timeout(millis);
+        channel.setOption(StandardSocketOptions.TCP_NODELAY, true);
+        for (boolean connected = channel.connect(address); !connected; connected = channel.finishConnect()) {
+            await(SelectionKey.OP_CONNECT);
+        }
+    }
+
+    /** Performs the TLS handshake with a client-mode engine. All later traffic is encrypted. */
+    public void startTls(SSLEngine engine) throws IOException {
+        SecureSocket socket = new SecureSocket(engine, channel);
         secure = socket;
         while (!socket.handshake()) {
             await(socket.awaited());
@@ -105,33 +142,34 @@ public final class PeerConnection implements AutoCloseable {
         }
     }
 
-    /** Sends a command as a RESP array. */
+    /** Sends a command. Small commands are buffered. */
     public void send(byte[]... command) throws IOException {
-        header('*', command.length);
-        for (byte[] word : command) {
-            header('$', word.length);
-            send(ByteBuffer.wrap(word));
-            reserve(2).put((byte) '\r').put((byte) '\n');
-        }
+        RequestEncoder.write(output, command);
     }
 
-    private void header(char kind, int number) throws IOException {
-        ByteBuffer header = reserve(13).put((byte) kind);
-        int unit = 1;
-        while (number / unit >= 10) {
-            unit *= 10;
-        }
-        for (; unit > 0; unit /= 10) {
-            header.put((byte) ('0' + number / unit % 10));
-        }
-        header.put((byte) '\r').put((byte) '\n');
+    /** Sends a command whose arguments are text. Small commands are buffered. */
+    public void send(String... command) throws IOException {
+        output.write(RequestEncoder.encode(command));
     }
 
-    private ByteBuffer reserve(int bytes) throws IOException {
-        if (out.remaining() < bytes) {
-            flush();
+    /** Returns the stream that {@link #send} writes to, for a command that is encoded in parts. */
+    public OutputStream output() {
+        return output;
+    }
+
+    private final class Output extends OutputStream {
+        @Override
+        public void write(int next) throws IOException {
+            if (!out.hasRemaining()) {
+                PeerConnection.this.flush();
+            }
+            out.put((byte) next);
         }
-        return out;
+
+        @Override
+        public void write(byte[] bytes, int from, int length) throws IOException {
+            send(ByteBuffer.wrap(bytes, from, length));
+        }
     }
 
     /** Sends the buffered bytes. */
@@ -156,31 +194,87 @@ public final class PeerConnection implements AutoCloseable {
 
     /** Reads the next line, without its terminator and truncated if it is very long. The caller must flush first. */
     public String line() throws IOException {
+        return line(LINE_MAX);
+    }
+
+    private String line(int maxBytes) throws IOException {
         ByteArrayOutputStream line = new ByteArrayOutputStream();
         for (byte next = next(); next != '\n'; next = next()) {
-            if (next != '\r' && line.size() < LINE_MAX) {
+            if (next != '\r' && line.size() < maxBytes) {
                 line.write(next);
             }
         }
         return line.toString(StandardCharsets.UTF_8);
     }
 
-    /** Reads exactly {@code count} bytes. */
-    public byte[] bytes(int count) throws IOException {
-        byte[] bytes = new byte[count];
-        for (int i = 0; i < count; i++) {
-            bytes[i] = next();
+    /**
+     * Flushes, and reads the next RESP2 reply. Memory is allocated only for bytes that have arrived, whatever length the
+     * peer announces.
+     *
+     * @param onError creates the exception for an error reply, from its text without the leading dash
+     * @return a {@code byte[]} for a string or an integer, or a list of replies; a null string or array is empty
+     */
+    public Object reply(Function<String, IOException> onError) throws IOException {
+        flush();
+        return reply(onError, 0);
+    }
+
+    private Object reply(Function<String, IOException> onError, int depth) throws IOException {
+        String line = line(REPLY_LINE_MAX);
+        if (line.isEmpty()) {
+            throw new IOException("unexpected empty reply");
         }
-        return bytes;
+        return switch (line.charAt(0)) {
+            case '+', ':' -> line.substring(1).getBytes(StandardCharsets.UTF_8);
+            case '-' -> throw onError.apply(line.substring(1));
+            case '$' -> bulk(length(line));
+            case '*' -> {
+                if (depth == MAX_DEPTH) {
+                    throw new IOException("unexpected reply: arrays are nested more than " + MAX_DEPTH + " deep");
+                }
+                List<Object> elements = new ArrayList<>();
+                for (int left = length(line); left > 0; left--) {
+                    elements.add(reply(onError, depth + 1));
+                }
+                yield elements;
+            }
+            default -> throw new IOException("unexpected reply: " + line);
+        };
+    }
+
+    private static int length(String header) throws IOException {
+        try {
+            return Integer.parseInt(header, 1, header.length(), 10);
+        } catch (NumberFormatException e) {
+            throw new IOException("unexpected reply: " + header, e);
+        }
+    }
+
+    private byte[] bulk(int length) throws IOException {
+        ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+        while (bytes.size() < length) {
+            fill();
+            int count = Math.min(in.remaining(), length - bytes.size());
+            bytes.write(in.array(), in.position(), count);
+            in.position(in.position() + count);
+        }
+        if (length >= 0) {
+            line(0); // Skips the terminator.
+        }
+        return bytes.toByteArray();
     }
 
     private byte next() throws IOException {
+        fill();
+        return in.get();
+    }
+
+    private void fill() throws IOException {
         while (!in.hasRemaining()) {
             if (!read()) {
                 await(SelectionKey.OP_READ);
             }
         }
-        return in.get();
     }
 
     /** Returns the array-backed buffer of unconsumed input, waiting up to the given time if it is empty. */

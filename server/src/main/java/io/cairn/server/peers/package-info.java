@@ -1,4 +1,4 @@
-/** Blocking outgoing connections to other servers: see {@link io.cairn.server.peers.PeerConnection}. */
+/** The blocking RESP client: see {@link io.cairn.server.peers.PeerConnection}. */
 @NullMarked
 package io.cairn.server.peers;
 

@@ -59,7 +59,7 @@ final class Cluster implements Closeable {
         try {
             List<Primary> known;
             try (Connection first = server.connect()) {
-                first.patience(TIMEOUT_MILLIS);
+                first.timeout(TIMEOUT_MILLIS);
                 known = Primary.of(first.call("CLUSTER", "NODES"), server.host());
             }
             for (Primary each : known) {
@@ -82,7 +82,7 @@ final class Cluster implements Closeable {
         }
         Connection connection = server.connect(known.host(), known.port());
         connections.put(known.id(), connection);
-        connection.patience(TIMEOUT_MILLIS);
+        connection.timeout(TIMEOUT_MILLIS);
         List<Primary> own = Primary.of(connection.call("CLUSTER", "NODES"), known.host());
         Primary itself = own.stream()
                 .filter(each -> each.isMyself() && each.id().equals(known.id()))

@@ -1,5 +1,6 @@
 package io.cairn.server.tls;
 
+import javax.net.ssl.SSLContext;
 import io.cairn.server.config.ConfigException;
 import io.cairn.server.config.ConfigFile;
 import io.cairn.server.config.Configuration;
@@ -11,7 +12,6 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import javax.net.ssl.SSLSocketFactory;
 
 /**
  * TLS for the command-line tools, which are clients and need no certificate of their own.
@@ -22,13 +22,13 @@ public final class ClientTls {
     private ClientTls() {}
 
     /**
-     * Creates a factory for TLS sockets.
+     * Creates the context for TLS connections.
      *
      * @param authorities the CA file; empty for the JDK's trust store
      * @param certificate the client certificate file; empty, like {@code key}, for none
      * @throws ConfigException naming the file that cannot be used
      */
-    public static SSLSocketFactory sockets(String authorities, String certificate, String key) throws IOException {
+    public static SSLContext context(String authorities, String certificate, String key) throws IOException {
         if (certificate.isEmpty() != key.isEmpty()) {
             throw new ConfigException("a client certificate and its key must be given together");
         }
@@ -50,8 +50,7 @@ public final class ClientTls {
             client.keyManager(own);
         }
         return ((JdkSslContext) client.endpointIdentificationAlgorithm(null).build())
-                .context()
-                .getSocketFactory();
+                .context();
     }
 
     private static void name(List<String> files, String directive, String file) {

@@ -1,5 +1,6 @@
 package io.cairn.server.tls;
 
+import java.io.EOFException;
 import io.netty.util.ReferenceCountUtil;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -34,9 +35,9 @@ public final class SecureSocket implements ByteChannel {
     private int awaited = SelectionKey.OP_WRITE;
 
     /** The client side of a connected socket. */
-    public SecureSocket(Tls tls, SocketChannel socket, String host, int port) {
+    public SecureSocket(SSLEngine engine, SocketChannel socket) {
         this.socket = socket;
-        engine = tls.newClientEngine(host, port);
+        this.engine = engine;
         received = ByteBuffer.allocateDirect(engine.getSession().getPacketBufferSize());
         toSend = ByteBuffer.allocateDirect(engine.getSession().getPacketBufferSize())
                 .limit(0);
@@ -98,14 +99,14 @@ public final class SecureSocket implements ByteChannel {
                     received.compact();
                 }
                 if (result.getStatus() == SSLEngineResult.Status.CLOSED) {
-                    throw new IOException("the peer closed the connection");
+                    throw new EOFException("the peer closed the connection");
                 }
                 if (result.getStatus() != SSLEngineResult.Status.BUFFER_UNDERFLOW) {
                     return true;
                 }
                 int read = socket.read(received);
                 if (read < 0) {
-                    throw new IOException("the peer closed the connection");
+                    throw new EOFException("the peer closed the connection");
                 }
                 if (read == 0) {
                     return false;

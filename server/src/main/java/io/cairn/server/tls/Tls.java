@@ -155,7 +155,7 @@ public final class Tls {
     }
 
     /** An engine for an outgoing connection outside Netty. */
-    SSLEngine newClientEngine(String host, int port) {
+    public SSLEngine newClientEngine(String host, int port) {
         return contexts().newClientEngine(ByteBufAllocator.DEFAULT, host, port);
     }
 

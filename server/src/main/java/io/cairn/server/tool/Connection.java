@@ -1,27 +1,21 @@
 package io.cairn.server.tool;
 
-import java.io.BufferedInputStream;
-import java.io.BufferedOutputStream;
+import javax.net.ssl.SSLException;
+import javax.net.ssl.SSLEngine;
+import javax.net.ssl.SSLContext;
+import io.cairn.server.peers.PeerConnection;
 import java.io.Closeable;
 import java.io.EOFException;
 import java.io.IOException;
-import java.io.InputStream;
-import java.io.OutputStream;
-import java.net.InetSocketAddress;
-import java.net.Socket;
-import java.net.UnixDomainSocketAddress;
-import java.nio.channels.Channels;
-import java.nio.channels.SocketChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import javax.net.ssl.SSLSocket;
-import javax.net.ssl.SSLSocketFactory;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A blocking RESP connection to a server.
+ * A command-line tool's session with a server. It adds the login, pipelining and the tools' error messages to
+ * {@link PeerConnection}.
  *
  * <p><i>Confined to the calling thread.</i>
  */
@@ -31,15 +25,11 @@ public final class Connection implements Closeable {
     /** The pipeline depth of {@link #sendOneOfMany}. */
     private static final int MAX_UNANSWERED = 100;
 
-    private final Closeable transport;
-    private final InputStream in;
-    private final OutputStream out;
+    private final PeerConnection connection;
     private int unanswered;
 
-    private Connection(Closeable transport, InputStream in, OutputStream out) {
-        this.transport = transport;
-        this.in = new BufferedInputStream(in);
-        this.out = new BufferedOutputStream(out);
+    private Connection(PeerConnection connection) {
+        this.connection = connection;
     }
 
     /**
@@ -48,35 +38,38 @@ public final class Connection implements Closeable {
      * @param tls null for a connection without TLS
      * @param login the arguments of AUTH; empty for no authentication
      */
-    static Connection open(String host, int port, @Nullable SSLSocketFactory tls, List<String> login)
-            throws IOException {
+    static Connection open(String host, int port, @Nullable SSLContext tls, List<String> login) throws IOException {
         String address = host + ":" + port;
-        Socket socket = new Socket();
-        String failure = "no server at ";
-        Connection connection;
+        PeerConnection connection;
         try {
-            socket.connect(new InetSocketAddress(host, port), CONNECT_MILLIS);
-            socket.setTcpNoDelay(true);
-            failure = "TLS handshake failed with ";
-            Socket ready = tls == null ? socket : secured(tls, socket, host, port);
-            connection = new Connection(ready, ready.getInputStream(), ready.getOutputStream());
+            connection = PeerConnection.connect(host, port, CONNECT_MILLIS);
         } catch (IOException e) {
-            socket.close();
-            throw new IOException(failure + address + ": " + e.getMessage(), e);
+            throw new IOException("no server at " + address + ": " + e.getMessage(), e);
         }
-        return connection.authenticate(address, login);
+        try {
+            if (tls != null) {
+                SSLEngine engine = tls.createSSLEngine(host, port);
+                engine.setUseClientMode(true);
+                connection.startTls(engine);
+            }
+        } catch (IOException e) {
+            connection.close();
+            Throwable reason = e.getCause() instanceof SSLException cause ? cause : e;
+            throw new IOException("TLS handshake failed with " + address + ": " + reason.getMessage(), e);
+        }
+        connection.timeout(Long.MAX_VALUE);
+        return new Connection(connection).authenticate(address, login);
     }
 
     /** Connects to a Unix socket. */
     static Connection open(Path socket, List<String> login) throws IOException {
-        SocketChannel channel;
+        PeerConnection connection;
         try {
-            channel = SocketChannel.open(UnixDomainSocketAddress.of(socket));
+            connection = PeerConnection.connect(socket);
         } catch (IOException e) {
             throw new IOException("cannot connect to " + socket + ": " + e.getMessage(), e);
         }
-        return new Connection(channel, Channels.newInputStream(channel), Channels.newOutputStream(channel))
-                .authenticate(socket.toString(), login);
+        return new Connection(connection).authenticate(socket.toString(), login);
     }
 
     private Connection authenticate(String address, List<String> login) throws IOException {
@@ -99,19 +92,9 @@ public final class Connection implements Closeable {
         }
     }
 
-    private static Socket secured(SSLSocketFactory tls, Socket socket, String host, int port) throws IOException {
-        SSLSocket secured = (SSLSocket) tls.createSocket(socket, host, port, true);
-        socket.setSoTimeout(CONNECT_MILLIS); // a server without TLS may never answer
-        secured.startHandshake();
-        socket.setSoTimeout(0);
-        return secured;
-    }
-
-    /** Sets the reply timeout of a TCP connection; 0 waits indefinitely. */
-    public void patience(int millis) throws IOException {
-        if (transport instanceof Socket socket) {
-            socket.setSoTimeout(millis);
-        }
+    /** Sets the reply timeout. By default there is none. */
+    public void timeout(int millis) {
+        connection.timeout(millis);
     }
 
     /** Sends a command and returns its reply, which must be a string or an integer. */
@@ -122,16 +105,12 @@ public final class Connection implements Closeable {
 
     /** Sends a command without waiting for its reply. */
     public void send(String... words) throws IOException {
-        byte[][] args = new byte[words.length][];
-        for (int i = 0; i < words.length; i++) {
-            args[i] = words[i].getBytes(StandardCharsets.UTF_8);
-        }
-        send(args);
+        connection.send(words);
     }
 
     /** Sends a command without waiting for its reply. */
     public void send(byte[]... args) throws IOException {
-        write(out, args);
+        connection.send(args);
     }
 
     /** Pipelines a command that must succeed. Call {@link #awaitAnswers} after the last one. */
@@ -149,30 +128,17 @@ public final class Connection implements Closeable {
         }
     }
 
-    /** Encodes a command in RESP. */
-    public static void write(OutputStream out, byte[]... args) throws IOException {
-        line(out, '*', args.length);
-        for (byte[] arg : args) {
-            line(out, '$', arg.length);
-            out.write(arg);
-            out.write('\r');
-            out.write('\n');
-        }
-    }
-
-    private static void line(OutputStream out, char kind, int number) throws IOException {
-        out.write((kind + Integer.toString(number) + "\r\n").getBytes(StandardCharsets.US_ASCII));
-    }
-
     /**
      * Reads the next reply, which must be a string or an integer.
      *
      * @throws RefusedException if it is an error
      */
     public String receive() throws IOException {
-        out.flush();
-        String line = line();
-        return line.startsWith("*") ? wrong(line) : new String(text(line), StandardCharsets.UTF_8);
+        Object reply = reply();
+        if (reply instanceof List<?> elements) {
+            throw new IOException("unexpected reply: *" + elements.size());
+        }
+        return new String((byte[]) reply, StandardCharsets.UTF_8);
     }
 
     /**
@@ -182,62 +148,23 @@ public final class Connection implements Closeable {
      * @throws RefusedException if it is an error
      */
     public List<Object> receiveAll() throws IOException {
-        out.flush();
-        String line = line();
-        if (!line.startsWith("*")) {
-            text(line);
-            wrong(line);
+        Object reply = reply();
+        if (reply instanceof byte[] text) {
+            throw new IOException("unexpected reply: " + new String(text, StandardCharsets.UTF_8));
         }
-        return list(line);
+        return List.copyOf((List<?>) reply);
     }
 
-    private List<Object> list(String line) throws IOException {
-        List<Object> list = new ArrayList<>();
-        for (int left = Integer.parseInt(line.substring(1)); left > 0; left--) {
-            String next = line();
-            list.add(next.startsWith("*") ? list(next) : text(next));
+    private Object reply() throws IOException {
+        try {
+            return connection.reply(RefusedException::new);
+        } catch (EOFException e) {
+            throw new IOException("the server closed the connection", e);
         }
-        return list;
-    }
-
-    private byte[] text(String line) throws IOException {
-        String rest = line.substring(1);
-        return switch (line.charAt(0)) {
-            case '+', ':' -> rest.getBytes(StandardCharsets.UTF_8);
-            case '$' -> {
-                byte[] bytes = in.readNBytes(Math.max(0, Integer.parseInt(rest)));
-                if (!rest.equals("-1")) {
-                    in.readNBytes(2);
-                }
-                yield bytes;
-            }
-            case '-' -> throw new RefusedException(rest);
-            default -> wrong(line).getBytes(StandardCharsets.UTF_8);
-        };
-    }
-
-    private static String wrong(String line) throws IOException {
-        throw new IOException("unexpected reply: " + line);
-    }
-
-    private String line() throws IOException {
-        StringBuilder line = new StringBuilder();
-        for (int next = in.read(); next != '\n'; next = in.read()) {
-            if (next < 0) {
-                throw new EOFException("the server closed the connection");
-            }
-            if (next != '\r') {
-                line.append((char) next);
-            }
-        }
-        if (line.isEmpty()) {
-            throw new IOException("unexpected empty reply");
-        }
-        return line.toString();
     }
 
     @Override
     public void close() throws IOException {
-        transport.close();
+        connection.close();
     }
 }

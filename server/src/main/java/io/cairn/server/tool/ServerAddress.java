@@ -1,10 +1,10 @@
 package io.cairn.server.tool;
 
+import javax.net.ssl.SSLContext;
 import io.cairn.server.tls.ClientTls;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
-import javax.net.ssl.SSLSocketFactory;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
@@ -58,7 +58,7 @@ public final class ServerAddress {
     @Option(names = "--key", paramLabel = "FILE", description = "Its private key")
     private String key = "";
 
-    private @Nullable SSLSocketFactory tls;
+    private @Nullable SSLContext tls;
 
     /** The value of {@code --host}. */
     public String host() {
@@ -77,7 +77,7 @@ public final class ServerAddress {
             throw new IllegalArgumentException("--cacert, --cert and --key go with --tls");
         }
         if (isSecure && tls == null) {
-            tls = ClientTls.sockets(authorities, certificate, key);
+            tls = ClientTls.context(authorities, certificate, key);
         }
         return Connection.open(otherHost, otherPort, tls, login);
     }

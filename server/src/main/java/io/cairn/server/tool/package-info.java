@@ -1,5 +1,5 @@
 /**
- * Code shared by the command-line tools: the connection options ({@link io.cairn.server.tool.ServerAddress}), a blocking client, and console
+ * Code shared by the command-line tools: the connection options ({@link io.cairn.server.tool.ServerAddress}), the session with a server, and console
  * output.
  */
 @NullMarked

@@ -1,5 +1,6 @@
 package io.cairn.server.backup.tool;
 
+import io.cairn.engine.resp.RequestEncoder;
 import io.cairn.server.backup.RestoredData;
 import io.cairn.server.config.Configuration;
 import io.cairn.server.tool.Connection;
@@ -104,7 +105,7 @@ final class ExportCommand implements Callable<Integer> {
         try {
             RestoredData.Exported exported;
             try (OutputStream out = new BufferedOutputStream(Files.newOutputStream(unfinished))) {
-                exported = from.each(pattern.getBytes(StandardCharsets.UTF_8), args -> Connection.write(out, args));
+                exported = from.each(pattern.getBytes(StandardCharsets.UTF_8), args -> RequestEncoder.write(out, args));
             }
             Files.move(unfinished, file);
             return exported;

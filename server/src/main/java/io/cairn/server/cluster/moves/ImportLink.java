@@ -1,5 +1,6 @@
 package io.cairn.server.cluster.moves;
 
+import io.cairn.engine.resp.RequestEncoder;
 import io.cairn.server.tls.Tls;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
@@ -7,7 +8,6 @@ import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ChannelOption;
-import java.nio.charset.StandardCharsets;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ScheduledFuture;
@@ -116,8 +116,7 @@ final class ImportLink extends ChannelInboundHandlerAdapter {
 
     /** Sends a SYNCSLOTS message to the source. */
     void say(String word) {
-        String request = "*3\r\n$7\r\nCLUSTER\r\n$9\r\nSYNCSLOTS\r\n$" + word.length() + "\r\n" + word + "\r\n";
-        channel.writeAndFlush(Unpooled.wrappedBuffer(request.getBytes(StandardCharsets.US_ASCII)));
+        channel.writeAndFlush(Unpooled.wrappedBuffer(RequestEncoder.encode("CLUSTER", "SYNCSLOTS", word)));
     }
 
     /** Closes the connection and discards queued input. */

@@ -20,8 +20,6 @@ import org.jspecify.annotations.Nullable;
 final class TargetLink implements AutoCloseable {
     static final String ACK = "ACK";
 
-    private static final byte[] CLUSTER = bytes("CLUSTER");
-    private static final byte[] SYNCSLOTS = bytes("SYNCSLOTS");
     private static final String REFUSES = "The target refuses: ";
     private static final long CONNECT_MILLIS = 5000;
     private static final int WORD_AT = 2;
@@ -62,7 +60,7 @@ final class TargetLink implements AutoCloseable {
     /** Sends a command that has a status reply. Returns the error, or null. */
     @Nullable
     String ask(List<String> words) throws IOException {
-        connection.send(words.stream().map(TargetLink::bytes).toArray(byte[][]::new));
+        connection.send(words.toArray(String[]::new));
         connection.flush();
         String line = connection.line();
         return line.startsWith("+") ? null : line;
@@ -107,32 +105,16 @@ final class TargetLink implements AutoCloseable {
         }
     }
 
-    /** Sends a command and returns its parsed reply. */
+    /** Sends a command and returns its reply, as a string or a list. */
     private Object call(String... words) throws IOException {
-        connection.send(List.of(words).stream().map(TargetLink::bytes).toArray(byte[][]::new));
-        connection.flush();
-        return reply();
+        connection.send(words);
+        return decode(connection.reply(error -> new MoveFailedException(REFUSES + error)));
     }
 
-    /** Reads the next reply, as a string or a list. */
-    private Object reply() throws IOException {
-        String line = connection.line();
-        String rest = line.isEmpty() ? "" : line.substring(1);
-        if (line.startsWith("$") && !rest.startsWith("-")) {
-            byte[] text = connection.bytes(Integer.parseInt(rest) + 2);
-            return new String(text, 0, text.length - 2, StandardCharsets.ISO_8859_1);
-        }
-        if (line.startsWith("-")) {
-            throw new MoveFailedException(REFUSES + rest);
-        }
-        if (!line.startsWith("*")) {
-            return rest;
-        }
-        List<Object> parts = new ArrayList<>();
-        for (int left = Integer.parseInt(rest); left > 0; left--) {
-            parts.add(reply());
-        }
-        return parts;
+    private static Object decode(Object reply) {
+        return reply instanceof List<?> elements
+                ? elements.stream().map(TargetLink::decode).toList()
+                : new String((byte[]) reply, StandardCharsets.ISO_8859_1);
     }
 
     /** Buffers a command that has no reply. */
@@ -142,7 +124,7 @@ final class TargetLink implements AutoCloseable {
 
     /** Sends a SYNCSLOTS message and flushes the buffer. */
     void say(String word) throws IOException {
-        connection.send(CLUSTER, SYNCSLOTS, bytes(word));
+        connection.send("CLUSTER", "SYNCSLOTS", word);
         connection.flush();
     }
 
@@ -170,10 +152,6 @@ final class TargetLink implements AutoCloseable {
     /** Aborts any blocked operation. Callable from any thread. */
     void abort() {
         connection.abort();
-    }
-
-    private static byte[] bytes(String word) {
-        return word.getBytes(StandardCharsets.UTF_8);
     }
 
     @Override
