@@ -1,8 +1,8 @@
 package io.cairn.engine;
 
-import io.cairn.engine.resp.RequestEncoder;
 import io.cairn.engine.keyspace.Keyspace;
 import io.cairn.engine.replay.LogTail;
+import io.cairn.engine.resp.RequestEncoder;
 import io.cairn.wal.LogIdentity;
 import io.cairn.wal.Wal;
 import java.io.BufferedOutputStream;

@@ -1,5 +1,7 @@
 package io.cairn.bench.load;
 
+import static io.cairn.server.command.TextBytes.ascii;
+
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
@@ -36,7 +38,7 @@ public final class CollectionFiller implements AutoCloseable {
 
     /** Loads counters with the value 0. */
     public void counters(String prefix, long count) {
-        byte[] zero = bytes("0");
+        byte[] zero = ascii("0");
         for (long i = 0; i < count; i++) {
             send("SET", List.of(name(prefix, i), zero));
         }
@@ -57,7 +59,7 @@ public final class CollectionFiller implements AutoCloseable {
             List<byte[]> arguments = new ArrayList<>();
             arguments.add(name(prefix, i));
             for (int field = 0; field < fields; field++) {
-                arguments.add(bytes("field:" + field));
+                arguments.add(ascii("field:" + field));
                 arguments.add(name("value:", i));
             }
             send("HSET", arguments);
@@ -86,7 +88,7 @@ public final class CollectionFiller implements AutoCloseable {
     /** Loads a sorted set in which each member's score is its number. */
     public void scores(String key, long count) {
         fill("ZADD", key, count, (arguments, i) -> {
-            arguments.add(bytes(Long.toString(i)));
+            arguments.add(ascii(Long.toString(i)));
             arguments.add(name("member:", i));
         });
     }
@@ -94,7 +96,7 @@ public final class CollectionFiller implements AutoCloseable {
     /** Loads a stream with one field per entry. */
     public void stream(String key, long count) {
         client.del(key);
-        List<byte[]> arguments = List.of(bytes(key), bytes("*"), bytes("field"), value);
+        List<byte[]> arguments = List.of(ascii(key), ascii("*"), ascii("field"), value);
         for (long i = 0; i < count; i++) {
             send("XADD", arguments);
         }
@@ -105,7 +107,7 @@ public final class CollectionFiller implements AutoCloseable {
         client.del(key);
         for (long i = 0; i < count; ) {
             List<byte[]> arguments = new ArrayList<>();
-            arguments.add(bytes(key));
+            arguments.add(ascii(key));
             for (long end = Math.min(count, i + AT_ONCE); i < end; i++) {
                 element.addTo(arguments, i);
             }
@@ -115,7 +117,7 @@ public final class CollectionFiller implements AutoCloseable {
     }
 
     private void send(String command, List<byte[]> arguments) {
-        byte[] name = bytes(command);
+        byte[] name = ascii(command);
         connection.sendCommand(() -> name, arguments.toArray(byte[][]::new));
         if (++unanswered == UNANSWERED_MAX) {
             await(UNANSWERED_MAX / 2);
@@ -133,11 +135,7 @@ public final class CollectionFiller implements AutoCloseable {
     }
 
     private static byte[] name(String prefix, long number) {
-        return bytes(KeyLoader.name(prefix, number));
-    }
-
-    private static byte[] bytes(String text) {
-        return text.getBytes(StandardCharsets.US_ASCII);
+        return ascii(KeyLoader.name(prefix, number));
     }
 
     @Override

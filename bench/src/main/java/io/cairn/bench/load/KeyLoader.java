@@ -2,11 +2,11 @@ package io.cairn.bench.load;
 
 import static io.cairn.server.command.TextBytes.ascii;
 
-import java.util.Arrays;
-import io.cairn.server.peers.PeerConnection;
 import io.cairn.engine.resp.RequestEncoder;
+import io.cairn.server.peers.PeerConnection;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.util.Arrays;
 import java.util.Random;
 
 /**

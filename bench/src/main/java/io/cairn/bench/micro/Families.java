@@ -1,5 +1,7 @@
 package io.cairn.bench.micro;
 
+import static io.cairn.server.command.TextBytes.ascii;
+
 import io.cairn.bench.process.Scratch;
 import io.cairn.engine.keyspace.AppliedState;
 import io.cairn.engine.keyspace.CommandBatch;
@@ -20,7 +22,6 @@ import io.cairn.engine.types.SortedSets;
 import io.cairn.engine.types.Strings;
 import io.cairn.wal.LogIdentity;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
@@ -64,11 +65,11 @@ public class Families {
     public int elements = 1000;
 
     private final byte[] value = Sample.bytes(Sample.VALUE_BYTES);
-    private final byte[] string = bytes("string");
-    private final byte[] list = bytes("list");
-    private final byte[] set = bytes("set");
-    private final byte[] hash = bytes("hash");
-    private final byte[] zset = bytes("zset");
+    private final byte[] string = ascii("string");
+    private final byte[] list = ascii("list");
+    private final byte[] set = ascii("set");
+    private final byte[] hash = ascii("hash");
+    private final byte[] zset = ascii("zset");
     private byte[][] names = new byte[0][];
     private Scratch scratch;
     private Keyspace keyspace;
@@ -233,9 +234,5 @@ public class Families {
                 throw new IllegalStateException("a sorted set has lost a member");
             }
         });
-    }
-
-    private static byte[] bytes(String text) {
-        return text.getBytes(StandardCharsets.US_ASCII);
     }
 }

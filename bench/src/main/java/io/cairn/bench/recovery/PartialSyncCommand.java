@@ -2,6 +2,7 @@ package io.cairn.bench.recovery;
 
 import static io.cairn.bench.recovery.ReplicationPair.secondsSince;
 import static io.cairn.bench.recovery.ReplicationPair.text;
+import static io.cairn.server.command.TextBytes.ascii;
 
 import io.cairn.bench.load.KeyLoader;
 import io.cairn.bench.process.Scratch;
@@ -13,7 +14,6 @@ import io.cairn.bench.report.Report;
 import io.cairn.bench.report.ResultTable;
 import io.cairn.bench.report.Spread;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -126,7 +126,7 @@ public final class PartialSyncCommand implements Callable<Integer> {
             for (int round = 1; round <= rounds; round++) {
                 Signal.STOP.send(replica);
                 try (Jedis jedis = primary.client()) {
-                    jedis.sendCommand(() -> bytes("CLIENT"), "KILL", "TYPE", "replica");
+                    jedis.sendCommand(() -> ascii("CLIENT"), "KILL", "TYPE", "replica");
                 }
                 found.add(comeBack(link, pair + ", link cut", round, () -> Signal.CONTINUE.send(replica)));
             }
@@ -253,10 +253,6 @@ public final class PartialSyncCommand implements Callable<Integer> {
     private void write(ServerProcess primary) throws IOException {
         long count = Math.max(1, megabytes * 1_000_000L / (size + 60));
         new KeyLoader(size, 2).load("127.0.0.1", primary.port(), AWAY, 0, count);
-    }
-
-    private static byte[] bytes(String text) {
-        return text.getBytes(StandardCharsets.US_ASCII);
     }
 
     private static long residentKilobytes(ServerProcess server) throws IOException {

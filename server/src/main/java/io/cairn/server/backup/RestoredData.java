@@ -1,5 +1,7 @@
 package io.cairn.server.backup;
 
+import static io.cairn.server.command.TextBytes.ascii;
+
 import io.cairn.engine.Checkpoint;
 import io.cairn.engine.Engine;
 import io.cairn.engine.EngineOptions;
@@ -12,7 +14,6 @@ import io.cairn.server.persistence.DumpFile;
 import io.cairn.server.replay.FileCommands;
 import java.io.Closeable;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
@@ -67,26 +68,26 @@ public final class RestoredData implements Closeable {
                 continue;
             }
             boolean isSelected = false;
-            for (Reply name : ((Reply.Array) answer(batch, db, bytes("KEYS"), pattern)).items()) {
+            for (Reply name : ((Reply.Array) answer(batch, db, ascii("KEYS"), pattern)).items()) {
                 byte[] key = bytes(name);
-                long due = ((Reply.Int) answer(batch, db, bytes("PEXPIRETIME"), key)).value();
+                long due = ((Reply.Int) answer(batch, db, ascii("PEXPIRETIME"), key)).value();
                 if (due > 0 && due <= System.currentTimeMillis()) {
                     expired++;
                     continue;
                 }
                 if (!isSelected) {
-                    sink.take(bytes("SELECT"), bytes(Integer.toString(db)));
+                    sink.take(ascii("SELECT"), ascii(Integer.toString(db)));
                     isSelected = true;
                 }
 
-                byte[] value = bytes(answer(batch, db, bytes("DUMP"), key));
+                byte[] value = bytes(answer(batch, db, ascii("DUMP"), key));
                 sink.take(
-                        bytes("RESTORE"),
+                        ascii("RESTORE"),
                         key,
-                        bytes(Long.toString(Math.max(0, due))),
+                        ascii(Long.toString(Math.max(0, due))),
                         value,
-                        bytes("REPLACE"),
-                        bytes("ABSTTL"));
+                        ascii("REPLACE"),
+                        ascii("ABSTTL"));
                 keys++;
             }
         }
@@ -105,10 +106,6 @@ public final class RestoredData implements Closeable {
     private static byte[] bytes(Reply reply) {
         Reply.Bulk bulk = (Reply.Bulk) reply;
         return Arrays.copyOfRange(bulk.bytes(), bulk.from(), bulk.to());
-    }
-
-    private static byte[] bytes(String word) {
-        return word.getBytes(StandardCharsets.US_ASCII);
     }
 
     /** Writes all keys to a dump file; returns their number. */

@@ -1,5 +1,7 @@
 package io.cairn.server.backup;
 
+import static io.cairn.server.command.TextBytes.ascii;
+
 import io.cairn.engine.DirectoryRestore;
 import io.cairn.engine.EngineOptions;
 import io.cairn.engine.keyspace.AppliedState;
@@ -15,7 +17,6 @@ import io.cairn.engine.rows.StoreFullException;
 import io.cairn.server.replay.FileCommands;
 import java.io.FileOutputStream;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.function.Function;
 
@@ -237,8 +238,8 @@ public final class Restorer {
             expired += dueMillis <= now ? 1 : 0;
             switch (expiring) {
                 case AS_IT_WAS -> {}
-                case SHIFTED -> run(db, bytes("PEXPIREAT"), key, later(dueMillis));
-                case KEPT -> run(db, bytes("PERSIST"), key);
+                case SHIFTED -> run(db, ascii("PEXPIREAT"), key, later(dueMillis));
+                case KEPT -> run(db, ascii("PERSIST"), key);
             }
         }
 
@@ -247,22 +248,18 @@ public final class Restorer {
             expired += dueMillis <= now ? 1 : 0;
             switch (expiring) {
                 case AS_IT_WAS -> {}
-                case SHIFTED -> run(db, bytes("HPEXPIREAT"), key, later(dueMillis), bytes("FIELDS"), bytes("1"), field);
-                case KEPT -> run(db, bytes("HPERSIST"), key, bytes("FIELDS"), bytes("1"), field);
+                case SHIFTED -> run(db, ascii("HPEXPIREAT"), key, later(dueMillis), ascii("FIELDS"), ascii("1"), field);
+                case KEPT -> run(db, ascii("HPERSIST"), key, ascii("FIELDS"), ascii("1"), field);
             }
         }
 
         private byte[] later(long dueMillis) {
-            return bytes(Long.toString(dueMillis + now - moment));
+            return ascii(Long.toString(dueMillis + now - moment));
         }
 
         private void run(int db, byte[]... args) {
-            applier.take(new byte[][] {bytes("SELECT"), bytes(Integer.toString(db))}, ++position, moment);
+            applier.take(new byte[][] {ascii("SELECT"), ascii(Integer.toString(db))}, ++position, moment);
             applier.take(args, ++position, moment);
-        }
-
-        private static byte[] bytes(String word) {
-            return word.getBytes(StandardCharsets.US_ASCII);
         }
     }
 }

@@ -1,13 +1,14 @@
 package io.cairn.server.migration;
 
-import io.cairn.engine.resp.RequestEncoder;
+import static io.cairn.server.command.TextBytes.ascii;
+
 import io.cairn.engine.keyspace.CommandBatch;
+import io.cairn.engine.resp.RequestEncoder;
 import io.cairn.server.command.Numbers;
 import io.cairn.server.command.keys.Payload;
 import io.cairn.server.peers.PeerConnection;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
 import java.util.Queue;
 import java.util.concurrent.atomic.AtomicLong;
@@ -188,9 +189,5 @@ final class KeyTransfer {
 
     private void argument(byte[] arg) throws IOException {
         RequestEncoder.writeArgument(connection.output(), arg);
-    }
-
-    private static byte[] ascii(String text) {
-        return text.getBytes(StandardCharsets.US_ASCII);
     }
 }

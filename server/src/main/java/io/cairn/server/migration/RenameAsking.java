@@ -1,5 +1,7 @@
 package io.cairn.server.migration;
 
+import static io.cairn.server.command.TextBytes.ascii;
+
 import io.cairn.engine.entry.ValueType;
 import io.cairn.engine.keyspace.CommandBatch;
 import io.cairn.engine.keyspace.Event;
@@ -130,9 +132,5 @@ final class RenameAsking {
         }
         stream.store(call.db(), call.arg(1));
         return Objects.requireNonNull(call.batch().write(call.db(), call.arg(1)));
-    }
-
-    private static byte[] ascii(String word) {
-        return word.getBytes(StandardCharsets.US_ASCII);
     }
 }

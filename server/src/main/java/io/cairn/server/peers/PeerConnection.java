@@ -1,27 +1,27 @@
 package io.cairn.server.peers;
 
-import javax.net.ssl.SSLEngine;
-import java.util.function.Function;
-import java.util.List;
-import java.util.ArrayList;
-import java.nio.file.Path;
-import java.net.UnixDomainSocketAddress;
-import java.io.OutputStream;
 import io.cairn.engine.resp.RequestEncoder;
 import io.cairn.server.tls.SecureSocket;
 import io.cairn.server.tls.Tls;
 import java.io.ByteArrayOutputStream;
 import java.io.EOFException;
 import java.io.IOException;
+import java.io.OutputStream;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.SocketTimeoutException;
 import java.net.StandardSocketOptions;
+import java.net.UnixDomainSocketAddress;
 import java.nio.ByteBuffer;
 import java.nio.channels.SelectionKey;
 import java.nio.channels.Selector;
 import java.nio.channels.SocketChannel;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Function;
+import javax.net.ssl.SSLEngine;
 import org.jspecify.annotations.Nullable;
 
 /**

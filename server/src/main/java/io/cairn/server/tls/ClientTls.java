@@ -1,6 +1,5 @@
 package io.cairn.server.tls;
 
-import javax.net.ssl.SSLContext;
 import io.cairn.server.config.ConfigException;
 import io.cairn.server.config.ConfigFile;
 import io.cairn.server.config.Configuration;
@@ -12,6 +11,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import javax.net.ssl.SSLContext;
 
 /**
  * TLS for the command-line tools, which are clients and need no certificate of their own.
@@ -49,8 +49,7 @@ public final class ClientTls {
                     configuration, TlsDirectives.CERT_FILE, TlsDirectives.KEY_FILE, TlsDirectives.KEY_PASS, trust);
             client.keyManager(own);
         }
-        return ((JdkSslContext) client.endpointIdentificationAlgorithm(null).build())
-                .context();
+        return ((JdkSslContext) client.endpointIdentificationAlgorithm(null).build()).context();
     }
 
     private static void name(List<String> files, String directive, String file) {

@@ -1,7 +1,7 @@
 package io.cairn.server.tls;
 
-import java.io.EOFException;
 import io.netty.util.ReferenceCountUtil;
+import java.io.EOFException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.ByteChannel;

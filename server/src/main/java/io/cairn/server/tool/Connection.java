@@ -1,8 +1,5 @@
 package io.cairn.server.tool;
 
-import javax.net.ssl.SSLException;
-import javax.net.ssl.SSLEngine;
-import javax.net.ssl.SSLContext;
 import io.cairn.server.peers.PeerConnection;
 import java.io.Closeable;
 import java.io.EOFException;
@@ -11,6 +8,9 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLEngine;
+import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
 /**

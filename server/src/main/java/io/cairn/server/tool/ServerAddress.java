@@ -1,10 +1,10 @@
 package io.cairn.server.tool;
 
-import javax.net.ssl.SSLContext;
 import io.cairn.server.tls.ClientTls;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 

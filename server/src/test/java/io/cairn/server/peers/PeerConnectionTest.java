@@ -59,7 +59,8 @@ class PeerConnectionTest {
     }
 
     private String failure(String input) {
-        return String.valueOf(assertThrows(IOException.class, () -> parse(input)).getMessage());
+        return String.valueOf(
+                assertThrows(IOException.class, () -> parse(input)).getMessage());
     }
 
     @Test

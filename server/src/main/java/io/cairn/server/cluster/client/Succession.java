@@ -1,6 +1,7 @@
 package io.cairn.server.cluster.client;
 
 import static io.cairn.server.command.Flag.ADMIN;
+import static io.cairn.server.command.TextBytes.ascii;
 
 import io.cairn.engine.keyspace.CommandBatch;
 import io.cairn.server.cluster.ClusterControl;
@@ -9,7 +10,6 @@ import io.cairn.server.cluster.Liveness;
 import io.cairn.server.cluster.NodeFlag;
 import io.cairn.server.command.Command;
 import io.cairn.server.command.Reply;
-import java.nio.charset.StandardCharsets;
 import java.util.Comparator;
 import java.util.Map;
 import java.util.Optional;
@@ -61,7 +61,8 @@ public final class Succession {
                 .filter(node -> offset(liveness.get(node.id())) >= 0);
         next.ifPresent(node -> {
             batch.begin(System.currentTimeMillis());
-            batch.logOutOfBand(word("CLUSTER"), word("FAILOVER"), word("FORCE"), word("REPLICAID"), word(node.id()));
+            batch.logOutOfBand(
+                    ascii("CLUSTER"), ascii("FAILOVER"), ascii("FORCE"), ascii("REPLICAID"), ascii(node.id()));
             batch.commit();
         });
         return next.isPresent();
@@ -70,9 +71,5 @@ public final class Succession {
     /** Returns the node's replication offset, or -1 if it is unreachable. */
     private static long offset(@Nullable Liveness node) {
         return node != null && node.connected() ? node.replicationOffset() : -1;
-    }
-
-    private static byte[] word(String word) {
-        return word.getBytes(StandardCharsets.US_ASCII);
     }
 }

@@ -1,5 +1,7 @@
 package io.cairn.server.cluster.moves;
 
+import static io.cairn.server.command.TextBytes.ascii;
+
 import io.cairn.engine.Checkpoint;
 import io.cairn.engine.keyspace.EngineContext;
 import io.cairn.server.cluster.ClusterNode;
@@ -11,7 +13,6 @@ import io.cairn.server.config.ClusterDirectives;
 import io.cairn.server.config.Directives;
 import io.cairn.wal.Wal;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -46,7 +47,7 @@ final class Export implements Runnable {
     private static final long BATCH_MILLIS = 20;
     private static final long EPOCH_MILLIS = 10_000;
     private static final long HELD_BATCH_MILLIS = 1000;
-    private static final byte[][] FIRST_DATABASE = {word("SELECT"), word("0")};
+    private static final byte[][] FIRST_DATABASE = {ascii("SELECT"), ascii("0")};
 
     private final MovingNode node;
     private final SlotMove move;
@@ -72,10 +73,6 @@ final class Export implements Runnable {
         this.move = move;
         this.snapshots = snapshots;
         this.wal = Objects.requireNonNull(node.engine().wal());
-    }
-
-    private static byte[] word(String word) {
-        return word.getBytes(StandardCharsets.US_ASCII);
     }
 
     /** Cancels the migration unless the target may already have taken the slots. Callable from any thread. */

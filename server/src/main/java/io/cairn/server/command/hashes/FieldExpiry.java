@@ -7,6 +7,7 @@ import static io.cairn.server.command.KeySpec.Access.ACCESS;
 import static io.cairn.server.command.KeySpec.Access.RO;
 import static io.cairn.server.command.KeySpec.Access.RW;
 import static io.cairn.server.command.KeySpec.Access.UPDATE;
+import static io.cairn.server.command.TextBytes.ascii;
 
 import io.cairn.engine.entry.ValueType;
 import io.cairn.engine.keyspace.Event;
@@ -20,7 +21,6 @@ import io.cairn.server.command.Handler;
 import io.cairn.server.command.KeySpec;
 import io.cairn.server.command.Numbers;
 import io.cairn.server.command.Reply;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -48,10 +48,6 @@ final class FieldExpiry {
     private static final Reply DELETED = Reply.integer(2);
 
     private FieldExpiry() {}
-
-    private static byte[] ascii(String word) {
-        return word.getBytes(StandardCharsets.US_ASCII);
-    }
 
     static List<Command> commands() {
         return List.of(

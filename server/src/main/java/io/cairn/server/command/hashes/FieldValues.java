@@ -7,6 +7,7 @@ import static io.cairn.server.command.KeySpec.Access.ACCESS;
 import static io.cairn.server.command.KeySpec.Access.DELETE;
 import static io.cairn.server.command.KeySpec.Access.RW;
 import static io.cairn.server.command.KeySpec.Access.UPDATE;
+import static io.cairn.server.command.TextBytes.ascii;
 
 import io.cairn.engine.keyspace.Event;
 import io.cairn.engine.types.HashEdit;
@@ -18,7 +19,6 @@ import io.cairn.server.command.Handler;
 import io.cairn.server.command.KeySpec;
 import io.cairn.server.command.Numbers;
 import io.cairn.server.command.Reply;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
@@ -40,10 +40,6 @@ final class FieldValues {
     private static final byte[] FIELDS = ascii("FIELDS");
 
     private FieldValues() {}
-
-    private static byte[] ascii(String word) {
-        return word.getBytes(StandardCharsets.US_ASCII);
-    }
 
     static List<Command> commands() {
         String expires = "HPEXPIREAT key unix-time-milliseconds FIELDS n field ...";

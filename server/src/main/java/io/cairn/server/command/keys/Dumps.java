@@ -1,5 +1,7 @@
 package io.cairn.server.command.keys;
 
+import static io.cairn.server.command.TextBytes.ascii;
+
 import io.cairn.engine.entry.ValueType;
 import io.cairn.engine.keyspace.CommandBatch;
 import io.cairn.engine.keyspace.Event;
@@ -230,10 +232,6 @@ final class Dumps {
             effect.addAll(fields);
             call.propagate(effect.toArray(new byte[0][]));
         });
-    }
-
-    private static byte[] ascii(String word) {
-        return word.getBytes(StandardCharsets.US_ASCII);
     }
 
     private static byte[][] withAbsoluteTime(byte[][] args, long dueMillis) {

@@ -1,10 +1,11 @@
 package io.cairn.server.command.streams;
 
+import static io.cairn.server.command.TextBytes.ascii;
+
 import io.cairn.engine.types.StreamConsumer;
 import io.cairn.engine.types.StreamGroup;
 import io.cairn.server.command.Call;
 import io.cairn.server.command.Numbers;
-import java.nio.charset.StandardCharsets;
 
 /**
  * What becomes of a group as commands for the stream of effects, in the forms that Redis uses.
@@ -22,17 +23,17 @@ final class Effects {
     /** How {@link #consumer} is logged. */
     static final String CONSUMER = "XGROUP CREATECONSUMER key group consumer";
 
-    private static final byte[] XCLAIM = word("XCLAIM");
-    private static final byte[] XGROUP = word("XGROUP");
-    private static final byte[] SETID = word("SETID");
-    private static final byte[] CREATECONSUMER = word("CREATECONSUMER");
-    private static final byte[] ENTRIESREAD = word("ENTRIESREAD");
-    private static final byte[] NO_IDLE_TIME = word("0");
-    private static final byte[] TIME = word("TIME");
-    private static final byte[] RETRYCOUNT = word("RETRYCOUNT");
-    private static final byte[] FORCE = word("FORCE");
-    private static final byte[] JUSTID = word("JUSTID");
-    private static final byte[] LASTID = word("LASTID");
+    private static final byte[] XCLAIM = ascii("XCLAIM");
+    private static final byte[] XGROUP = ascii("XGROUP");
+    private static final byte[] SETID = ascii("SETID");
+    private static final byte[] CREATECONSUMER = ascii("CREATECONSUMER");
+    private static final byte[] ENTRIESREAD = ascii("ENTRIESREAD");
+    private static final byte[] NO_IDLE_TIME = ascii("0");
+    private static final byte[] TIME = ascii("TIME");
+    private static final byte[] RETRYCOUNT = ascii("RETRYCOUNT");
+    private static final byte[] FORCE = ascii("FORCE");
+    private static final byte[] JUSTID = ascii("JUSTID");
+    private static final byte[] LASTID = ascii("LASTID");
 
     private final Call call;
     private final byte[] key;
@@ -42,10 +43,6 @@ final class Effects {
         this.call = call;
         this.key = key;
         this.group = group;
-    }
-
-    private static byte[] word(String word) {
-        return word.getBytes(StandardCharsets.US_ASCII);
     }
 
     /** An entry is pending with a consumer; or, if the entry is not there any more, is not pending. */

@@ -1,5 +1,7 @@
 package io.cairn.server.command.streams;
 
+import static io.cairn.server.command.TextBytes.ascii;
+
 import io.cairn.engine.entry.StreamId;
 import io.cairn.engine.types.ProducerState;
 import io.cairn.engine.types.StoredStream;
@@ -8,7 +10,6 @@ import io.cairn.server.command.Call;
 import io.cairn.server.command.CommandException;
 import io.cairn.server.command.Numbers;
 import io.cairn.server.command.Reply;
-import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -94,21 +95,17 @@ record Production(byte[] producer, byte @Nullable [] message) {
         if (state.equals(ProducerState.NONE)) {
             return false;
         }
-        byte[] group = word("settings");
-        call.propagate(word("XGROUP"), word("CREATE"), key, group, word("$"), word("MKSTREAM"));
-        call.propagate(word("XGROUP"), word("DESTROY"), key, group);
+        byte[] group = ascii("settings");
+        call.propagate(ascii("XGROUP"), ascii("CREATE"), key, group, ascii("$"), ascii("MKSTREAM"));
+        call.propagate(ascii("XGROUP"), ascii("DESTROY"), key, group);
         call.propagate(
-                word("XCFGSET"),
+                ascii("XCFGSET"),
                 key,
-                word("IDMP-DURATION"),
+                ascii("IDMP-DURATION"),
                 Numbers.bytes(state.durationSeconds()),
-                word("IDMP-MAXSIZE"),
+                ascii("IDMP-MAXSIZE"),
                 Numbers.bytes(state.most()));
         return true;
-    }
-
-    private static byte[] word(String word) {
-        return word.getBytes(StandardCharsets.US_ASCII);
     }
 
     static Reply xcfgset(Call call) {

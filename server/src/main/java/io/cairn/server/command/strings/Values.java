@@ -1,5 +1,7 @@
 package io.cairn.server.command.strings;
 
+import static io.cairn.server.command.TextBytes.ascii;
+
 import io.cairn.engine.entry.ValueType;
 import io.cairn.engine.keyspace.Event;
 import io.cairn.engine.keyspace.MetaRow;
@@ -10,7 +12,6 @@ import io.cairn.server.command.Expiry;
 import io.cairn.server.command.Numbers;
 import io.cairn.server.command.Parts;
 import io.cairn.server.command.Reply;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -30,10 +31,6 @@ final class Values {
     private static final byte[] PERSIST = ascii("PERSIST");
 
     private Values() {}
-
-    private static byte[] ascii(String word) {
-        return word.getBytes(StandardCharsets.US_ASCII);
-    }
 
     static Reply set(Call call) {
         if (call.count() == 3) {
