@@ -53,7 +53,8 @@ class ManualLinksTest {
         List<String> broken = new ArrayList<>();
         for (String link : matches(RELATIVE_LINK, page)) {
             String[] parts = link.split("#", 2);
-            Path target = parts[0].isEmpty() ? page : page.resolveSibling(parts[0]).normalize();
+            Path target =
+                    parts[0].isEmpty() ? page : page.resolveSibling(parts[0]).normalize();
             if (!Files.exists(target)) {
                 broken.add(link + ": no such file");
             } else if (!isPackaged(target)) {
