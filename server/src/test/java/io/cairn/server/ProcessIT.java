@@ -10,7 +10,7 @@ import io.cairn.server.support.RawClient;
 import io.cairn.server.support.RunningServer;
 import io.cairn.snapshot.peer.Await;
 import io.cairn.snapshot.peer.FreePort;
-import io.cairn.snapshot.peer.JavaCommand;
+import io.cairn.server.support.JavaCommand;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;

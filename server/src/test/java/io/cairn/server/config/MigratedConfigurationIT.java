@@ -9,7 +9,7 @@ import io.cairn.server.support.RawClient;
 import io.cairn.server.support.RunningServer;
 import io.cairn.snapshot.peer.Await;
 import io.cairn.snapshot.peer.FreePort;
-import io.cairn.snapshot.peer.JavaCommand;
+import io.cairn.server.support.JavaCommand;
 import io.netty.bootstrap.Bootstrap;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;

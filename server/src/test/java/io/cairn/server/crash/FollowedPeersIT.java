@@ -8,7 +8,7 @@ import io.cairn.server.differential.NewerGenerator;
 import io.cairn.server.differential.RespClient;
 import io.cairn.snapshot.peer.Await;
 import io.cairn.snapshot.peer.FreePort;
-import io.cairn.snapshot.peer.JavaCommand;
+import io.cairn.server.support.JavaCommand;
 import io.cairn.snapshot.peer.PeerServer;
 import io.cairn.snapshot.peer.RedisProcess;
 import io.cairn.wal.simulation.Seeded;

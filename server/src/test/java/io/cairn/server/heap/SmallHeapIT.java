@@ -10,7 +10,7 @@ import io.cairn.server.Main;
 import io.cairn.server.differential.RespClient;
 import io.cairn.server.support.RawClient;
 import io.cairn.snapshot.peer.FreePort;
-import io.cairn.snapshot.peer.JavaCommand;
+import io.cairn.server.support.JavaCommand;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

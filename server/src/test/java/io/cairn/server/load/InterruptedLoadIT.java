@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.cairn.server.support.RunningServer;
 import io.cairn.snapshot.RdbFile;
 import io.cairn.snapshot.digest.DumpDiff;
-import io.cairn.snapshot.peer.JavaCommand;
+import io.cairn.server.support.JavaCommand;
 import io.cairn.snapshot.peer.Peers;
 import io.cairn.snapshot.peer.RedisProcess;
 import io.cairn.snapshot.peer.RespClient;

@@ -1,4 +1,4 @@
-package io.cairn.snapshot.peer;
+package io.cairn.server.support;
 
 import java.io.File;
 import java.io.IOException;
