@@ -17,7 +17,7 @@
   <dependencies>
     <dependency>
       <groupId>io.cairn</groupId>
-      <artifactId>server</artifactId>
+      <artifactId>server-app</artifactId>
     </dependency>
     <dependency>
       <groupId>org.openjdk.jmh</groupId>
@@ -71,7 +71,13 @@
     </dependency>
     <dependency>
       <groupId>io.cairn</groupId>
-      <artifactId>server</artifactId>
+      <artifactId>server-tls</artifactId>
+      <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.cairn</groupId>
+      <artifactId>server-integration</artifactId>
       <type>test-jar</type>
       <scope>test</scope>
     </dependency>

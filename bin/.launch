@@ -85,9 +85,9 @@ stale() {
     [ -n "$(find "$CAIRN_ROOT"/{.,*,*/*}/pom.xml "$CAIRN_ROOT"/{*,*/*}/src/main -newer "$1" -print -quit 2>/dev/null)" ]
 }
 
-# being_built MODULE: true while another launcher builds that module's jar, which is there before it is whole.
+# being_built JAR: true while another launcher builds that jar, which exists before it is complete.
 being_built() {
-    local lock=$CAIRN_ROOT/$1/target/launch-build.lock
+    local lock=${1%/*}/launch-build.lock
     [ -e "$lock" ] && [ -w "$lock" ] && ! flock -n "$lock" true
 }
 
@@ -96,7 +96,7 @@ being_built() {
 build_jar() {
     local module=$1 jar=$CAIRN_ROOT/$2 log
     [ -f "$CAIRN_ROOT/lib/${jar##*/}" ] && return 0 # a package has no sources
-    if [ -f "$jar" ] && ! being_built "$module" && { [ ! -O "$jar" ] || [ ! -w "$jar" ] || ! stale "$jar"; }; then
+    if [ -f "$jar" ] && ! being_built "$jar" && { [ ! -O "$jar" ] || [ ! -w "$jar" ] || ! stale "$jar"; }; then
         return 0
     fi
     if ! command -v mvn >/dev/null || ! find_jdk; then
@@ -104,8 +104,8 @@ build_jar() {
         command -v mvn >/dev/null || die "$2 is not built and Maven (mvn >= 3.8) is not installed; on Debian: apt-get install maven"
         die "$2 is not built and no JDK >= 17 (with javac) was found; on Debian: apt-get install openjdk-17-jdk-headless"
     fi
-    mkdir -p -- "$CAIRN_ROOT/$module/target" || die "cannot write to $CAIRN_ROOT/$module"
-    log=$CAIRN_ROOT/$module/target/launch-build.log
+    mkdir -p -- "${jar%/*}" || die "cannot write to ${jar%/*}"
+    log=${jar%/*}/launch-build.log
     (
         # Launchers started together build once.
         flock 9
@@ -120,7 +120,7 @@ build_jar() {
         fi
         cd -- "$CAIRN_ROOT" &&
             JAVA_HOME=$JDK mvn -B -q -DskipTests -Pquick,jar -pl "$module" -am package >"$log" 2>&1 </dev/null
-    ) 9>"$CAIRN_ROOT/$module/target/launch-build.lock" || {
+    ) 9>"${jar%/*}/launch-build.lock" || {
         tail -n 40 -- "$log" >&2
         die "building $2 failed; the whole output is in $log"
     }

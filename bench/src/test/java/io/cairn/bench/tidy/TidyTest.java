@@ -50,7 +50,7 @@ class TidyTest {
 
     @Test
     void readsAllModules() {
-        for (String module : List.of("wal", "engine", "snapshot", "replication", "server", "bench")) {
+        for (String module : List.of("wal", "engine", "snapshot", "replication", "server/lua", "server/app", "bench")) {
             assertTrue(
                     SOURCES.stream().anyMatch(source -> source.path().startsWith(module + "/src/main/")),
                     "no sources found in " + module + " below " + ROOT);
