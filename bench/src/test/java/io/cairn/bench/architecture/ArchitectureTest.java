@@ -222,7 +222,7 @@ class ArchitectureTest {
             new Together("all of them and one of them", "server.blocking", "Waiter", "Waiters"),
             new Together("a node and the connections to it", "server.cluster.node", "Link", "Member"),
             new Together("a call may wait, and goes on as a call", "server.command", "BlockRequest", "Call"),
-            new Together("a point lies in a cell, which has a middle", "server.command.geo", "Cell", "Point"),
+            new Together("a point lies in a cell, which has a middle", "server.command.geo", "GeoCell", "Point"),
             new Together(
                     "all that clients have of the heap, and each one's share",
                     "server.heap",

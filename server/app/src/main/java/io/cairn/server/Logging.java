@@ -26,7 +26,7 @@ final class Logging {
         }
         ch.qos.logback.classic.Logger root = context.getLogger(Logger.ROOT_LOGGER_NAME);
         if (!configuration.text(Directives.LOGFILE).isEmpty()) {
-            LogFile appender = appender(context, configuration.path(Directives.LOGFILE));
+            ServerLogFile appender = appender(context, configuration.path(Directives.LOGFILE));
             root.detachAndStopAllAppenders();
             root.addAppender(appender);
             reopen = appender::lookNow;
@@ -35,7 +35,7 @@ final class Logging {
         return reopen;
     }
 
-    static LogFile appender(LoggerContext context, Path file) throws IOException {
+    static ServerLogFile appender(LoggerContext context, Path file) throws IOException {
         Path folder = file.getParent();
         if (folder != null) {
             Files.createDirectories(folder);
@@ -46,7 +46,7 @@ final class Logging {
         encoder.setContext(context);
         encoder.setPattern(PATTERN);
         encoder.start();
-        LogFile appender = new LogFile();
+        ServerLogFile appender = new ServerLogFile();
         appender.setContext(context);
         appender.setFile(file.toString());
         appender.setAppend(true);

@@ -1,8 +1,8 @@
 package io.cairn.server.rebalance;
 
 import io.cairn.engine.entry.SlotRanges;
-import io.cairn.server.tool.Connection;
 import io.cairn.server.tool.ServerAddress;
+import io.cairn.server.tool.ServerSession;
 import java.io.Closeable;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -32,7 +32,7 @@ final class Cluster implements Closeable {
     }
 
     private final Map<String, Primary> primaries = new LinkedHashMap<>();
-    private final Map<String, Connection> connections = new LinkedHashMap<>();
+    private final Map<String, ServerSession> connections = new LinkedHashMap<>();
 
     private Cluster() {}
 
@@ -58,7 +58,7 @@ final class Cluster implements Closeable {
         Cluster cluster = new Cluster();
         try {
             List<Primary> known;
-            try (Connection first = server.connect()) {
+            try (ServerSession first = server.connect()) {
                 first.timeout(TIMEOUT_MILLIS);
                 known = Primary.of(first.call("CLUSTER", "NODES"), server.host());
             }
@@ -80,7 +80,7 @@ final class Cluster implements Closeable {
             }
             throw new IOException(known.address() + " owns slots and has failed: start it, or fail over to a replica");
         }
-        Connection connection = server.connect(known.host(), known.port());
+        ServerSession connection = server.connect(known.host(), known.port());
         connections.put(known.id(), connection);
         connection.timeout(TIMEOUT_MILLIS);
         List<Primary> own = Primary.of(connection.call("CLUSTER", "NODES"), known.host());
@@ -119,7 +119,7 @@ final class Cluster implements Closeable {
         return Objects.requireNonNull(primaries.get(id));
     }
 
-    Connection connection(String id) {
+    ServerSession connection(String id) {
         return Objects.requireNonNull(connections.get(id));
     }
 
@@ -143,7 +143,7 @@ final class Cluster implements Closeable {
 
     @Override
     public void close() throws IOException {
-        for (Connection each : new ArrayList<>(connections.values())) {
+        for (ServerSession each : new ArrayList<>(connections.values())) {
             each.close();
         }
     }

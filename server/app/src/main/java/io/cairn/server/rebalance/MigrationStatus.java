@@ -2,7 +2,7 @@ package io.cairn.server.rebalance;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.cairn.server.tool.Connection;
+import io.cairn.server.tool.ServerSession;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -21,7 +21,7 @@ record MigrationStatus(String name, boolean isExport, String slots, String targe
     private static final List<String> ENDS = List.of("success", "failed", "cancelled");
 
     /** Returns the migrations that a node reports, newest first. */
-    static List<MigrationStatus> of(Connection connection) throws IOException {
+    static List<MigrationStatus> of(ServerSession connection) throws IOException {
         connection.send("CLUSTER", "GETSLOTMIGRATIONS");
         List<MigrationStatus> all = new ArrayList<>();
         for (Object each : connection.receiveAll()) {

@@ -3,9 +3,9 @@ package io.cairn.server.rebalance;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.cairn.server.rebalance.Plan.Move;
-import io.cairn.server.tool.Connection;
 import io.cairn.server.tool.Console;
 import io.cairn.server.tool.RefusedException;
+import io.cairn.server.tool.ServerSession;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -49,7 +49,7 @@ final class Mover {
         Set<String> nodes = moves.stream().map(Move::from).collect(Collectors.toSet());
         moves.forEach(move -> nodes.add(move.to()));
         for (String id : nodes) {
-            Connection connection = cluster.connection(id);
+            ServerSession connection = cluster.connection(id);
             connection.send("CLUSTER", "HELP");
             boolean isKnown = connection.receiveAll().stream()
                     .anyMatch(
@@ -127,14 +127,14 @@ final class Mover {
     /**
      * Returns whether the source no longer owns any of the slots. Needed because it may keep no finished migrations.
      */
-    private static boolean hasLeft(Connection source, Move move) throws IOException {
+    private static boolean hasLeft(ServerSession source, Move move) throws IOException {
         return Primary.of(source.call("CLUSTER", "NODES"), "").stream()
                 .noneMatch(each -> each.isMyself() && each.slots().intersects(move.slots()));
     }
 
     /** Tries the migration once. Returns the failure reason, or an empty string on success. */
     private String attempt(Move move) throws IOException, InterruptedException {
-        Connection source = cluster.connection(move.from());
+        ServerSession source = cluster.connection(move.from());
         Set<String> before =
                 MigrationStatus.of(source).stream().map(MigrationStatus::name).collect(Collectors.toSet());
         List<String> command = new ArrayList<>(List.of("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE"));

@@ -4,8 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.cairn.engine.entry.SlotRanges;
 import io.cairn.engine.keyspace.KeySlot;
-import io.cairn.server.tool.Connection;
 import io.cairn.server.tool.RefusedException;
+import io.cairn.server.tool.ServerSession;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -30,7 +30,7 @@ final class SlotLoads {
     static long[] keys(Cluster cluster) throws IOException {
         long[] keys = new long[SlotRanges.SLOTS];
         for (Primary each : cluster.primaries()) {
-            Connection connection = cluster.connection(each.id());
+            ServerSession connection = cluster.connection(each.id());
             int[] slots = each.slots().stream().toArray();
             for (int slot : slots) {
                 connection.send("CLUSTER", "COUNTKEYSINSLOT", Integer.toString(slot));
@@ -53,7 +53,7 @@ final class SlotLoads {
     }
 
     /** Scans all keys and measures one in {@code oneIn}. */
-    private static void measure(Connection connection, long oneIn, long[] bytes) throws IOException {
+    private static void measure(ServerSession connection, long oneIn, long[] bytes) throws IOException {
         long seen = 0;
         String cursor = "0";
         do {
@@ -76,7 +76,7 @@ final class SlotLoads {
     }
 
     /** Reads a MEMORY USAGE reply. A key that has been deleted or migrated counts as 0. */
-    private static long size(Connection connection) throws IOException {
+    private static long size(ServerSession connection) throws IOException {
         try {
             String size = connection.receive();
             return size.isEmpty() ? 0 : Long.parseLong(size);

@@ -66,12 +66,12 @@ public final class ServerAddress {
     }
 
     /** Connects to the selected server. */
-    public Connection connect() throws IOException {
-        return socket == null ? connect(host, port) : Connection.open(socket, login());
+    public ServerSession connect() throws IOException {
+        return socket == null ? connect(host, port) : ServerSession.open(socket, login());
     }
 
     /** Connects to another server with the same credentials and certificate. */
-    public Connection connect(String otherHost, int otherPort) throws IOException {
+    public ServerSession connect(String otherHost, int otherPort) throws IOException {
         List<String> login = login();
         if (!isSecure && !(authorities + certificate + key).isEmpty()) {
             throw new IllegalArgumentException("--cacert, --cert and --key go with --tls");
@@ -79,7 +79,7 @@ public final class ServerAddress {
         if (isSecure && tls == null) {
             tls = ClientTls.context(authorities, certificate, key);
         }
-        return Connection.open(otherHost, otherPort, tls, login);
+        return ServerSession.open(otherHost, otherPort, tls, login);
     }
 
     /** The arguments of AUTH. */

@@ -97,8 +97,8 @@ public final class Catalog {
 
     /** Adds a timeline for each part without a successor, and one for each base backup that lies on none of them. */
     private void addTimelines(String history, List<Manifest> bases, List<LogPart> parts) {
-        Map<Link, LogPart> byEnd = new HashMap<>();
-        Set<Link> continued = new HashSet<>();
+        Map<ChainLink, LogPart> byEnd = new HashMap<>();
+        Set<ChainLink> continued = new HashSet<>();
         for (LogPart part : parts) {
             byEnd.put(part.end(), part);
             continued.add(part.start());
@@ -109,7 +109,7 @@ public final class Catalog {
                 continue;
             }
             List<LogPart> chain = new ArrayList<>();
-            Set<Link> links = new HashSet<>(Set.of(last.end()));
+            Set<ChainLink> links = new HashSet<>(Set.of(last.end()));
             for (LogPart part = last; part != null; part = byEnd.get(part.start())) {
                 chain.add(part);
                 links.add(part.start());
@@ -130,15 +130,15 @@ public final class Catalog {
     }
 
     /** A manifest of version 1 has no anchor. It belongs to the first part that was written for its offset, or that starts there. */
-    private static Link anchor(Manifest base, List<LogPart> parts) {
-        Link anchor = base.lineage().anchor();
+    private static ChainLink anchor(Manifest base, List<LogPart> parts) {
+        ChainLink anchor = base.lineage().anchor();
         return anchor != null
                 ? anchor
                 : parts.stream()
                         .filter(part -> part.from() <= base.offset() && base.offset() <= part.to())
                         .min(Comparator.comparingLong(LogPart::firstMillis))
                         .map(part -> part.from() == base.offset() ? part.start() : part.end())
-                        .orElse(Link.unchained(base.offset()));
+                        .orElse(ChainLink.unchained(base.offset()));
     }
 
     /** A history that kept running overtakes whatever was added in the meantime, such as a standalone base backup. */
@@ -208,7 +208,7 @@ public final class Catalog {
             }
         }
         for (Manifest base : timeline.bases()) {
-            Link anchor = base.lineage().anchor();
+            ChainLink anchor = base.lineage().anchor();
             if (anchor != null && anchor.offset() > timeline.to()) {
                 return missing(timeline, base);
             }
@@ -217,13 +217,13 @@ public final class Catalog {
     }
 
     private DamagedBackupException missing(Timeline timeline, Manifest base) {
-        Link anchor = anchor(base, List.of());
+        ChainLink anchor = anchor(base, List.of());
         return missing(
                 timeline, anchor, "base backup " + base.name() + " was taken with WAL up to offset " + anchor.offset());
     }
 
     /** Names the part that would join the end of a timeline to a later link. */
-    private DamagedBackupException missing(Timeline timeline, Link next, String evidence) {
+    private DamagedBackupException missing(Timeline timeline, ChainLink next, String evidence) {
         return new DamagedBackupException(
                 archive.root().resolve(Archive.partName(timeline.history(), timeline.to(), next.checksum())),
                 "is missing: " + evidence);

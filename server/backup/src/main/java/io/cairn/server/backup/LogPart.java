@@ -55,8 +55,8 @@ import net.jpountz.lz4.LZ4FrameOutputStream;
 record LogPart(
         Path file,
         String history,
-        Link start,
-        Link end,
+        ChainLink start,
+        ChainLink end,
         int streamDb,
         long firstMillis,
         long lastMillis,
@@ -74,7 +74,7 @@ record LogPart(
 
     static String fileName(long from, String checksum) {
         return String.format(
-                Locale.ROOT, "%020d%s.log.lz4", from, checksum.equals(Link.UNCHAINED) ? "" : "-" + checksum);
+                Locale.ROOT, "%020d%s.log.lz4", from, checksum.equals(ChainLink.UNCHAINED) ? "" : "-" + checksum);
     }
 
     /** The start offset in the name of an archived part. */
@@ -84,7 +84,7 @@ record LogPart(
 
     /** The checksum in the name of an archived part. */
     static String checksumOf(Path file) {
-        return Objects.requireNonNullElse(parseName(file).group(2), Link.UNCHAINED);
+        return Objects.requireNonNullElse(parseName(file).group(2), ChainLink.UNCHAINED);
     }
 
     private static Matcher parseName(Path file) {
@@ -110,14 +110,14 @@ record LogPart(
     // ---- writing
 
     /** Writes a range of a WAL to a file, durably. */
-    static LogPart write(Path file, Wal wal, String history, Link start, long to) throws IOException {
+    static LogPart write(Path file, Wal wal, String history, ChainLink start, long to) throws IOException {
         long from = start.offset();
         RecordTimes times = RecordTimes.of(wal, from, to);
         LogPart part = new LogPart(
                 file,
                 history,
                 start,
-                Link.unchained(to),
+                ChainLink.unchained(to),
                 wal.streamDbAt(from),
                 times.first(),
                 times.last(),
@@ -155,7 +155,7 @@ record LogPart(
     /** The same part in another file, or with its checksum. */
     LogPart at(Path location, String checksum) {
         return new LogPart(
-                location, history, start, new Link(to(), checksum), streamDb, firstMillis, lastMillis, identity);
+                location, history, start, new ChainLink(to(), checksum), streamDb, firstMillis, lastMillis, identity);
     }
 
     private static String checksum(MessageDigest digest) {
@@ -216,14 +216,14 @@ record LogPart(
     static LogPart read(Path file, String checksum) throws IOException {
         Lines lines = lines(file);
         boolean isOld = lines.version() == 1;
-        if (isOld != checksum.equals(Link.UNCHAINED) || lines.number("to") <= lines.number("from")) {
+        if (isOld != checksum.equals(ChainLink.UNCHAINED) || lines.number("to") <= lines.number("from")) {
             throw new DamagedBackupException(file, "is damaged: its head is invalid");
         }
         return new LogPart(
                 file,
                 lines.one("history"),
-                new Link(lines.number("from"), isOld ? Link.UNCHAINED : lines.one("previous")),
-                new Link(lines.number("to"), checksum),
+                new ChainLink(lines.number("from"), isOld ? ChainLink.UNCHAINED : lines.one("previous")),
+                new ChainLink(lines.number("to"), checksum),
                 (int) lines.number("db"),
                 lines.number("first"),
                 lines.number("last"),
@@ -233,7 +233,7 @@ record LogPart(
     /** Reads and checks a part that is not archived yet. */
     static LogPart readStaged(Path file) throws IOException {
         String checksum = scan(file);
-        return read(file, lines(file).version() == 1 ? Link.UNCHAINED : checksum);
+        return read(file, lines(file).version() == 1 ? ChainLink.UNCHAINED : checksum);
     }
 
     private static Lines lines(Path file) throws IOException {

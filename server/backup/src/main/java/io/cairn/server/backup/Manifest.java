@@ -72,7 +72,7 @@ public record Manifest(
      * @param before when the preceding base backup of the history was taken, as in its name; empty for the first one
      * @param sequence a logical clock: the time in Unix milliseconds, but greater than any earlier value known to the server
      */
-    record Lineage(String history, @Nullable Link anchor, String before, long sequence) {}
+    record Lineage(String history, @Nullable ChainLink anchor, String before, long sequence) {}
 
     /** Copies the list. */
     public Manifest {
@@ -144,7 +144,7 @@ public record Manifest(
         if (!history().isEmpty()) {
             line(text, "history", history());
         }
-        Link anchor = lineage.anchor();
+        ChainLink anchor = lineage.anchor();
         if (anchor != null) {
             line(text, "anchor", anchor.checksum());
             line(text, "anchor-offset", anchor.offset());
@@ -188,7 +188,7 @@ public record Manifest(
         String anchor = lines.optional("anchor");
         Lineage lineage = new Lineage(
                 lines.optional("history"),
-                anchor.isEmpty() ? null : new Link(lines.number("anchor-offset"), anchor),
+                anchor.isEmpty() ? null : new ChainLink(lines.number("anchor-offset"), anchor),
                 lines.optional("before"),
                 lines.version() == 1 ? takenMillis : lines.number("sequence"));
         return new Manifest(

@@ -31,7 +31,7 @@ record Progress(
         String place,
         String history,
         long start,
-        Link end,
+        ChainLink end,
         String id,
         long sequence,
         long baseMillis,
@@ -55,7 +55,7 @@ record Progress(
                 lines.one("place"),
                 lines.one("history"),
                 lines.number("start"),
-                new Link(lines.number("position"), isOld ? Link.UNCHAINED : lines.one("checksum")),
+                new ChainLink(lines.number("position"), isOld ? ChainLink.UNCHAINED : lines.one("checksum")),
                 lines.one("id"),
                 isOld
                         ? Math.max(lines.number("base"), Moments.ofFileName(lines.one("history")))
@@ -68,7 +68,15 @@ record Progress(
     /** The progress of a new history. */
     static Progress from(String place, String history, long position, String id) {
         return new Progress(
-                place, history, position, Link.unchained(position), id, Moments.ofFileName(history), 0, position, id);
+                place,
+                history,
+                position,
+                ChainLink.unchained(position),
+                id,
+                Moments.ofFileName(history),
+                0,
+                position,
+                id);
     }
 
     void write(Path file) throws IOException {
@@ -124,7 +132,7 @@ record Progress(
         return identity.isValid(id, position()) && (position() >= baseOffset || identity.isValid(baseId, baseOffset));
     }
 
-    Progress at(Link next, String validId) {
+    Progress at(ChainLink next, String validId) {
         return new Progress(place, history, start, next, validId, sequence, baseMillis, baseOffset, baseId);
     }
 

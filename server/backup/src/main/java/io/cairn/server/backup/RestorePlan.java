@@ -30,7 +30,7 @@ record RestorePlan(Timeline timeline, Manifest base, long position, long momentM
                 .filter(part -> part.from() < position && position <= part.to())
                 .map(LogPart::checksum)
                 .findFirst()
-                .orElse(Link.UNCHAINED);
+                .orElse(ChainLink.UNCHAINED);
         return base.name() + "\n" + position + "\n" + checksum;
     }
 }

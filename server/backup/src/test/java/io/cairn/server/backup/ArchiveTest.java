@@ -43,8 +43,8 @@ final class ArchiveTest {
 
     @Test
     void pruningDeletesUnfinishedDataFilesButNotUnfinishedParts() throws IOException {
-        LogPart former = sample.part(SampleArchive.history(10), Link.unchained(0), 100, 200);
-        LogPart present = sample.part(SampleArchive.history(300), Link.unchained(0), 300, 400);
+        LogPart former = sample.part(SampleArchive.history(10), ChainLink.unchained(0), 100, 200);
+        LogPart present = sample.part(SampleArchive.history(300), ChainLink.unchained(0), 300, 400);
         Path unfinished = sample.write(Archive.partName(former) + Archive.UNFINISHED, "half");
         Path rows = sample.write(Archive.rowsName(Sums.of("rows")) + Archive.UNFINISHED, "half");
         sample.base(present, TAKEN);
@@ -144,7 +144,7 @@ final class ArchiveTest {
         assertTrue(progress.isOf(LogIdentity.of("id").continuedAs("next", 1000)));
         assertFalse(progress.isOf(cutBefore));
         assertTrue(
-                progress.at(Link.unchained(1100), "next").isOf(cutBefore),
+                progress.at(ChainLink.unchained(1100), "next").isOf(cutBefore),
                 "it was archived as far as the base, so it leads on");
     }
 

@@ -35,7 +35,7 @@ final class SampleArchive {
     }
 
     /** Adds a part with one PING for each timestamp. */
-    LogPart part(String history, Link start, long... millis) throws IOException {
+    LogPart part(String history, ChainLink start, long... millis) throws IOException {
         Path directory = Files.createTempDirectory(scratch, "wal");
         try (Wal wal =
                 Wal.open(FsDirectory.open(directory), WalOptions.defaults(), () -> 1, start.offset(), () -> "id")) {
@@ -62,7 +62,7 @@ final class SampleArchive {
     /** Adds a base backup at the start of a history. */
     Manifest first(String history, long offset, long recordMillis, long takenMillis) throws IOException {
         return base(
-                new Manifest.Lineage(history, Link.unchained(offset), "", takenMillis),
+                new Manifest.Lineage(history, ChainLink.unchained(offset), "", takenMillis),
                 offset,
                 recordMillis,
                 takenMillis);

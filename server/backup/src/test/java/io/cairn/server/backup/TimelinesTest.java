@@ -17,7 +17,7 @@ import org.junit.jupiter.api.io.TempDir;
 final class TimelinesTest {
     private static final long HOUR = 3_600_000;
     private static final String HISTORY = SampleArchive.history(10);
-    private static final Link START = Link.unchained(0);
+    private static final ChainLink START = ChainLink.unchained(0);
 
     @TempDir
     private Path directory;

@@ -240,7 +240,7 @@ public final class Network implements AutoCloseable {
         if (refusal != null) {
             services.counters().rejectedConnections.increment();
             services.counters().refusals.told(refusal);
-            channel.pipeline().addLast(new Refusal(refusal));
+            channel.pipeline().addLast(new ConnectionRejection(refusal));
             return;
         }
         Loop loop = loops.get(channel.eventLoop());

@@ -55,7 +55,7 @@ final class ApiFunctions {
 
     private static LuaTable reply(Lua lua, @Nullable Object[] args, LuaString field) {
         if (args.length != 1 || !(args[0] instanceof LuaString text)) {
-            return Values.error(lua, "ERR wrong number or type of arguments");
+            return LuaConversions.error(lua, "ERR wrong number or type of arguments");
         }
         LuaTable reply = lua.table(0, 1);
         reply.put(field, text);
@@ -63,12 +63,12 @@ final class ApiFunctions {
     }
 
     private static Object errorReply(Lua lua, @Nullable Object[] args) {
-        LuaTable reply = reply(lua, args, Values.ERR);
-        if (reply.get(Values.ERR) instanceof LuaString given) {
+        LuaTable reply = reply(lua, args, LuaConversions.ERR);
+        if (reply.get(LuaConversions.ERR) instanceof LuaString given) {
             String text = new String(given.bytes(), StandardCharsets.ISO_8859_1);
             text = text.startsWith("-") ? text.substring(1) : text;
             text = text.indexOf(' ') < 0 ? "ERR " + text : text;
-            reply.put(Values.ERR, LuaString.of(text.getBytes(StandardCharsets.ISO_8859_1)));
+            reply.put(LuaConversions.ERR, LuaString.of(text.getBytes(StandardCharsets.ISO_8859_1)));
         }
         return reply;
     }

@@ -105,7 +105,7 @@ final class Interpreter implements Watch {
         if (script.isReplayed()) {
             MathLibrary.seed(lua, 0); // as the server did that logged the script instead of its effects
         }
-        sandbox.give(Values.list(lua, keys), Values.list(lua, args));
+        sandbox.give(LuaConversions.list(lua, keys), LuaConversions.list(lua, args));
         try {
             return outcome(script, sandbox.script(code));
         } finally {
@@ -117,7 +117,7 @@ final class Interpreter implements Watch {
     Reply run(ScriptRun script, Function function, List<byte[]> keys, List<byte[]> args) {
         LuaFunction callback = loaded(function.library()).callback(function.name());
         sandbox.enterFunction();
-        return outcome(script, callback, Values.list(lua, keys), Values.list(lua, args));
+        return outcome(script, callback, LuaConversions.list(lua, keys), LuaConversions.list(lua, args));
     }
 
     private Reply outcome(ScriptRun script, LuaFunction function, LuaTable... args) {
@@ -126,13 +126,13 @@ final class Interpreter implements Watch {
         try {
             @Nullable Object[] results = lua.call(function, (Object[]) args);
             current = null;
-            return Values.reply(results.length == 0 ? null : results[0], script.protocol(), script.gather());
+            return LuaConversions.reply(results.length == 0 ? null : results[0], script.protocol(), script.gather());
         } catch (LuaError e) {
             current = null;
             return error(script, e);
         } catch (Ended e) {
             throw Objects.requireNonNull(script.abandoned(), "a script ends without a reason");
-        } catch (Values.ConversionException e) {
+        } catch (LuaConversions.ConversionException e) {
             return Reply.error(String.valueOf(e.getMessage()));
         } catch (StackOverflowError e) {
             throw new CommandException("ERR stack overflow script: " + script.name());
@@ -286,7 +286,7 @@ final class Interpreter implements Watch {
             if (raises) {
                 throw e;
             }
-            return Values.error(lua, e.reply());
+            return LuaConversions.error(lua, e.reply());
         }
         Reply reply;
         try {
@@ -301,7 +301,7 @@ final class Interpreter implements Watch {
         if (reply == null) {
             throw new Ended();
         } else if (raises && reply instanceof Reply.Error error) {
-            throw lua.raise(Values.commandError(lua, error.text()));
+            throw lua.raise(LuaConversions.commandError(lua, error.text()));
         }
         return converted(reply, script);
     }
@@ -315,7 +315,7 @@ final class Interpreter implements Watch {
         if (hasty > MOST_HASTY_BYTES && script.leave()) {
             throw new Ended();
         }
-        return Values.of(lua, reply, script.protocol());
+        return LuaConversions.of(lua, reply, script.protocol());
     }
 
     private static byte[][] arguments(@Nullable Object[] given) {
@@ -324,7 +324,7 @@ final class Interpreter implements Watch {
         }
         byte[][] args = new byte[given.length][];
         for (int i = 0; i < args.length; i++) {
-            byte[] arg = Values.argument(given[i]);
+            byte[] arg = LuaConversions.argument(given[i]);
             if (arg == null) {
                 throw new CommandException(BAD_ARGUMENTS);
             }

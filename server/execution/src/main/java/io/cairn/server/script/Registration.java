@@ -80,7 +80,7 @@ final class Registration {
             throw new CommandException("ERR wrong number of arguments to " + CALL);
         }
         if (args.length == 2) {
-            byte[] name = Values.argument(args[0]);
+            byte[] name = LuaConversions.argument(args[0]);
             if (name == null) {
                 throw new CommandException("ERR first argument to " + CALL + " must be a string");
             }
@@ -100,7 +100,7 @@ final class Registration {
     private void addNamed(LuaTable named) {
         Map<String, Object> given = new LinkedHashMap<>();
         named.forEach((key, value) -> {
-            String name = key instanceof LuaString string ? Values.text(string) : "";
+            String name = key instanceof LuaString string ? LuaConversions.text(string) : "";
             switch (name) {
                 case "function_name", "description" -> given.put(name, text(value, name));
                 case "callback" -> {
@@ -133,7 +133,7 @@ final class Registration {
     }
 
     private static byte[] text(Object value, String key) {
-        byte[] text = Values.argument(value);
+        byte[] text = LuaConversions.argument(value);
         if (text == null) {
             throw new CommandException("ERR " + key + " argument given to " + CALL + " must be a string");
         }
@@ -143,7 +143,7 @@ final class Registration {
     private static Set<ScriptFlags.Flag> flags(LuaTable list) {
         Set<ScriptFlags.Flag> flags = EnumSet.noneOf(ScriptFlags.Flag.class);
         for (int i = 1; list.get(i) != null; i++) {
-            byte[] name = Values.argument(list.get(i));
+            byte[] name = LuaConversions.argument(list.get(i));
             flags.add(ScriptFlags.named(name == null ? "" : new String(name, StandardCharsets.UTF_8))
                     .orElseThrow(() -> new CommandException("ERR unknown flag given")));
         }

@@ -138,9 +138,9 @@ final class Sandbox {
             try {
                 return body.call(lua, args);
             } catch (CommandException e) {
-                throw lua.raise(Values.error(lua, e.reply()));
-            } catch (Values.ConversionException e) {
-                throw lua.raise(Values.error(lua, "ERR " + e.getMessage()));
+                throw lua.raise(LuaConversions.error(lua, e.reply()));
+            } catch (LuaConversions.ConversionException e) {
+                throw lua.raise(LuaConversions.error(lua, "ERR " + e.getMessage()));
             }
         });
     }
@@ -196,14 +196,16 @@ final class Sandbox {
         String source = error.source();
         long line = error.line();
         if (!(value instanceof LuaTable table)) {
-            return new Failure("ERR " + Values.text(StandardFunctions.text(lua, value)), source, line, false);
+            return new Failure("ERR " + LuaConversions.text(StandardFunctions.text(lua, value)), source, line, false);
         }
         if (source == null && table.get(SOURCE) instanceof LuaString known && table.get(LINE) instanceof Double at) {
-            source = Values.text(known);
+            source = LuaConversions.text(known);
             line = (long) (double) at;
         }
-        String text = table.get(Values.ERR) instanceof LuaString given ? Values.text(given) : "ERR unknown error";
-        return new Failure(text, source, line, Boolean.TRUE.equals(table.get(Values.COUNTED)));
+        String text = table.get(LuaConversions.ERR) instanceof LuaString given
+                ? LuaConversions.text(given)
+                : "ERR unknown error";
+        return new Failure(text, source, line, Boolean.TRUE.equals(table.get(LuaConversions.COUNTED)));
     }
 
     /** Makes a table of an error that a script handles, with the line that is to blame. */
@@ -211,7 +213,7 @@ final class Sandbox {
         Object given = args.length == 0 ? null : args[0];
         LuaTable table = given instanceof LuaTable known
                 ? known
-                : Values.error(lua, "ERR " + Values.text(StandardFunctions.text(lua, given)));
+                : LuaConversions.error(lua, "ERR " + LuaConversions.text(StandardFunctions.text(lua, given)));
         LuaError error = lua.handled() == null ? lua.raise(given) : lua.handled();
         if (error.source() != null) {
             table.put(SOURCE, LuaString.of(error.source()));

@@ -54,7 +54,7 @@ class ServerAddressIT {
         words.addAll(List.of("--tls", "--cacert", file("ca.crt"), "--cert", file("client.crt")));
         words.addAll(List.of("--key", file("client.key")));
         try (RunningServer server = start();
-                Connection connection = address(words.toArray(String[]::new)).connect()) {
+                ServerSession connection = address(words.toArray(String[]::new)).connect()) {
             assertEquals("keeper", connection.call("ACL", "WHOAMI"));
             connection.send("COMMAND", "GETKEYS", "MSET", "a", "1", "b", "2");
             assertEquals(2, connection.receiveAll().size());
@@ -80,7 +80,7 @@ class ServerAddressIT {
             IOException wrong = assertThrows(
                     IOException.class, () -> address("-p", plain, "-a", "guess").connect());
             assertTrue(wrong.getMessage().startsWith("wrong password or user name for 127.0.0.1:"), wrong.getMessage());
-            try (Connection connection = address("-p", plain, "-a", "").connect()) {
+            try (ServerSession connection = address("-p", plain, "-a", "").connect()) {
                 IOException missing = assertThrows(RefusedException.class, () -> connection.call("PING"));
                 assertTrue(missing.getMessage().contains("--pass"), missing.getMessage());
             }

@@ -21,7 +21,7 @@ import org.slf4j.LoggerFactory;
  * One validated TLS configuration, which creates the engines of incoming and outgoing connections.
  *
  * <p>Incoming connections prefer BoringSSL for its speed. Outgoing connections prefer the JDK, because the server's key type is not known in
- * advance. {@link SelfTest} overrides the preference if the provider cannot serve the configuration.
+ * advance. {@link TlsSelfTest} overrides the preference if the provider cannot serve the configuration.
  *
  * <p><i>Immutable.</i>
  */
@@ -68,7 +68,7 @@ final class Contexts {
             checkStrength(configuration, TlsDirectives.CLIENT_CERT_FILE, client, protocols);
         }
         PeerVerifier verifier = new PeerVerifier(trust, protocols.securityLevel());
-        SelfTest selfTest = new SelfTest(protocols, server, client);
+        TlsSelfTest selfTest = new TlsSelfTest(protocols, server, client);
 
         // The certificates of peers are not known yet; they usually resemble those in the configuration.
         List<X509Certificate> known = new ArrayList<>(trust.certificates());

@@ -34,8 +34,8 @@ public final class Tls {
     private final AtomicLong checkedNanos = new AtomicLong(System.nanoTime());
     private volatile @Nullable Contexts contexts;
     private boolean isFollowing;
-    private @Nullable Fingerprint loaded; // of contexts; null if a file changed while it was read
-    private @Nullable Fingerprint attempted; // of the last load, even if it failed
+    private @Nullable TlsFingerprint loaded; // of contexts; null if a file changed while it was read
+    private @Nullable TlsFingerprint attempted; // of the last load, even if it failed
 
     private Tls(Configuration configuration) {
         this.configuration = configuration;
@@ -81,7 +81,7 @@ public final class Tls {
     }
 
     private synchronized void loadIfChanged() {
-        if (contexts == null || Fingerprint.of(configuration).equals(attempted)) {
+        if (contexts == null || TlsFingerprint.of(configuration).equals(attempted)) {
             return;
         }
         try {
@@ -101,13 +101,14 @@ public final class Tls {
             return;
         }
         Contexts previous = contexts;
-        attempted = Fingerprint.of(configuration); // before reading, so that a concurrent write triggers another reload
+        attempted =
+                TlsFingerprint.of(configuration); // before reading, so that a concurrent write triggers another reload
         if (previous != null && attempted.equals(loaded)) {
             return; // one CONFIG SET notifies once for each directive
         }
         Contexts next = Contexts.of(configuration);
         contexts = next;
-        loaded = Fingerprint.of(configuration).equals(attempted) ? attempted : null;
+        loaded = TlsFingerprint.of(configuration).equals(attempted) ? attempted : null;
         if (previous == null || previous.provider() != next.provider()) {
             LOG.info("TLS enabled provider={}", next.provider());
         }

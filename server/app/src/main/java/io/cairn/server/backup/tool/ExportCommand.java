@@ -3,9 +3,9 @@ package io.cairn.server.backup.tool;
 import io.cairn.engine.resp.RequestEncoder;
 import io.cairn.server.backup.RestoredData;
 import io.cairn.server.config.Configuration;
-import io.cairn.server.tool.Connection;
 import io.cairn.server.tool.Console;
 import io.cairn.server.tool.ServerAddress;
+import io.cairn.server.tool.ServerSession;
 import java.io.BufferedOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -87,7 +87,7 @@ final class ExportCommand implements Callable<Integer> {
                 } else if (commandFile != null) {
                     report(write(from, commandFile), "in " + commandFile);
                 } else {
-                    try (Connection connection = server.connect()) {
+                    try (ServerSession connection = server.connect()) {
                         RestoredData.Exported sent =
                                 from.each(pattern.getBytes(StandardCharsets.UTF_8), connection::sendOneOfMany);
                         connection.awaitAnswers();

@@ -1,8 +1,8 @@
 package io.cairn.server.backup.tool;
 
-import io.cairn.server.tool.Connection;
 import io.cairn.server.tool.Console;
 import io.cairn.server.tool.ServerAddress;
+import io.cairn.server.tool.ServerSession;
 import java.io.IOException;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
@@ -26,7 +26,7 @@ final class FlushCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        try (Connection connection = server.connect()) {
+        try (ServerSession connection = server.connect()) {
             console.line("the WAL is archived up to offset %s", connection.call("BACKUP", "FLUSH"));
             return 0;
         }

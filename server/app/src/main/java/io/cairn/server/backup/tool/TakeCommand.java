@@ -1,9 +1,9 @@
 package io.cairn.server.backup.tool;
 
 import io.cairn.server.backup.Archive;
-import io.cairn.server.tool.Connection;
 import io.cairn.server.tool.Console;
 import io.cairn.server.tool.ServerAddress;
+import io.cairn.server.tool.ServerSession;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.concurrent.Callable;
@@ -37,7 +37,7 @@ final class TakeCommand implements Callable<Integer> {
     @Override
     public Integer call() throws IOException {
         Path there = folder;
-        try (Connection connection = server.connect()) {
+        try (ServerSession connection = server.connect()) {
             if (there == null) {
                 console.line(connection.call("BACKUP"));
             } else {

@@ -44,17 +44,17 @@ record Area(Point middle, Shape shape) {
     }
 
     /** The cells in which points of the area may lie, each once. */
-    List<Cell> cells() {
+    List<GeoCell> cells() {
         Bounds bounds = shape.bounds(middle);
         int steps = steps(shape.reachMeters(middle));
-        Cell cell = middleCell(steps);
+        GeoCell cell = middleCell(steps);
         if (steps > 1 && reachesBeyondNeighbors(cell, bounds)) {
             steps--;
             cell = middleCell(steps);
         }
-        List<Cell> cells = new ArrayList<>(VISITS.length);
+        List<GeoCell> cells = new ArrayList<>(VISITS.length);
         for (int[] visit : VISITS) {
-            Cell neighbor = cell.neighbor(visit[0], visit[1]);
+            GeoCell neighbor = cell.neighbor(visit[0], visit[1]);
             boolean again = cells.size() > 1 && neighbor.equals(cells.get(cells.size() - 1));
             if (!again && (steps == 1 || isTouched(cell, bounds, visit[0], visit[1]))) {
                 cells.add(neighbor);
@@ -64,15 +64,15 @@ record Area(Point middle, Shape shape) {
     }
 
     /** The cell of the middle; that of a polygon may lie beyond the map, near a pole. */
-    private Cell middleCell(int steps) {
-        double latitude = Cell.within(middle.latitude(), Point.MAX_LATITUDE);
-        return Cell.of(new Point(middle.longitude(), latitude), steps, Point.MAX_LATITUDE);
+    private GeoCell middleCell(int steps) {
+        double latitude = GeoCell.within(middle.latitude(), Point.MAX_LATITUDE);
+        return GeoCell.of(new Point(middle.longitude(), latitude), steps, Point.MAX_LATITUDE);
     }
 
     /** The grid whose cells are about as large as the area; coarser near the poles, where cells are narrow. */
     private int steps(double reachMeters) {
         if (reachMeters == 0) {
-            return Cell.MAX_STEPS;
+            return GeoCell.MAX_STEPS;
         }
         int steps = 1;
         for (double meters = reachMeters; meters < MERCATOR_MAX_METERS; meters *= 2) {
@@ -86,10 +86,10 @@ record Area(Point middle, Shape shape) {
         if (latitude > ARCTIC_LATITUDE) {
             steps--;
         }
-        return Math.max(1, Math.min(Cell.MAX_STEPS, steps));
+        return Math.max(1, Math.min(GeoCell.MAX_STEPS, steps));
     }
 
-    private static boolean reachesBeyondNeighbors(Cell cell, Bounds bounds) {
+    private static boolean reachesBeyondNeighbors(GeoCell cell, Bounds bounds) {
         return cell.neighbor(0, 1).north() < bounds.north
                 || cell.neighbor(0, -1).south() > bounds.south
                 || cell.neighbor(1, 0).east() < bounds.east
@@ -97,7 +97,7 @@ record Area(Point middle, Shape shape) {
     }
 
     /** Whether the area reaches out of its middle cell towards a neighbour. */
-    private static boolean isTouched(Cell cell, Bounds bounds, int east, int north) {
+    private static boolean isTouched(GeoCell cell, Bounds bounds, int east, int north) {
         return !(north < 0 && cell.south() < bounds.south
                 || north > 0 && cell.north() > bounds.north
                 || east < 0 && cell.west() < bounds.west

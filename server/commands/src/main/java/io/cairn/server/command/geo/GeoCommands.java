@@ -15,8 +15,8 @@ import io.cairn.server.command.Flag;
 import io.cairn.server.command.Handler;
 import io.cairn.server.command.KeySpec;
 import io.cairn.server.command.Reply;
-import io.cairn.server.command.sortedsets.Effects;
 import io.cairn.server.command.sortedsets.SortedSetCommands;
+import io.cairn.server.command.sortedsets.SortedSetEffects;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -57,7 +57,7 @@ public final class GeoCommands {
         commands.add(read("geosearch", -7, Search.Form.SEARCH::run).build());
         commands.add(declare("geosearchstore", -8, Search.Form.SEARCH_STORE::run, Flag.WRITE, Flag.DENYOOM)
                 .keys(KeySpec.one(1, OW, UPDATE), KeySpec.one(2, RO, ACCESS))
-                .logs(Effects.DELETED, Effects.STORED)
+                .logs(SortedSetEffects.DELETED, SortedSetEffects.STORED)
                 .build());
         commands.add(mayStore("georadius", -6, Search.Form.RADIUS::run).build());
         commands.add(mayStore("georadiusbymember", -5, Search.Form.RADIUS_BY_MEMBER::run)
@@ -81,7 +81,7 @@ public final class GeoCommands {
                         KeySpec.one(1, RO, ACCESS),
                         KeySpec.keyword("STORE", -arity, OW, UPDATE),
                         KeySpec.keyword("STOREDIST", -arity, OW, UPDATE))
-                .logs(Effects.DELETED, Effects.STORED);
+                .logs(SortedSetEffects.DELETED, SortedSetEffects.STORED);
     }
 
     /** GEOADD is a ZADD of scores, and logged as one. */
@@ -104,7 +104,7 @@ public final class GeoCommands {
         List<byte[]> zadd = new ArrayList<>(Arrays.asList(call.args()).subList(0, first));
         zadd.set(0, ZADD);
         for (int i = first; i < call.count(); i += 3) {
-            long score = Arguments.point(call, i).score();
+            long score = GeoArguments.point(call, i).score();
             zadd.add(Long.toString(score).getBytes(StandardCharsets.US_ASCII));
             zadd.add(call.arg(i + 2));
         }
@@ -118,10 +118,10 @@ public final class GeoCommands {
         if (call.count() > 5) {
             throw CommandException.syntax();
         }
-        double unitMeters = call.count() == 5 ? Arguments.unitMeters(call, 4) : 1;
+        double unitMeters = call.count() == 5 ? GeoArguments.unitMeters(call, 4) : 1;
         byte[] row = call.read(1, ValueType.ZSET);
-        Point from = Arguments.member(call, row, 2);
-        Point to = Arguments.member(call, row, 3);
+        Point from = GeoArguments.member(call, row, 2);
+        Point to = GeoArguments.member(call, row, 3);
         return from == null || to == null ? Reply.NULL : Numerals.distance(from.metersTo(to) / unitMeters);
     }
 
@@ -129,7 +129,7 @@ public final class GeoCommands {
         byte[] row = call.read(1, ValueType.ZSET);
         List<Reply> hashes = new ArrayList<>(call.count() - 2);
         for (int i = 2; i < call.count(); i++) {
-            Point point = Arguments.member(call, row, i);
+            Point point = GeoArguments.member(call, row, i);
             hashes.add(point == null ? Reply.NULL : Reply.bulk(point.geohash()));
         }
         return Reply.array(hashes);
@@ -139,7 +139,7 @@ public final class GeoCommands {
         byte[] row = call.read(1, ValueType.ZSET);
         List<Reply> points = new ArrayList<>(call.count() - 2);
         for (int i = 2; i < call.count(); i++) {
-            Point point = Arguments.member(call, row, i);
+            Point point = GeoArguments.member(call, row, i);
             points.add(point == null ? Reply.NULL_ARRAY : Numerals.coordinates(point));
         }
         return Reply.array(points);

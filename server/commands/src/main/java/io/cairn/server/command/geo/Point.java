@@ -5,7 +5,7 @@ import java.nio.charset.StandardCharsets;
 /**
  * A place on the earth, in degrees.
  *
- * <p>As a score it is the {@link Cell} of 26 steps that it lies in, a number of 52 bits; back from a score comes the
+ * <p>As a score it is the {@link GeoCell} of 26 steps that it lies in, a number of 52 bits; back from a score comes the
  * middle of that cell. Latitudes end where a square map of the world does, at 85.05112878 degrees.
  *
  * <p><i>Immutable.</i>
@@ -20,7 +20,7 @@ record Point(double longitude, double latitude) {
     private static final double RADIANS_PER_DEGREE = Math.PI / 180;
     private static final int GEOHASH_LETTERS = 11;
     private static final int BITS_PER_LETTER = 5;
-    private static final int SCORE_BITS = 2 * Cell.MAX_STEPS;
+    private static final int SCORE_BITS = 2 * GeoCell.MAX_STEPS;
     private static final byte[] ALPHABET = "0123456789bcdefghjkmnpqrstuvwxyz".getBytes(StandardCharsets.US_ASCII);
     private static final double TWO_TO_63 = 0x1p63;
 
@@ -31,12 +31,12 @@ record Point(double longitude, double latitude) {
 
     /** The score of the point. */
     long score() {
-        return Cell.of(this, Cell.MAX_STEPS, MAX_LATITUDE).bits();
+        return GeoCell.of(this, GeoCell.MAX_STEPS, MAX_LATITUDE).bits();
     }
 
     /** The point that a score stands for; any double stands for one. */
     static Point ofScore(double score) {
-        return Cell.ofBits(unsigned(score), Cell.MAX_STEPS).middle();
+        return GeoCell.ofBits(unsigned(score), GeoCell.MAX_STEPS).middle();
     }
 
     /** Conversion to 64 bits without a sign as x86 does it, out of range included. */
@@ -53,7 +53,7 @@ record Point(double longitude, double latitude) {
      * the last letter, which is always 0.
      */
     byte[] geohash() {
-        long bits = Cell.of(this, Cell.MAX_STEPS, 90).bits();
+        long bits = GeoCell.of(this, GeoCell.MAX_STEPS, 90).bits();
         byte[] text = new byte[GEOHASH_LETTERS];
         for (int i = 0; i < GEOHASH_LETTERS; i++) {
             int shift = SCORE_BITS - (i + 1) * BITS_PER_LETTER;

@@ -8,8 +8,8 @@ import io.cairn.engine.types.SortedSets;
 import io.cairn.server.command.Call;
 import io.cairn.server.command.CommandException;
 import io.cairn.server.command.Reply;
-import io.cairn.server.command.sortedsets.Effects;
 import io.cairn.server.command.sortedsets.SortedSetCommands;
+import io.cairn.server.command.sortedsets.SortedSetEffects;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -95,14 +95,14 @@ final class Search {
                 yield 3;
             }
             case RADIUS, RADIUS_RO -> {
-                middle = Arguments.point(call, 2);
-                shape = Arguments.circle(call, 4);
+                middle = GeoArguments.point(call, 2);
+                shape = GeoArguments.circle(call, 4);
                 yield 6;
             }
             case RADIUS_BY_MEMBER, RADIUS_BY_MEMBER_RO -> {
                 if (row != null) {
                     middle = member(row, 2);
-                    shape = Arguments.circle(call, 3);
+                    shape = GeoArguments.circle(call, 3);
                 }
                 yield 5;
             }
@@ -110,7 +110,7 @@ final class Search {
     }
 
     private Point member(byte[] stored, int index) {
-        Point point = Arguments.member(call, stored, index);
+        Point point = GeoArguments.member(call, stored, index);
         if (point == null) {
             throw new CommandException("ERR could not decode requested zset member");
         }
@@ -167,22 +167,22 @@ final class Search {
             return 2;
         }
         if (call.is(at, "fromlonlat") && left >= 2 && !fromMember && !byPolygon) {
-            middle = Arguments.point(call, at + 1);
+            middle = GeoArguments.point(call, at + 1);
             fromPoint = true;
             return 3;
         }
         if (call.is(at, "byradius") && left >= 2 && !byBox && !byPolygon) {
-            shape = Arguments.circle(call, at + 1);
+            shape = GeoArguments.circle(call, at + 1);
             byRadius = true;
             return 3;
         }
         if (call.is(at, "bybox") && left >= 3 && !byRadius && !byPolygon) {
-            shape = Arguments.box(call, at + 1);
+            shape = GeoArguments.box(call, at + 1);
             byBox = true;
             return 4;
         }
         if (call.is(at, "bypolygon") && left >= 1 && !fromMember && !fromPoint && !byRadius && !byBox) {
-            Polygon polygon = Arguments.polygon(call, at + 1);
+            Polygon polygon = GeoArguments.polygon(call, at + 1);
             middle = polygon.middle();
             shape = polygon;
             byPolygon = true;
@@ -218,7 +218,7 @@ final class Search {
         Area area = new Area(Objects.requireNonNull(middle), Objects.requireNonNull(shape));
         List<Found> found = new ArrayList<>();
         Gathered gathered = call.batch().wants().gather(0);
-        for (Cell cell : area.cells()) {
+        for (GeoCell cell : area.cells()) {
             if (!collect(stored, area, cell, found, gathered)) {
                 break;
             }
@@ -231,7 +231,7 @@ final class Search {
     }
 
     /** Adds what is in the area and a cell; false if that is enough. */
-    private boolean collect(byte[] stored, Area area, Cell cell, List<Found> found, Gathered gathered) {
+    private boolean collect(byte[] stored, Area area, GeoCell cell, List<Found> found, Gathered gathered) {
         try (ScoredCursor members = SortedSets.byScore(call.batch(), stored, cell.scores(), false, 0)) {
             while (members.next()) {
                 Scored scored = members.current();
@@ -291,7 +291,7 @@ final class Search {
         boolean replaces = call.batch().write(call.db(), into) != null;
         Reply reply =
                 SortedSetCommands.store(call, form.isSearch() ? "geosearchstore" : "georadiusstore", into, members);
-        Effects.stored(call, into, replaces, members);
+        SortedSetEffects.stored(call, into, replaces, members);
         return reply;
     }
 }

@@ -47,7 +47,7 @@ public final class HyperLogLogCommands {
                         .keys(KeySpec.one(2, RW, ACCESS))
                         .group("hyperloglog")
                         .build(),
-                Command.of("pfselftest", 1, call -> SelfTest.run())
+                Command.of("pfselftest", 1, call -> PfSelfTest.run())
                         .flags(ADMIN)
                         .categories("hyperloglog")
                         .group("hyperloglog")

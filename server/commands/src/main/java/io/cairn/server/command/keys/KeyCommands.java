@@ -35,51 +35,51 @@ public final class KeyCommands {
     /** All commands on keys. */
     public static List<Command> commands() {
         return List.of(
-                Command.of("del", -2, Names::delete)
+                Command.of("del", -2, KeyNameCommands::delete)
                         .flags(WRITE)
                         .keys(KeySpec.range(1, -1, 1, RM, DELETE))
                         .group("generic")
                         .build(),
-                Command.of("unlink", -2, Names::delete)
+                Command.of("unlink", -2, KeyNameCommands::delete)
                         .flags(WRITE, FAST)
                         .keys(KeySpec.range(1, -1, 1, RM, DELETE))
                         .group("generic")
                         .build(),
-                Command.of("exists", -2, Names::exists)
+                Command.of("exists", -2, KeyNameCommands::exists)
                         .flags(READONLY, FAST)
                         .keys(KeySpec.range(1, -1, 1, RO))
                         .group("generic")
                         .build(),
-                Command.of("touch", -2, Names::touch)
+                Command.of("touch", -2, KeyNameCommands::touch)
                         .flags(READONLY, FAST)
                         .keys(KeySpec.range(1, -1, 1, RO))
                         .group("generic")
                         .build(),
-                Command.of("type", 2, Names::type)
+                Command.of("type", 2, KeyNameCommands::type)
                         .flags(READONLY, FAST)
                         .keys(KeySpec.one(1, RO))
                         .group("generic")
                         .build(),
-                Command.of("rename", 3, Names::rename)
+                Command.of("rename", 3, KeyNameCommands::rename)
                         .flags(WRITE)
                         .keys(KeySpec.one(1, RW, ACCESS, DELETE), KeySpec.one(2, OW, UPDATE))
                         .group("generic")
                         .build(),
-                Command.of("renamenx", 3, Names::renamenx)
+                Command.of("renamenx", 3, KeyNameCommands::renamenx)
                         .flags(WRITE, FAST)
                         .keys(KeySpec.one(1, RW, ACCESS, DELETE), KeySpec.one(2, OW, INSERT))
                         .group("generic")
                         .build(),
-                Command.of("copy", -3, Names::copy)
+                Command.of("copy", -3, KeyNameCommands::copy)
                         .flags(WRITE, DENYOOM)
                         .keys(KeySpec.one(1, RO, ACCESS), KeySpec.one(2, OW, UPDATE))
-                        .otherKeys(Names::keyOfCopy)
+                        .otherKeys(KeyNameCommands::keyOfCopy)
                         .group("generic")
                         .build(),
-                Command.of("move", 3, Names::move)
+                Command.of("move", 3, KeyNameCommands::move)
                         .flags(WRITE, FAST)
                         .keys(KeySpec.one(1, RW, ACCESS, UPDATE))
-                        .otherKeys(Names::keyMovedTo)
+                        .otherKeys(KeyNameCommands::keyMovedTo)
                         .group("generic")
                         .build(),
                 Command.of("expire", -3, Deadlines::expire)
@@ -191,11 +191,11 @@ public final class KeyCommands {
     private static Command object() {
         return Command.container("object")
                 .group("generic")
-                .sub(Command.of("help", 2, Objects::help).flags(LOADING, STALE))
-                .sub(ofKey("encoding", Objects::encoding))
-                .sub(ofKey("freq", Objects::freq))
-                .sub(ofKey("idletime", Objects::idletime))
-                .sub(ofKey("refcount", Objects::refcount))
+                .sub(Command.of("help", 2, ObjectCommands::help).flags(LOADING, STALE))
+                .sub(ofKey("encoding", ObjectCommands::encoding))
+                .sub(ofKey("freq", ObjectCommands::freq))
+                .sub(ofKey("idletime", ObjectCommands::idletime))
+                .sub(ofKey("refcount", ObjectCommands::refcount))
                 .build();
     }
 

@@ -50,7 +50,7 @@ final class RangeCommands {
                 read("zrevrangebylex", call -> reply(call, new Options(call, 1, false, By.MEMBER, Direction.DOWN)))
                         .build(),
                 SortedSetCalls.declare("zrangestore", -5, RangeCommands::zrangestore, Flag.WRITE, Flag.DENYOOM)
-                        .logs(Command.AS_CALLED, Effects.DELETED, Effects.STORED)
+                        .logs(Command.AS_CALLED, SortedSetEffects.DELETED, SortedSetEffects.STORED)
                         .keys(KeySpec.one(1, OW, UPDATE), KeySpec.one(2, RO, ACCESS))
                         .build());
     }
@@ -160,7 +160,7 @@ final class RangeCommands {
         boolean counted = options.by != By.SCORE && options.by != By.MEMBER;
         Reply reply = store(call, "zrangestore", call.arg(1), members, counted ? members.size() : 0, 0);
         if (!certain) {
-            Effects.stored(call, call.arg(1), replaces, members);
+            SortedSetEffects.stored(call, call.arg(1), replaces, members);
         }
         return reply;
     }

@@ -31,7 +31,7 @@ final class RangeRemovals {
                 declare("zremrangebyscore", call -> remove(call, "zremrangebyscore", Range.scores(call, 2, 3, false)))
                         .build(),
                 declare("zremrangebylex", call -> remove(call, "zremrangebylex", Range.members(call, 2, 3, false)))
-                        .logs(Command.AS_CALLED, Effects.REMOVED)
+                        .logs(Command.AS_CALLED, SortedSetEffects.REMOVED)
                         .build());
     }
 
@@ -59,7 +59,7 @@ final class RangeRemovals {
         edit.finish();
         call.notifyTaken(Event.SORTED_SET, event, call.arg(1));
         if (!certain) {
-            Effects.removed(call, call.arg(1), members);
+            SortedSetEffects.removed(call, call.arg(1), members);
         }
         call.changed(members.size());
         return Reply.integer(members.size());

@@ -29,7 +29,7 @@ final class Claims {
     private final Call call;
     private final StoredStream stream;
     private final StreamGroup group;
-    private final Effects effects;
+    private final StreamEffects effects;
     private final long nowMillis;
     private final long minIdleMillis;
     private final List<Reply> claimed = new ArrayList<>();
@@ -47,7 +47,7 @@ final class Claims {
         }
         this.stream = found;
         this.group = of;
-        this.effects = new Effects(call, call.arg(1), of);
+        this.effects = new StreamEffects(call, call.arg(1), of);
         this.nowMillis = call.batch().nowMillis();
         this.minIdleMillis = minIdleMillis.getAsLong();
     }

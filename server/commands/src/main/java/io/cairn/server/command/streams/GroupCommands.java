@@ -40,7 +40,7 @@ final class GroupCommands {
         return List.of(
                 StreamCalls.declare("xreadgroup", -7, StreamRead::run, Flag.WRITE, Flag.BLOCKING, Flag.MOVABLEKEYS)
                         .keys(KeySpec.half("STREAMS", 4, RO, ACCESS))
-                        .logs(Effects.CLAIMED, Effects.POSITION, Effects.CONSUMER)
+                        .logs(StreamEffects.CLAIMED, StreamEffects.POSITION, StreamEffects.CONSUMER)
                         .build(),
                 Command.container("xgroup")
                         .group("stream")

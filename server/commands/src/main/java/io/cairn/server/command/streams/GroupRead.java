@@ -34,7 +34,7 @@ final class GroupRead {
     private final StoredStream stream;
     private final StreamGroup group;
     private final StreamConsumer consumer;
-    private final Effects effects;
+    private final StreamEffects effects;
     private final Parts entries;
 
     private GroupRead(
@@ -43,7 +43,7 @@ final class GroupRead {
             StoredStream stream,
             StreamGroup group,
             StreamConsumer consumer,
-            Effects effects) {
+            StreamEffects effects) {
         this.call = call;
         this.request = request;
         this.stream = stream;
@@ -63,7 +63,7 @@ final class GroupRead {
         StreamId after = wanted.after();
         boolean news = after == null && hasNews(stream, group);
         List<PendingEntry> idle = after == null ? idle(call, request, stream, group) : List.of();
-        Effects effects = new Effects(call, wanted.key(), group);
+        StreamEffects effects = new StreamEffects(call, wanted.key(), group);
         boolean created = group.consumer(request.consumer()) == null;
         StreamConsumer consumer = StreamCalls.seenConsumer(call, wanted.key(), group, request.consumer());
         if (created) {

@@ -46,11 +46,11 @@ final class PendingCommands {
                         .build(),
                 StreamCalls.declare("xclaim", -6, Claims::xclaim, Flag.WRITE, Flag.FAST)
                         .keys(KeySpec.one(1, RW, UPDATE))
-                        .logs(Effects.CLAIMED, Effects.POSITION, Effects.CONSUMER)
+                        .logs(StreamEffects.CLAIMED, StreamEffects.POSITION, StreamEffects.CONSUMER)
                         .build(),
                 StreamCalls.declare("xautoclaim", -6, Claims::xautoclaim, Flag.WRITE, Flag.FAST)
                         .keys(KeySpec.one(1, RW, DELETE))
-                        .logs(Effects.CLAIMED, Effects.CONSUMER)
+                        .logs(StreamEffects.CLAIMED, StreamEffects.CONSUMER)
                         .build());
     }
 

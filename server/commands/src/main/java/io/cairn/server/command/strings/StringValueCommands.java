@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p><i>Immutable.</i>
  */
-final class Values {
+final class StringValueCommands {
     private static final byte[] SET = ascii("SET");
     private static final byte[] PXAT = ascii("PXAT");
     private static final byte[] KEEPTTL = ascii("KEEPTTL");
@@ -30,7 +30,7 @@ final class Values {
     private static final byte[] PEXPIREAT = ascii("PEXPIREAT");
     private static final byte[] PERSIST = ascii("PERSIST");
 
-    private Values() {}
+    private StringValueCommands() {}
 
     static Reply set(Call call) {
         if (call.count() == 3) {

@@ -12,7 +12,7 @@ import io.cairn.engine.types.ScoreRange;
  *
  * <p><i>Immutable.</i>
  */
-record Cell(long column, long row, int steps) {
+record GeoCell(long column, long row, int steps) {
     static final int MAX_STEPS = 26;
 
     private static final double WIDTH_DEGREES = 2 * Point.MAX_LONGITUDE;
@@ -20,15 +20,15 @@ record Cell(long column, long row, int steps) {
     private static final long HALF_MASK = 0xFFFF_FFFFL;
 
     /** The cell of a point on a map that ends at latitude {@code maxLatitude} in north and south. */
-    static Cell of(Point point, int steps, double maxLatitude) {
+    static GeoCell of(Point point, int steps, double maxLatitude) {
         double east = (point.longitude() + Point.MAX_LONGITUDE) / WIDTH_DEGREES;
         double north = (point.latitude() + maxLatitude) / (maxLatitude + maxLatitude);
-        return new Cell((long) (east * (1L << steps)), (long) (north * (1L << steps)), steps);
+        return new GeoCell((long) (east * (1L << steps)), (long) (north * (1L << steps)), steps);
     }
 
     /** The cell with the bits. */
-    static Cell ofBits(long bits, int steps) {
-        return new Cell(everySecond(bits >>> 1), everySecond(bits), steps);
+    static GeoCell ofBits(long bits, int steps) {
+        return new GeoCell(everySecond(bits >>> 1), everySecond(bits), steps);
     }
 
     long bits() {
@@ -43,9 +43,9 @@ record Cell(long column, long row, int steps) {
     }
 
     /** The cell some columns to the east and rows to the north; the map has no end in either direction. */
-    Cell neighbor(int east, int north) {
+    GeoCell neighbor(int east, int north) {
         long last = (1L << steps) - 1;
-        return new Cell(east == 0 ? column : column + east & last, north == 0 ? row : row + north & last, steps);
+        return new GeoCell(east == 0 ? column : column + east & last, north == 0 ? row : row + north & last, steps);
     }
 
     double west() {

@@ -8,11 +8,11 @@ package io.cairn.server.backup;
  * @param offset the WAL offset at which a part ends
  * @param checksum the checksum of that part; {@link #UNCHAINED} at the start of a history and for parts of format version 1
  */
-record Link(long offset, String checksum) {
+record ChainLink(long offset, String checksum) {
     static final String UNCHAINED = "none";
 
-    static Link unchained(long offset) {
-        return new Link(offset, UNCHAINED);
+    static ChainLink unchained(long offset) {
+        return new ChainLink(offset, UNCHAINED);
     }
 
     boolean isChained() {

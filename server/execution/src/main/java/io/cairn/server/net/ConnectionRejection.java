@@ -12,11 +12,11 @@ import java.nio.charset.StandardCharsets;
  *
  * <p><i>Confined to the channel's event loop.</i>
  */
-final class Refusal extends ChannelInboundHandlerAdapter {
+final class ConnectionRejection extends ChannelInboundHandlerAdapter {
     private final String error;
 
     /** @param error as a reply has it, without the dash */
-    Refusal(String error) {
+    ConnectionRejection(String error) {
         this.error = error;
     }
 

@@ -9,14 +9,14 @@ import java.nio.ByteBuffer;
  *
  * <p><i>Immutable.</i>
  */
-final class SelfTest {
+final class PfSelfTest {
     private static final int ELEMENTS = 100_000;
     private static final int SPARSE_MAX_BYTES = 3000;
 
     /** Six times the standard error. */
     private static final double ERROR_MOST = 6 * 1.04 / Math.sqrt(Sketch.REGISTERS);
 
-    private SelfTest() {}
+    private PfSelfTest() {}
 
     static Reply run() {
         Sketch sparse = Sketch.empty();

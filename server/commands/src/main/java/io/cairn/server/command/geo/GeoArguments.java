@@ -14,10 +14,10 @@ import org.jspecify.annotations.Nullable;
  *
  * <p><i>Immutable.</i>
  */
-final class Arguments {
+final class GeoArguments {
     private static final int SHOWN_DIGITS = 6;
 
-    private Arguments() {}
+    private GeoArguments() {}
 
     /** Longitude and latitude at {@code index} and behind. */
     static Point point(Call call, int index) {

@@ -20,8 +20,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p><i>Immutable.</i>
  */
-final class Names {
-    private Names() {}
+final class KeyNameCommands {
+    private KeyNameCommands() {}
 
     static Reply delete(Call call) {
         CommandBatch batch = call.batch();

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p><i>Thread-safe</i>, but for the state of Lua that it is given.
  */
-final class Values {
+final class LuaConversions {
     /** The field of an error that is not to be counted again, under Redis's name for it. */
     static final LuaString COUNTED = LuaString.of("ignore_error_stats_update");
 
@@ -37,7 +37,7 @@ final class Values {
     private static final int FORMAT_CHARS = 3; // of a verbatim string, always
     private static final double TWO_TO_63 = 0x1p63;
 
-    private Values() {}
+    private LuaConversions() {}
 
     /** A value is nested too deep for a reply. */
     static final class ConversionException extends RuntimeException {

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p><i>Thread-safe.</i>
  */
-final class LogFile extends FileAppender<ILoggingEvent> {
+final class ServerLogFile extends FileAppender<ILoggingEvent> {
     private static final long LOOK_MILLIS = 1000;
 
     private volatile long lookAtMillis;

@@ -12,7 +12,7 @@ import io.cairn.server.command.Numbers;
  *
  * <p><i>Confined to the batch's thread.</i>
  */
-final class Effects {
+final class StreamEffects {
     /** How {@link #claim} is logged. */
     static final String CLAIMED =
             "XCLAIM key group consumer 0 id TIME unix-time-milliseconds RETRYCOUNT count FORCE JUSTID " + "LASTID id";
@@ -39,7 +39,7 @@ final class Effects {
     private final byte[] key;
     private final StreamGroup group;
 
-    Effects(Call call, byte[] key, StreamGroup group) {
+    StreamEffects(Call call, byte[] key, StreamGroup group) {
         this.call = call;
         this.key = key;
         this.group = group;

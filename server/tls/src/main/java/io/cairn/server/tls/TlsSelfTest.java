@@ -24,8 +24,8 @@ import org.slf4j.LoggerFactory;
  *
  * <p><i>Immutable.</i>
  */
-final class SelfTest {
-    private static final Logger LOG = LoggerFactory.getLogger(SelfTest.class);
+final class TlsSelfTest {
+    private static final Logger LOG = LoggerFactory.getLogger(TlsSelfTest.class);
     private static final ByteBufAllocator ALLOCATOR = UnpooledByteBufAllocator.DEFAULT;
     private static final int BUFFER_BYTES = 1 << 17;
     private static final int MAX_STEPS = 100;
@@ -34,7 +34,7 @@ final class SelfTest {
     private final Credentials server;
     private final Credentials client;
 
-    SelfTest(Protocols protocols, Credentials server, Credentials client) {
+    TlsSelfTest(Protocols protocols, Credentials server, Credentials client) {
         this.protocols = protocols;
         this.server = server;
         this.client = client;

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
 
 /** What logrotate does to a log file. */
-class LogFileTest {
+class ServerLogFileTest {
     private final LoggerContext context = (LoggerContext) LoggerFactory.getILoggerFactory();
     private long millis = 1_000_000;
 
@@ -26,7 +26,7 @@ class LogFileTest {
     Path folder = Path.of("");
 
     private Path file = Path.of("");
-    private LogFile log = new LogFile();
+    private ServerLogFile log = new ServerLogFile();
 
     @BeforeEach
     void open() throws IOException {

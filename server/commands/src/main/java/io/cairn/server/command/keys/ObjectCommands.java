@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p><i>Immutable.</i>
  */
-final class Objects {
+final class ObjectCommands {
     private static final List<String> HELP = List.of(
             "OBJECT <subcommand> [<arg> [value] [opt] ...]. Subcommands are:",
             "ENCODING <key>",
@@ -27,7 +27,7 @@ final class Objects {
             "HELP",
             "    Print this help.");
 
-    private Objects() {}
+    private ObjectCommands() {}
 
     static Reply help(Call call) {
         return Reply.array(HELP.stream().map(Reply::simple).toList());

@@ -20,7 +20,7 @@ import java.util.stream.Stream;
  *
  * <p><i>Immutable.</i>
  */
-record Fingerprint(List<String> values, Map<Path, String> files) {
+record TlsFingerprint(List<String> values, Map<Path, String> files) {
     private static final List<Directive> FILES = List.of(
             TlsDirectives.CERT_FILE,
             TlsDirectives.KEY_FILE,
@@ -30,7 +30,7 @@ record Fingerprint(List<String> values, Map<Path, String> files) {
             TlsDirectives.CRL_FILE,
             TlsDirectives.DH_FILE);
 
-    static Fingerprint of(Configuration configuration) {
+    static TlsFingerprint of(Configuration configuration) {
         Map<Path, String> files = new HashMap<>();
         for (Directive directive : FILES) {
             if (!configuration.text(directive).isEmpty()) {
@@ -44,7 +44,7 @@ record Fingerprint(List<String> values, Map<Path, String> files) {
                 files.put(configuration.path(TlsDirectives.CA_DIR), e.toString());
             }
         }
-        return new Fingerprint(
+        return new TlsFingerprint(
                 TlsDirectives.all().stream().map(configuration::text).toList(), files);
     }
 

@@ -12,7 +12,7 @@ import java.util.List;
  *
  * <p><i>Immutable.</i>
  */
-public final class Effects {
+public final class SortedSetEffects {
     /** How members that were removed are logged. */
     static final String REMOVED = "ZREM key member ...";
     /** How a sorted set that took the place of another value is logged: first this. */
@@ -25,7 +25,7 @@ public final class Effects {
     private static final byte[] ZREM = "ZREM".getBytes(StandardCharsets.US_ASCII);
     private static final int MEMBERS_PER_EFFECT = 1024;
 
-    private Effects() {}
+    private SortedSetEffects() {}
 
     static void removed(Call call, byte[] key, List<byte[]> members) {
         for (int from = 0; from < members.size(); from += MEMBERS_PER_EFFECT) {

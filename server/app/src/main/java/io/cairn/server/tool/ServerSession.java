@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p><i>Confined to the calling thread.</i>
  */
-public final class Connection implements Closeable {
+public final class ServerSession implements Closeable {
     private static final int CONNECT_MILLIS = 10_000;
 
     /** The pipeline depth of {@link #sendOneOfMany}. */
@@ -28,7 +28,7 @@ public final class Connection implements Closeable {
     private final PeerConnection connection;
     private int unanswered;
 
-    private Connection(PeerConnection connection) {
+    private ServerSession(PeerConnection connection) {
         this.connection = connection;
     }
 
@@ -38,7 +38,7 @@ public final class Connection implements Closeable {
      * @param tls null for a connection without TLS
      * @param login the arguments of AUTH; empty for no authentication
      */
-    static Connection open(String host, int port, @Nullable SSLContext tls, List<String> login) throws IOException {
+    static ServerSession open(String host, int port, @Nullable SSLContext tls, List<String> login) throws IOException {
         String address = host + ":" + port;
         PeerConnection connection;
         try {
@@ -58,21 +58,21 @@ public final class Connection implements Closeable {
             throw new IOException("TLS handshake failed with " + address + ": " + reason.getMessage(), e);
         }
         connection.timeout(Long.MAX_VALUE);
-        return new Connection(connection).authenticate(address, login);
+        return new ServerSession(connection).authenticate(address, login);
     }
 
     /** Connects to a Unix socket. */
-    static Connection open(Path socket, List<String> login) throws IOException {
+    static ServerSession open(Path socket, List<String> login) throws IOException {
         PeerConnection connection;
         try {
             connection = PeerConnection.connect(socket);
         } catch (IOException e) {
             throw new IOException("cannot connect to " + socket + ": " + e.getMessage(), e);
         }
-        return new Connection(connection).authenticate(socket.toString(), login);
+        return new ServerSession(connection).authenticate(socket.toString(), login);
     }
 
-    private Connection authenticate(String address, List<String> login) throws IOException {
+    private ServerSession authenticate(String address, List<String> login) throws IOException {
         try {
             if (!login.isEmpty()) {
                 List<String> command = new ArrayList<>(List.of("AUTH"));
