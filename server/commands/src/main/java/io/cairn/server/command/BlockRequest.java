@@ -5,9 +5,10 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * What a blocking command that found nothing waits for: that one of its keys holds a value of its type.
+ * The condition that a blocked command waits for: one of its keys holds a value of the given type.
  *
- * <p>The batch that makes a key ready runs the command again, over all its keys. The client stays blocked if the command blocks again.
+ * <p>The batch that makes a key ready runs the command again, over all its keys. The client stays blocked if the
+ * command blocks again.
  *
  * <p><i>Immutable.</i>
  *
@@ -29,7 +30,8 @@ public record BlockRequest(ValueType type, List<byte[]> keys, long millis, boole
     }
 
     /**
-     * Pops from the first key that exists, or blocks if none does. The keys are all arguments but the last, which is the timeout.
+     * Pops from the first key that exists, or blocks if none does. The keys are all arguments but the last, which is
+     * the timeout.
      */
     public static Reply popFirst(Call call, ValueType type, long millis, Pop pop) {
         int last = call.count() - 1;

@@ -10,9 +10,9 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One run of a command: its arguments, the batch it runs in, the database it is about, the caller.
+ * One execution of a command: its arguments, its batch, the selected database and the caller.
  *
- * <p>{@code args[0]} is the command's name as the client wrote it (a container's subcommand is {@code args[1]}).
+ * <p>{@code args[0]} is the command name as the client sent it. The subcommand of a container is {@code args[1]}.
  *
  * <p><i>Confined to the batch's thread.</i>
  */
@@ -21,14 +21,15 @@ public final class Call {
     private final int db;
     private final byte[][] args;
     private final @Nullable Caller caller;
-    private byte @Nullable [][] respelled; // The arguments to log, if they differ from those received.
+    // The arguments to log, if they differ from those received.
+    private byte @Nullable [][] respelled;
     private boolean changed;
     private boolean propagated;
     private long changes = -1;
     private @Nullable BlockRequest waiting;
     private long againMillis;
 
-    /** A call by a client, or, with a null caller, out of a stream. */
+    /** Creates a call. The caller is null for a command from the replication stream or the WAL. */
     public Call(CommandBatch batch, int db, byte[][] args, @Nullable Caller caller) {
         this.batch = batch;
         this.db = db;
@@ -36,7 +37,7 @@ public final class Call {
         this.caller = caller;
     }
 
-    /** The batch: read keys and change them here. */
+    /** The batch through which the command reads and changes keys. */
     public CommandBatch batch() {
         return batch;
     }
@@ -51,7 +52,7 @@ public final class Call {
         return args;
     }
 
-    /** What arguments take of the heap. */
+    /** The heap bytes that the arguments occupy. */
     public static long heapBytes(byte[][] args) {
         long bytes = 0;
         for (byte[] arg : args) {
@@ -65,19 +66,18 @@ public final class Call {
         return args.length;
     }
 
-    /** An argument. */
     public byte[] arg(int index) {
         return args[index];
     }
 
-    /** An argument as an integer; Redis's error if it is none. */
+    /** Parses an argument as an integer, or throws the Redis error for an invalid one. */
     public long integer(int index) {
         return Numbers.parseLong(args[index]);
     }
 
     /**
-     * An argument as a double, or NaN if it is not one. A hexadecimal number is logged in decimal: Redis accepts both, but
-     * a Valkey 9.1 replica would reject the command and diverge.
+     * An argument as a double, or NaN if it is not one. A hexadecimal number is logged in decimal: Redis accepts both,
+     * but a Valkey 9.1 replica would reject the command and diverge.
      */
     public double doubleOrNan(int index) {
         double value = Doubles.parseOrNan(args[index]);
@@ -100,7 +100,7 @@ public final class Call {
         return value;
     }
 
-    /** An argument as an integer of at least {@code min}, or an error with this text for whatever it is instead. */
+    /** Parses an argument as an integer of at least {@code min}, or throws an error with the given text. */
     public long atLeast(int index, long min, String error) {
         long value = Numbers.parseLongOr(args[index], min - 1);
         if (value < min) {
@@ -109,12 +109,12 @@ public final class Call {
         return value;
     }
 
-    /** Whether an argument is a word, in whatever case; {@code word} in lower case. */
+    /** Whether an argument equals {@code word}, ignoring case. The word must be in lower case. */
     public boolean is(int index, String word) {
         return is(args[index], word);
     }
 
-    /** Whether that is the word, in whatever case; {@code word} in lower case. */
+    /** Whether {@code arg} equals {@code word}, ignoring case. The word must be in lower case. */
     public static boolean is(byte[] arg, String word) {
         if (arg.length != word.length()) {
             return false;
@@ -133,20 +133,20 @@ public final class Call {
         return new String(args[index], StandardCharsets.UTF_8);
     }
 
-    /** The client that calls, or null if the call comes out of a stream (a primary's, or the log at recovery). */
+    /** The calling client, or null if the command comes from the replication stream or from WAL replay. */
     public @Nullable Caller caller() {
         return caller;
     }
 
-    /** Whether replies may use what only RESP3 has. */
+    /** Whether the reply may use RESP3 types. */
     public boolean isResp3() {
         return caller != null && caller.protocol() > 2;
     }
 
     /**
-     * Makes the client wait; the reply comes later. A call that may not wait gets {@code otherwise}.
+     * Blocks the client, which gets its reply later. If the caller may not block, the reply is {@code otherwise}.
      *
-     * @return what the handler returns
+     * @return the reply that the handler must return
      */
     public Reply await(BlockRequest forWhat, Reply otherwise) {
         if (caller == null || !caller.mayWait()) {
@@ -156,38 +156,38 @@ public final class Call {
         return Reply.SILENT;
     }
 
-    /** Has a client that waits looked at after so long, though none of its keys has changed by then. */
+    /** Schedules a retry for the blocked client after the given delay, even if none of its keys changes. */
     public void again(long millis) {
         againMillis = millis;
     }
 
-    /** After how long the client is to be looked at again, 0 if only a change of its keys matters; for the dispatcher. */
+    /** For the dispatcher: the retry delay of the blocked client, or 0 if only a key change wakes it. */
     public long again() {
         return againMillis;
     }
 
-    /** For a reply of many parts, of which so many are expected. */
+    /** Returns a collector for a reply with about {@code expected} elements. */
     public Parts parts(long expected) {
         return new Parts(batch.wants().gather(expected), expected);
     }
 
-    /** What the client is to wait for, or null; for the dispatcher. */
+    /** For the dispatcher: the condition that the client blocks on, or null. */
     public @Nullable BlockRequest waiting() {
         return waiting;
     }
 
-    /** Says that the command changed something: it is logged as it was called, unless {@link #propagate} was used. */
+    /** Marks the command as having changed data. It is logged verbatim unless {@link #propagate} was called. */
     public void changed() {
         changed = true;
     }
 
-    /** As {@link #changed()}; that counts as so many changes more, and not as one. */
+    /** Like {@link #changed()}, but adds {@code more} to the change count instead of one. */
     public void changed(long more) {
         changed = true;
         changes = Math.max(changes, 0) + more;
     }
 
-    /** Says that the command changed something and is logged as this command instead; again for several. */
+    /** Marks the command as having changed data and logs {@code effect} in its place. May be called repeatedly. */
     public void propagate(byte[]... effect) {
         propagate(db, effect);
     }
@@ -199,22 +199,22 @@ public final class Call {
         batch.effect(inDb, effect);
     }
 
-    /** The row of the key at an argument for reading, or null; a value of another type is an error. */
+    /** Reads the meta row of the key at {@code index}, or null if it is missing. Throws WRONGTYPE on a mismatch. */
     public byte @Nullable [] read(int index, ValueType type) {
         return require(batch.read(db, args[index]), type);
     }
 
-    /** The row of the key at an argument for writing, or null; a value of another type is an error. */
+    /** Like {@link #read}, for a key that the command may change. */
     public byte @Nullable [] write(int index, ValueType type) {
         return require(batch.write(db, args[index]), type);
     }
 
-    /** As {@link #source(byte[])}, of the key at an argument; a value of another type is an error. */
+    /** Like {@link #source(byte[])}, for the key at {@code index}. Throws WRONGTYPE on a type mismatch. */
     public byte @Nullable [] source(int index, ValueType type) {
         return require(source(args[index]), type);
     }
 
-    /** Returns the row, which must be of that type if there is one. */
+    /** Returns the row, which may be null. Throws WRONGTYPE if it has another type. */
     public static byte @Nullable [] require(byte @Nullable [] row, ValueType type) {
         if (row != null && MetaRow.type(row) != type) {
             throw CommandException.wrongType();
@@ -223,8 +223,8 @@ public final class Call {
     }
 
     /**
-     * The row of a key that the command only reads, or null. It writes others, and is logged as it was called, so if the key has
-     * expired it must be deleted before. The stripe must be held.
+     * Returns the meta row of a key that a write command only reads, or null. The command is logged verbatim, so an
+     * expired source key must be deleted first. The key's lock stripe must be held.
      */
     public byte @Nullable [] source(byte[] key) {
         byte[] row = batch.write(db, key);
@@ -235,12 +235,12 @@ public final class Call {
         return row;
     }
 
-    /** Tells an event of a key, once the batch is committed; costs nothing while nobody wants such events. */
+    /** Publishes a keyspace event after the batch commits. Costs nothing if such events are disabled. */
     public void notify(Event kind, String name, byte[] key) {
         batch.events().notify(kind, name, db, key);
     }
 
-    /** Tells an event that took elements away from a key's value, and that the key is gone if none was left. */
+    /** Publishes an event for the removal of elements, followed by {@code del} if the key no longer exists. */
     public void notifyTaken(Event kind, String name, byte[] key) {
         batch.events().notify(kind, name, db, key);
         if (batch.events().wants(Event.GENERIC) && batch.readStored(db, key) == null) {
@@ -248,7 +248,7 @@ public final class Call {
         }
     }
 
-    /** Tells that a key was deleted, not because its time had come. */
+    /** Publishes that a key was deleted by a command, as opposed to expiring. */
     public void notifyDeleted(byte[] key) {
         batch.events().notify(Event.GENERIC, "del", db, key);
     }
@@ -258,14 +258,20 @@ public final class Call {
         batch.events().notify(kind, name, inDb, key);
     }
 
-    /** Publishes that a new value of that type is about to replace the key's value, if it has one. The stripe must be held. */
+    /**
+     * Publishes that a new value of that type is about to replace the key's value, if it has one. The stripe must be
+     * held.
+     */
     public void notifyOverwriting(byte[] key, ValueType type) {
         if (batch.events().wants(Event.OVERWRITTEN) || batch.events().wants(Event.TYPE_CHANGED)) {
             notifyOverwritten(db, key, batch.write(db, key), type);
         }
     }
 
-    /** Publishes that a new value of that type has replaced the value with the meta row {@code before}, if there was one. */
+    /**
+     * Publishes that a new value of that type has replaced the value with the meta row {@code before}, if there was
+     * one.
+     */
     public void notifyOverwritten(int inDb, byte[] key, byte @Nullable [] before, ValueType type) {
         if (before != null) {
             notify(Event.OVERWRITTEN, "overwritten", inDb, key);
@@ -275,7 +281,7 @@ public final class Call {
         }
     }
 
-    /** Logs the call as it is if it changed something and was not logged as something else, and counts it; for the dispatcher. */
+    /** For the dispatcher: counts the changes and logs the call verbatim, unless it propagated other commands. */
     public void finish() {
         if (changed) {
             batch.changed(changes < 0 ? 1 : changes);

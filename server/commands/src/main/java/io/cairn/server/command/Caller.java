@@ -1,20 +1,20 @@
 package io.cairn.server.command;
 
 /**
- * The client behind a call, as far as handlers of data commands may know it; connection commands see the session itself.
+ * The view of the calling client that data commands have. Connection commands use the session itself.
  *
  * <p><i>Confined to the session's event loop thread.</i>
  */
 public interface Caller {
-    /** RESP version of the connection, 2 or 3: some commands shape their reply by it. */
+    /** The RESP version of the connection, 2 or 3. The shape of some replies depends on it. */
     int protocol();
 
-    /** Whether a command may wait for what it does not find: not in a transaction or a script. */
+    /** Whether the command may block. It may not in a transaction or a script. */
     default boolean mayWait() {
         return false;
     }
 
-    /** Whether the command is a script's. */
+    /** Whether the command was called by a script. */
     default boolean isScript() {
         return false;
     }
@@ -24,9 +24,12 @@ public interface Caller {
         return true;
     }
 
-    /** Remembers where a keyspace iteration stands that came from the cursor {@code from}; returns the cursor to reply (never 0). */
+    /**
+     * Saves the position of a keyspace scan that continued from cursor {@code from}, and returns the next cursor (never
+     * 0).
+     */
     long rememberCursor(int db, byte[] lastKey, long from);
 
-    /** The key that {@link #rememberCursor} was given, or null if the cursor is unknown (the iteration starts over). */
+    /** The key saved by {@link #rememberCursor}, or null if the cursor is unknown, in which case the scan restarts. */
     byte @org.jspecify.annotations.Nullable [] recallCursor(int db, long cursor);
 }

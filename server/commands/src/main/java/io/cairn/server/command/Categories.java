@@ -6,8 +6,8 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * The ACL categories of a command: those that follow from its flags and its group, and those declared beside; one
- * declared with a minus does not follow after all.
+ * Computes the ACL categories of a command: those implied by its flags and group, plus those declared explicitly. A
+ * category declared with a leading minus is removed.
  *
  * <p><i>Immutable.</i>
  */

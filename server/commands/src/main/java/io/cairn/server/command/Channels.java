@@ -1,16 +1,16 @@
 package io.cairn.server.command;
 
 /**
- * Which arguments of a command's calls name channels, where a user needs a right to them.
+ * Which arguments of a command are channel names that need an ACL permission.
  *
  * <p><i>Immutable.</i>
  */
 public enum Channels {
     NONE,
-    /** The one behind the command's name. */
+    /** The first argument after the command name. */
     FIRST,
-    /** All. */
+    /** All arguments. */
     ALL,
-    /** All, and they are patterns. */
+    /** All arguments, as patterns. */
     PATTERNS
 }

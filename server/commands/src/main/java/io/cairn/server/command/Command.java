@@ -10,28 +10,22 @@ import java.util.function.ObjIntConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The declaration of a command: arity check, key locking, COMMAND and the generated pages derive from it. {@link CommandText} has what
- * only people read.
+ * The declaration of a command. The arity check, key locking, COMMAND and the generated documentation derive from it.
+ * The descriptive text is in {@link CommandText}.
  *
- * <p>{@code logged} are the forms in which a command that changed something is logged and replicated; none for commands that
- * change no key.
- *
- * <p>{@code otherKeys} are keys of a call that {@code keys} does not tell; it works on none but these, unless a flag says so.
- *
- * <p>{@code keyUse} is what a call does to its key, where {@code keys} tells only what it may do.
- *
- * <p>{@code mayWrite} says it of a call, where {@link Flag#MAY_REPLICATE} does not hold for all.
- *
- * <p>{@code elements} are those of its only key that it looks up, if it does so.
- *
- * <p>{@code channels} are the arguments that name channels for which a right is needed.
- *
- * <p>{@code secrets} are the arguments that nobody else may be shown.
- *
- * <p>Arity counts the name; negative means at least. Names are lower case. A container (CLIENT, CONFIG) has subcommands
- * and no handler; a subcommand's full name is {@code client|list}, its arity counts both words.
+ * <p>Names are in lower case. A container (CLIENT, CONFIG) has subcommands and no handler. The full name of a
+ * subcommand is {@code client|list}, and its arity counts both words.
  *
  * <p><i>Immutable.</i>
+ *
+ * @param arity the number of arguments including the name; a negative value is a minimum
+ * @param otherKeys the keys that {@code keys} cannot describe; a call uses no further keys unless a flag says so
+ * @param keyUse how a given call accesses its key, if {@code keys} only lists the possibilities
+ * @param mayWrite whether a given call writes, if {@link Flag#MAY_REPLICATE} does not apply to every call
+ * @param elements the elements that the command looks up in its only key, if any
+ * @param channels the arguments that are channel names and need an ACL permission
+ * @param logged the forms in which the command is logged and replicated; empty if it never changes a key
+ * @param secrets the arguments that must be redacted
  */
 public record Command(
         String name,
@@ -49,7 +43,7 @@ public record Command(
         Secrets secrets,
         @Nullable Handler handler,
         List<Command> subcommands) {
-    /** One of the forms of {@link #logged}: the call itself. */
+    /** The form in {@link #logged} for a command that is logged verbatim. */
     public static final String AS_CALLED = "as it was called";
 
     /** Starts the declaration of a command. */
@@ -57,12 +51,12 @@ public record Command(
         return new Builder(name, arity, handler);
     }
 
-    /** Starts the declaration of a container that is a command too. */
+    /** Starts the declaration of a container that can also be called without a subcommand. */
     public static Builder container(String name, int arity, Handler handler) {
         return new Builder(name, arity, handler);
     }
 
-    /** Starts the declaration of a container of subcommands, whose names are given without the container's. */
+    /** Starts the declaration of a container. Its subcommands are named without the container prefix. */
     public static Builder container(String name) {
         return new Builder(name, -2, null);
     }
@@ -72,12 +66,12 @@ public record Command(
         return flags.contains(flag);
     }
 
-    /** Whether nobody can tell the keys of a call before it runs. */
+    /** Whether the call must run exclusively because its keys are not known in advance. */
     public boolean isExclusive(byte[][] args) {
         return is(Flag.EXCLUSIVE) || otherKeys != null && !otherKeys.collect(0, args, (key, db) -> {});
     }
 
-    /** Hands each key that a call works on to {@code each}, with its database; {@code db} is the one selected. */
+    /** Passes each key of a call and its database to {@code each}. {@code db} is the selected database. */
     public void eachKey(int db, byte[][] args, ObjIntConsumer<byte[]> each) {
         for (int index : KeySpec.keys(keys, args)) {
             each.accept(args[index], db);
@@ -92,7 +86,7 @@ public record Command(
         return arity >= 0 ? count == arity : count >= -arity;
     }
 
-    /** Collects a declaration. */
+    /** Builds a declaration. */
     public static final class Builder {
         private final String name;
         private final int arity;
@@ -122,64 +116,67 @@ public record Command(
             return this;
         }
 
-        /** Adds where keys are. */
+        /** Adds key specifications. */
         public Builder keys(KeySpec... more) {
             Collections.addAll(keys, more);
             return this;
         }
 
-        /** Adds keys that {@link #keys} cannot tell. */
+        /** Adds keys that {@link #keys} cannot describe. */
         public Builder otherKeys(OtherKeys more) {
             otherKeys = more;
             return this;
         }
 
-        /** Says what a call does to its key. */
+        /** Declares how a given call accesses its key. */
         public Builder keyUse(KeyUse use) {
             keyUse = use;
             return this;
         }
 
-        /** Says which calls may write. */
+        /** Declares which calls may write. */
         public Builder mayWrite(MayWrite calls) {
             mayWrite = calls;
             return this;
         }
 
-        /** Says which elements of its only key it looks up. */
+        /** Declares which elements of its only key the command looks up. */
         public Builder elements(ElementSpec named) {
             elements = named;
             return this;
         }
 
-        /** Says which arguments name channels that a right is needed for. */
+        /** Declares which arguments are channel names that need an ACL permission. */
         public Builder channels(Channels named) {
             channels = named;
             return this;
         }
 
         /**
-         * Says in which forms it is logged if that is not, or not only, {@link Command#AS_CALLED}: each a command in capitals,
-         * then its arguments.
+         * Declares the logged forms, if they are not just {@link Command#AS_CALLED}. Each form is a command name in
+         * upper case followed by its arguments.
          */
         public Builder logs(String... forms) {
             Collections.addAll(logged, forms);
             return this;
         }
 
-        /** Says which arguments are secret. */
+        /** Declares which arguments must be redacted. */
         public Builder secrets(Secrets hidden) {
             secrets = hidden;
             return this;
         }
 
-        /** Adds ACL categories that follow neither from flags nor from the group, without the {@code @}. */
+        /** Adds ACL categories that neither the flags nor the group imply, without the {@code @}. */
         public Builder categories(String... more) {
             Collections.addAll(extraCategories, more);
             return this;
         }
 
-        /** Group as in COMMAND DOCS: string, hash, list, set, sorted-set, geo, stream, generic, connection, server, transactions. */
+        /**
+         * Group as in COMMAND DOCS: string, hash, list, set, sorted-set, geo, stream, generic, connection, server,
+         * transactions.
+         */
         public Builder group(String name) {
             this.group = name;
             return this;
@@ -191,7 +188,7 @@ public record Command(
             return this;
         }
 
-        /** The declaration. */
+        /** Builds the declaration. */
         public Command build() {
             return build(null);
         }

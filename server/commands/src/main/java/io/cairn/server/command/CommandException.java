@@ -1,9 +1,9 @@
 package io.cairn.server.command;
 
 /**
- * A command ends with an error reply; what it had changed is taken back.
+ * Ends a command with an error reply. The changes that the command has made are rolled back.
  *
- * <p>Carries no stack trace: it is an answer, not a fault.
+ * <p>It has no stack trace, because it is a normal reply and not a server fault.
  *
  * <p><i>Immutable.</i>
  */
@@ -12,7 +12,7 @@ public final class CommandException extends RuntimeException {
 
     private final boolean abortsTransaction;
 
-    /** An error reply; the text begins with its code: {@code ERR syntax error}. */
+    /** Creates an error reply. The text begins with the error prefix, as in {@code ERR syntax error}. */
     public CommandException(String reply) {
         this(reply, false);
     }
@@ -52,12 +52,12 @@ public final class CommandException extends RuntimeException {
         return new CommandException("ERR syntax error");
     }
 
-    /** Error for an argument that is no 64-bit integer. */
+    /** Error for an argument that is not a 64-bit integer. */
     public static CommandException notInteger() {
         return new CommandException("ERR value is not an integer or out of range");
     }
 
-    /** Error for an argument that is no double. */
+    /** Error for an argument that is not a double. */
     public static CommandException notFloat() {
         return new CommandException("ERR value is not a valid float");
     }

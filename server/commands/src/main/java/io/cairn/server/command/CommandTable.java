@@ -14,9 +14,10 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All commands, found by name in whatever case without making a string.
+ * The table of all commands. Lookup by name ignores case and does not allocate a string.
  *
- * <p>Life cycle: {@link #CommandTable(List)} takes the families' declarations; from then on it does not change.
+ * <p>{@link #CommandTable(List)} takes the declarations of all command families, and the table never changes
+ * afterwards.
  *
  * <p><i>Immutable.</i>
  */
@@ -26,7 +27,7 @@ public final class CommandTable {
     private final Names names;
 
     /**
-     * A command, with what its declaration means to the dispatcher worked out.
+     * A command with the properties that the dispatcher needs, precomputed from its declaration.
      *
      * <p><i>Immutable.</i>
      */
@@ -54,7 +55,7 @@ public final class CommandTable {
             onlyKey = command.otherKeys() == null ? onlyKey(command.keys()) : MANY_KEYS;
             elements = command.elements();
             if (elements != null && onlyKey <= NO_KEY) {
-                throw new IllegalArgumentException("'" + command.name() + "' names elements, but not one key");
+                throw new IllegalArgumentException("'" + command.name() + "' declares elements but does not have exactly one key");
             }
             plain = onlyKey != NO_KEY
                     && (is(Flag.WRITE) || is(Flag.READONLY))
@@ -78,7 +79,7 @@ public final class CommandTable {
             return command;
         }
 
-        /** Number of the command in the table, from 0. */
+        /** The zero-based index of the command in the table. */
         public int index() {
             return index;
         }
@@ -93,27 +94,29 @@ public final class CommandTable {
             return subcommands != null;
         }
 
-        /** Whether the command's keys must be locked before it runs: it writes, or reads several keys as one. */
+        /** Whether the keys must be locked before the command runs: it writes, or reads several keys atomically. */
         public boolean locks() {
             return onlyKey == MANY_KEYS || onlyKey != NO_KEY && is(Flag.WRITE);
         }
 
-        /** Whether a call out of a stream must run while no other batch is under way: its keys cannot be told before. */
+        /** Whether a replicated or replayed call must run exclusively because its keys are not known in advance. */
         public boolean isExclusive(byte[][] args) {
             return (is(Flag.EXCLUSIVE) || command.otherKeys() != null) && command.isExclusive(args);
         }
 
-        /** Whether it works on the keys it names and on nothing else, so that it may run on any thread. */
+        /** Whether the command accesses only its declared keys, so that it may run on any thread. */
         public boolean isPlain() {
             return plain;
         }
 
-        /** Index of the only key that calls of the command have; 0 if they have none, -1 if they may have more. */
+        /** The argument index of the only key; 0 if the command has no key, -1 if it may have several. */
         public int onlyKey() {
             return onlyKey;
         }
 
-        /** Adds the keys that a call works on; those of databases that there are not, it refuses itself. */
+        /**
+         * Adds the keys of a call to {@code into}, except those in nonexistent databases, which the handler rejects.
+         */
         public void collectKeys(int databases, int db, byte[][] args, List<DbKey> into) {
             command.eachKey(db, args, (key, ofDb) -> {
                 if (ofDb < databases) {
@@ -122,7 +125,7 @@ public final class CommandTable {
             });
         }
 
-        /** Elements of the only key that calls of the command look up; null if they do not. */
+        /** The elements that the command looks up in its only key, or null. */
         public @Nullable ElementSpec elements() {
             return elements;
         }
@@ -168,9 +171,9 @@ public final class CommandTable {
     }
 
     /**
-     * The same commands by other names.
+     * Returns a table with {@code rename-command} applied.
      *
-     * @param renamed new names by old ones; a command whose new name is empty is not found any more
+     * @param renamed maps old names to new names; an empty new name disables the command
      */
     public CommandTable renamed(Map<String, String> renamed) {
         if (renamed.isEmpty()) {
@@ -195,7 +198,7 @@ public final class CommandTable {
         return Collections.unmodifiableList(all);
     }
 
-    /** Commands without subcommands of containers. */
+    /** The top-level commands, without subcommands. */
     public List<Entry> commands() {
         return top;
     }
@@ -206,8 +209,8 @@ public final class CommandTable {
     }
 
     /**
-     * The command that a request calls: a container's subcommand where it names one, else null or the container itself
-     * (whose {@link Entry#isContainer()} is true).
+     * Finds the command for a request, or null if it is unknown. For a container, returns the subcommand if the request
+     * names a known one, and otherwise the container itself (see {@link Entry#isContainer()}).
      */
     public @Nullable Entry find(byte[][] args) {
         Entry entry = names.find(args[0]);
@@ -228,7 +231,7 @@ public final class CommandTable {
         return entry == null || entry.isContainer() ? null : entry;
     }
 
-    /** Open addressing by a hash that does not see the case of letters. */
+    /** An open-addressing hash table with case-insensitive keys. */
     private static final class Names {
         private final byte[][] keys;
         private final @Nullable Entry[] slots;

@@ -9,31 +9,31 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * What COMMAND tells of a command besides what it declares: the file {@code commands.txt} has it, and is read when somebody asks.
+ * The documentation of a command that COMMAND returns. It is loaded from {@code commands.txt} on first use.
  *
  * <p><i>Immutable.</i>
  *
- * @param since first version of Redis, or of Valkey, with the command
- * @param summary one sentence on what it does
- * @param complexity in O notation
- * @param arguments names, types and options, as {@code ArgumentDocs} reads them; empty if there are none
- * @param tips as COMMAND INFO shows them
+ * @param since the first version of Redis or Valkey that has the command
+ * @param summary a one-sentence description
+ * @param complexity the time complexity in big O notation
+ * @param arguments names, types and options, in the syntax of {@code ArgumentDocs}; empty if there are none
+ * @param tips the command tips of COMMAND INFO
  */
 public record CommandText(String since, String summary, String complexity, String arguments, List<String> tips) {
     private static final String COMPLEXITY = "complexity: ";
     private static final String ARGUMENTS = "arguments: ";
     private static final String TIPS = "tips: ";
 
-    /** Read once, when it is first asked for. */
+    /** Holder for lazy loading. */
     private static final class All {
         private static final Map<String, CommandText> BY_NAME = read();
     }
 
-    /** That of a command, or of a subcommand. */
+    /** Returns the documentation of a command or subcommand. */
     public static CommandText of(Command command) {
         CommandText text = All.BY_NAME.get(command.name());
         if (text == null) {
-            throw new IllegalStateException("commands.txt says nothing of " + command.name());
+            throw new IllegalStateException("commands.txt has no entry for " + command.name());
         }
         return text;
     }

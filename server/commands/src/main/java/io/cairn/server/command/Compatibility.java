@@ -1,17 +1,18 @@
 package io.cairn.server.command;
 
 /**
- * Which Redis clients are told they talk to: they choose by it what to use, and refuse what they take to be missing.
+ * The Redis version that is reported to clients. They use it to select features, and refuse to use those that they
+ * consider missing.
  *
- * <p>Files keep a version of their own, that of their format ({@code RdbWriter}).
+ * <p>RDB files carry a separate version that matches their format (see {@code RdbWriter}).
  *
  * <p><i>Immutable.</i>
  */
 public final class Compatibility {
-    /** The version of Redis whose commands and arguments are there. */
+    /** The Redis version whose commands and arguments are supported. */
     public static final String VERSION = "8.6.0";
 
-    /** The same as a number, two hexadecimal digits a part. */
+    /** The version as a number, with two hexadecimal digits per component. */
     public static final int VERSION_NUMBER = 0x080600;
 
     private Compatibility() {}

@@ -3,9 +3,10 @@ package io.cairn.server.command;
 import java.nio.charset.StandardCharsets;
 
 /**
- * Doubles in arguments and replies, as C's strtod reads them and Redis 8.6 prints them.
+ * Parses doubles as C's strtod does and formats them as Redis 8.6 does.
  *
- * <p>Read: decimal and hexadecimal numbers, {@code inf} and {@code infinity} in any case, a sign in front.
+ * <p>The parser accepts an optional sign followed by a decimal or hexadecimal number, or by {@code inf} or
+ * {@code infinity} in any case.
  *
  * <p><i>Immutable.</i>
  */
@@ -52,9 +53,9 @@ public final class Doubles {
     }
 
     /**
-     * The double that the bytes are, all of them, without blanks.
+     * Parses the entire text as a double. Whitespace is not allowed.
      *
-     * @throws CommandException "value is not a valid float": also for nan and for what no double can hold
+     * @throws CommandException if the text is not a valid float, is NaN or is out of range
      */
     public static double parse(byte[] text) {
         double value = parseOrNan(text);
@@ -64,7 +65,7 @@ public final class Doubles {
         return value;
     }
 
-    /** As {@link #parse}, but NaN where that refuses. */
+    /** Like {@link #parse}, but returns NaN instead of throwing. */
     public static double parseOrNan(byte[] text) {
         long whole = digits(text);
         if (whole >= 0) {
@@ -77,7 +78,7 @@ public final class Doubles {
         return scan.end == text.length && !scan.outOfRange ? scan.value : Double.NaN;
     }
 
-    /** The number that stands there in plain digits, as most scores do, if a double holds it exactly; else -1. */
+    /** Fast path for most scores: the value of plain digits that a double holds exactly, or else -1. */
     private static long digits(byte[] text) {
         if (text.length == 0 || text.length > EXACT_DIGITS) {
             return -1;
@@ -92,7 +93,7 @@ public final class Doubles {
         return number;
     }
 
-    /** As {@link #parseOrNan}, but numbers beyond a double are infinite, or 0. */
+    /** Like {@link #parseOrNan}, but overflow yields an infinity and underflow yields 0. */
     public static double parseWide(byte[] text) {
         if (text.length == 0 || isBlank(text[0])) {
             return Double.NaN;
@@ -102,8 +103,9 @@ public final class Doubles {
     }
 
     /**
-     * The bound of a range from index {@code from} on, or NaN. More is allowed than in {@link #parse}: blanks in front,
-     * nothing at all (0), numbers beyond a double (infinite, or 0), and a zero byte ends the text.
+     * Parses a range bound that starts at index {@code from}, or returns NaN. More lenient than {@link #parse}: leading
+     * whitespace is skipped, empty text is 0, overflow yields an infinity, underflow yields 0, and a zero byte ends the
+     * text.
      */
     public static double parseBound(byte[] text, int from) {
         int start = from;
@@ -128,7 +130,7 @@ public final class Doubles {
         return b == ' ' || b >= '\t' && b <= '\r';
     }
 
-    /** The longest number at a place in a text: its value and where it ends. */
+    /** Scans the longest number at a position in the text, yielding its value and its end. */
     private static final class Scan {
         private final byte[] text;
         private double value = Double.NaN;
@@ -199,9 +201,9 @@ public final class Doubles {
                 return false;
             }
             boolean zero = isZero(from, at);
-            int behind = exponent(at, 'p');
-            String number = new String(text, from, behind - from, StandardCharsets.US_ASCII);
-            set("0x" + number + (behind == at ? "p0" : ""), negative, zero, behind);
+            int after = exponent(at, 'p');
+            String number = new String(text, from, after - from, StandardCharsets.US_ASCII);
+            set("0x" + number + (after == at ? "p0" : ""), negative, zero, after);
             return true;
         }
 
@@ -229,7 +231,7 @@ public final class Doubles {
             return true;
         }
 
-        /** Index behind the exponent that starts at {@code at}, or {@code at} if none does. */
+        /** The index after the exponent that starts at {@code at}, or {@code at} if there is none. */
         private int exponent(int at, char mark) {
             if (at >= text.length || (text[at] | 0x20) != mark) {
                 return at;
@@ -238,8 +240,8 @@ public final class Doubles {
             if (first < text.length && (text[first] == '-' || text[first] == '+')) {
                 first++;
             }
-            int behind = digits(first, 10);
-            return behind == first ? at : behind;
+            int after = digits(first, 10);
+            return after == first ? at : after;
         }
     }
 }

@@ -1,13 +1,13 @@
 package io.cairn.server.command;
 
 /**
- * The count of HRANDFIELD, SRANDMEMBER and ZRANDMEMBER: positive for so many different elements, negative for so many
- * draws from all of them.
+ * The count argument of HRANDFIELD, SRANDMEMBER and ZRANDMEMBER. A positive count asks for distinct elements, and a
+ * negative count allows repeats.
  *
  * <p><i>Immutable.</i>
  */
 public final class Draws {
-    /** Draws of one call; a limit of ours, since the reply is held in memory. */
+    /** The maximum number of draws per call. This limit is specific to Cairn, which holds the reply in memory. */
     private static final long REPEATS_MAX = 1 << 24;
 
     private Draws() {}

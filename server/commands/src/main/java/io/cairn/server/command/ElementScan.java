@@ -3,10 +3,10 @@ package io.cairn.server.command;
 import java.util.List;
 
 /**
- * What HSCAN, SSCAN and ZSCAN ask for behind the key: {@code cursor [MATCH pattern] [COUNT count]}; and their reply. HSCAN and
- * ZSCAN have an option of their own for names without what belongs to them.
+ * The arguments of HSCAN, SSCAN and ZSCAN after the key, {@code cursor [MATCH pattern] [COUNT count]}, and their reply.
+ * HSCAN and ZSCAN each have an additional option that omits the values or scores.
  *
- * <p>The cursor is checked before the key is looked up, the options only if there is a key.
+ * <p>The cursor is validated before the key is looked up, and the options only if the key exists.
  *
  * <p><i>Immutable.</i>
  */
@@ -50,7 +50,7 @@ public final class ElementScan {
         return options(call, from, "");
     }
 
-    /** As {@link #options(Call, int)}, with a word that asks for names only. */
+    /** Like {@link #options(Call, int)}, but also accepts the option {@code forNamesOnly}, which omits the values. */
     public static ElementScan options(Call call, int from, String forNamesOnly) {
         boolean namesOnly = false;
         byte[] pattern = {'*'};
@@ -66,7 +66,7 @@ public final class ElementScan {
                 pattern = call.arg(at + 1);
             } else if (!forNamesOnly.isEmpty() && call.is(at, forNamesOnly)) {
                 namesOnly = true;
-                at--; // it has no value
+                at--; // this option takes no value
             } else {
                 throw unknownOption(call, at);
             }
@@ -79,12 +79,12 @@ public final class ElementScan {
         return count;
     }
 
-    /** Whether only names of elements are asked for. */
+    /** Whether to return only the names, without values or scores. */
     public boolean namesOnly() {
         return namesOnly;
     }
 
-    /** Whether every element matches, so that none need be copied to find out. */
+    /** Whether every element matches, so that elements need not be copied for matching. */
     public boolean matchesAll() {
         return all;
     }
@@ -94,12 +94,12 @@ public final class ElementScan {
         return all || glob.matches(element);
     }
 
-    /** The reply: the cursor to go on with, 0 at the end, and what was found. */
+    /** Builds the reply from the next cursor, which is 0 at the end, and the elements found. */
     public static Reply reply(long next, Parts found) {
         return reply(next, found.list());
     }
 
-    /** The reply for a key that is not there. */
+    /** The reply for a missing key. */
     public static Reply nothing() {
         return reply(0, List.of());
     }

@@ -1,26 +1,26 @@
 package io.cairn.server.command;
 
 /**
- * Which arguments of a command are elements of the set, hash or sorted set at its only key that it looks up: from {@code first}
- * to {@code last} every {@code step}.
+ * The arguments of a command that are elements it looks up in the set, hash or sorted set at its only key: every
+ * {@code step}-th argument from {@code first} to {@code last}.
  *
- * <p>Rows of what is named here are brought near before the command runs, and nothing else follows from it. So it may name too much:
- * where options can stand before the elements, it is as if there were none.
+ * <p>This is only a hint to prefetch the rows of these elements before the command runs. It may therefore include too
+ * many arguments, such as options that precede the elements.
  *
  * <p><i>Immutable.</i>
  */
 public record ElementSpec(int first, int last, int step) {
-    /** One at an index. */
+    /** The single argument at {@code index}. */
     public static ElementSpec at(int index) {
         return new ElementSpec(index, index, 1);
     }
 
-    /** All from an index on. */
+    /** All arguments from {@code index} on. */
     public static ElementSpec from(int index) {
         return every(1, index);
     }
 
-    /** Every so many arguments one, from an index on. */
+    /** Every {@code step}-th argument from {@code index} on. */
     public static ElementSpec every(int step, int index) {
         return new ElementSpec(index, Integer.MAX_VALUE, step);
     }

@@ -1,7 +1,7 @@
 package io.cairn.server.command;
 
 /**
- * Times in arguments: the four ways in which commands that set a value say when it expires.
+ * Parses the expiration options of commands that set a value.
  *
  * <p><i>Immutable.</i>
  */
@@ -10,7 +10,7 @@ public final class Expiry {
 
     private Expiry() {}
 
-    /** The words EX, PX, EXAT and PXAT. */
+    /** The options EX, PX, EXAT and PXAT. */
     public enum Unit {
         NONE(""),
         EX("ex"),
@@ -36,16 +36,16 @@ public final class Expiry {
             return NONE;
         }
 
-        /** Whether the time is a point in time. */
+        /** Whether the argument is a Unix time and not a duration. */
         public boolean isAbsolute() {
             return this == EXAT || this == PXAT;
         }
 
         /**
-         * The time in an argument as Unix milliseconds.
+         * Parses an argument into an expiration time in Unix milliseconds.
          *
-         * @param command name for the error text
-         * @throws CommandException if it is no integer, or not positive, or beyond 64 bits
+         * @param command the command name for the error message
+         * @throws CommandException if the argument is not a positive integer or the result overflows 64 bits
          */
         public long dueMillis(Call call, int index, String command) {
             long time = call.integer(index);
@@ -64,7 +64,7 @@ public final class Expiry {
         }
     }
 
-    /** Error for a time that no key can have. */
+    /** Error for an invalid expiration time. */
     public static CommandException invalid(String command) {
         return new CommandException("ERR invalid expire time in '" + command + "' command");
     }

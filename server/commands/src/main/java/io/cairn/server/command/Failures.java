@@ -5,7 +5,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What a client is told of a command that failed; the code that runs commands has taken back what it did.
+ * Converts the failure of a command into an error reply. The executor has already rolled the command back.
  *
  * <p><i>Immutable.</i>
  */
@@ -15,7 +15,7 @@ public final class Failures {
 
     private Failures() {}
 
-    /** The error for the client; the log is told of a failure that nobody expects. */
+    /** Returns the error reply for the client, and logs the failure if it is unexpected. */
     public static Reply reply(Throwable failure, String command, long client) {
         if (failure instanceof CommandException refusal) {
             return Reply.error(refusal.reply());

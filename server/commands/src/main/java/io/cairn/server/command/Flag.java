@@ -3,7 +3,7 @@ package io.cairn.server.command;
 import java.util.Locale;
 
 /**
- * Properties of a command, under the names that COMMAND INFO gives them.
+ * Command flags, named as in COMMAND INFO.
  *
  * <p><i>Immutable.</i>
  */
@@ -22,22 +22,22 @@ public enum Flag {
     ASKING,
     FAST,
     NO_AUTH,
-    /** Changes nothing that clients see, but may go into the log (PUBLISH, PFCOUNT). Not shown, as in Redis 7.0. */
+    /** Changes no visible data but may be written to the WAL (PUBLISH, PFCOUNT). Not shown, as in Redis 7.0. */
     MAY_REPLICATE,
     NO_ASYNC_LOADING,
     NO_MULTI,
     NO_MANDATORY_KEYS,
     MOVABLEKEYS,
     ALLOW_BUSY,
-    /** Cannot name its keys, or works on whole databases: runs while no other batch is under way. Not shown. */
+    /** Cannot declare its keys or affects entire databases, so no other batch may be in progress. Not shown. */
     EXCLUSIVE,
-    /** As {@link #EXCLUSIVE}, and scripts that last are ended for it: a change of role. Not shown. */
+    /** Like {@link #EXCLUSIVE}, and also aborts long-running scripts. Used for role changes. Not shown. */
     PREEMPTS,
-    /** Looks at keys it does not name (SCAN, KEYS, DBSIZE): the batch is committed before it runs. Not shown. */
+    /** Reads keys that it does not declare (SCAN, KEYS, DBSIZE), so the batch is committed first. Not shown. */
     WHOLE_KEYSPACE,
-    /** Runs a script, which may write whatever the command itself says. Not shown. */
+    /** Runs a script, which may write regardless of the command's other flags. Not shown. */
     RUNS_SCRIPT,
-    /** Waits for another node: runs on threads of its own, unless in a transaction. Not shown. */
+    /** Waits for another node, so it runs on dedicated threads, except in a transaction. Not shown. */
     REMOTE,
     /** May take long or needs the disk: never runs on an event loop (SAVE, DEBUG SLEEP, KEYS). Not shown. */
     OFF_LOOP;

@@ -3,23 +3,23 @@ package io.cairn.server.command;
 import java.util.Arrays;
 
 /**
- * Patterns of KEYS, SCAN, PSUBSCRIBE and CONFIG GET, matched byte for byte as Redis does.
+ * The glob patterns of KEYS, SCAN, PSUBSCRIBE and CONFIG GET, matched byte by byte as in Redis.
  *
  * <pre>
- *   ?        any byte                  *       any bytes, none too
- *   [abc]    one of these              [a-c]   one of this range (either way round)
- *   [^abc]   none of these             \x      x itself, in brackets too
+ *   ?        any byte                  *       zero or more bytes
+ *   [abc]    one of these              [a-c]   one of this range (in either order)
+ *   [^abc]   none of these             \x      literal x, also in brackets
  * </pre>
  *
- * A bracket that is never closed reaches to the end of the pattern; a backslash at the very end stands for itself.
- * Ranges compare bytes as signed. The empty text matches the empty pattern alone.
+ * <p>An unclosed bracket extends to the end of the pattern, and a trailing backslash is a literal. Ranges compare bytes
+ * as signed values. The empty string matches only the empty pattern.
  *
  * <p><i>Immutable.</i>
  */
 public final class Glob {
     private final byte[] pattern;
 
-    /** A pattern; the array must not be changed. */
+    /** Creates a pattern. The array must not be modified afterwards. */
     public Glob(byte[] pattern) {
         this.pattern = pattern;
     }
@@ -51,14 +51,14 @@ public final class Glob {
         return matches(text, false);
     }
 
-    /** As {@link #matches(byte[])}, ASCII letters in either case. */
+    /** Like {@link #matches(byte[])}, but ignores the case of ASCII letters. */
     public boolean matchesIgnoringCase(byte[] text) {
         return matches(text, true);
     }
 
     /**
-     * One loop with one point to go back to: when a byte does not match, the latest star takes one byte more. Earlier
-     * stars need not change, since the latest one could take whatever they would.
+     * Matches with a single backtracking point: on a mismatch, the most recent star consumes one more byte. Earlier
+     * stars never need to backtrack, because the most recent one can consume anything that they could.
      */
     private boolean matches(byte[] text, boolean ignoreCase) {
         if (text.length == 0) {
@@ -89,7 +89,7 @@ public final class Glob {
         }
     }
 
-    /** Index behind the element at {@code p} if it matches the byte, else -1. */
+    /** The index after the pattern element at {@code p} if it matches the byte, or else -1. */
     private int matchOne(int p, byte b, boolean ignoreCase) {
         return switch (pattern[p]) {
             case '?' -> p + 1;

@@ -1,11 +1,11 @@
 package io.cairn.server.command;
 
 /**
- * The code of a command.
+ * The implementation of a command.
  *
- * <p>It may be abandoned at any read ({@code WouldBlockException}) and run again from the start: no effects but through
- * the call. A write command that changed something says so with {@link Call#changed()} (logged as it was called) or
- * {@link Call#propagate} (logged as something else); one that did neither is not logged.
+ * <p>A handler may be aborted at any read ({@code WouldBlockException}) and retried from the start, so it must have no
+ * side effects except through the call. A write command reports a change with {@link Call#changed()}, to be logged
+ * verbatim, or with {@link Call#propagate}, to be logged as other commands. If it calls neither, it is not logged.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -14,7 +14,7 @@ public interface Handler {
     /**
      * Runs the command.
      *
-     * @throws CommandException to answer with an error; everything it changed is taken back
+     * @throws CommandException to reply with an error; all changes of the command are rolled back
      */
     Reply run(Call call);
 }

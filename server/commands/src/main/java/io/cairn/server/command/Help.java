@@ -5,14 +5,14 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * What a container's HELP replies.
+ * Builds the HELP subcommand of a container.
  *
  * <p><i>Immutable.</i>
  */
 public final class Help {
     private Help() {}
 
-    /** The declaration of HELP; {@code lines} between the heading and HELP itself. */
+    /** Declares HELP. The {@code lines} appear between the heading and the entry for HELP itself. */
     public static Command.Builder of(String container, String group, String... lines) {
         List<Reply> text = new ArrayList<>();
         text.add(Reply.simple(

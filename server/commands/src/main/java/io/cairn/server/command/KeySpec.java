@@ -10,12 +10,18 @@ import java.util.TreeSet;
 import java.util.stream.IntStream;
 
 /**
- * Where a command's keys are among its arguments, as COMMAND INFO describes it, and what happens to them.
+ * A key specification as in COMMAND INFO: which arguments of a command are keys, and how they are accessed.
  *
- * <p>{@code begin} is the index of the first key (or, for {@link Find#COUNT}, of the number of keys). Range: from begin
- * to {@code last} (negative counts from the end: -1 is the last argument) every {@code step}. Count: the number of keys
- * stands at {@code begin}, the keys follow it. Keyword: a key (all, if {@code last} is -1) follows the word {@code keyword}
- * (else empty), which stands at {@code begin} or behind. Half: of what follows the keyword, the first half are keys.
+ * <ul>
+ *   <li>{@link Find#RANGE}: every {@code step}-th argument from {@code begin} to {@code last}. A negative {@code last}
+ *       counts from the end, so -1 is the last argument.
+ *   <li>{@link Find#COUNT}: the number of keys is at {@code begin}, and the keys follow it.
+ *   <li>{@link Find#KEYWORD}: one key, or all remaining arguments if {@code last} is -1, after {@code keyword}, which
+ *       is searched for from {@code begin} on.
+ *   <li>{@link Find#HALF}: the first half of the arguments after {@code keyword}.
+ * </ul>
+ *
+ * <p>For the first two, {@code keyword} is empty.
  *
  * <p><i>Immutable.</i>
  */
@@ -47,7 +53,7 @@ public record KeySpec(Find find, String keyword, int begin, int last, int step, 
         HALF
     }
 
-    /** What happens to the keys, under the names that COMMAND INFO gives. */
+    /** How the keys are accessed, named as in COMMAND INFO. */
     public enum Access {
         RO,
         RW,
@@ -79,17 +85,17 @@ public record KeySpec(Find find, String keyword, int begin, int last, int step, 
         return range(index, index, 1, access);
     }
 
-    /** A number of keys at {@code index}, the keys behind it. */
+    /** A key count at {@code index}, followed by the keys. */
     public static KeySpec count(int index, Access... access) {
         return new KeySpec(Find.COUNT, "", index, 0, 1, set(access), Options.NONE);
     }
 
-    /** A number of keys at {@code index}, behind it the keys, each with its value. */
+    /** A key count at {@code index}, followed by key-value pairs. */
     public static KeySpec pairs(int index, Access... access) {
         return new KeySpec(Find.COUNT, "", index, 0, 2, set(access), Options.NONE);
     }
 
-    /** The key behind a word, which is looked for from {@code index} on. */
+    /** The key after a keyword, which is searched for from {@code index} on. */
     public static KeySpec keyword(String word, int index, Access... access) {
         return new KeySpec(Find.KEYWORD, word, index, 0, 1, set(access), Options.NONE);
     }
@@ -99,22 +105,22 @@ public record KeySpec(Find find, String keyword, int begin, int last, int step, 
         return new KeySpec(Find.KEYWORD, word, index, -1, 1, set(access), options);
     }
 
-    /** The keys behind a word, which is looked for from {@code index} on: the first half of what follows. */
+    /** The first half of the arguments after a keyword, which is searched for from {@code index} on. */
     public static KeySpec half(String word, int index, Access... access) {
         return new KeySpec(Find.HALF, word, index, -1, 1, set(access), Options.NONE);
     }
 
-    /** Whether the keys stand behind a keyword. */
+    /** Whether the keys follow a keyword. */
     public boolean isKeyword() {
         return find == Find.KEYWORD || find == Find.HALF;
     }
 
-    /** Whether all that stands behind a keyword are keys. */
+    /** Whether all arguments after the keyword are keys. */
     public boolean isRest() {
         return find == Find.KEYWORD && last < 0;
     }
 
-    /** Which part of what follows a keyword are keys: one in so many; 0 where that is not the question. */
+    /** The {@code limit} of COMMAND INFO: 1/N of the arguments after the keyword are keys; 0 if not applicable. */
     public int limit() {
         return find == Find.HALF ? 2 : 0;
     }
@@ -124,8 +130,8 @@ public record KeySpec(Find find, String keyword, int begin, int last, int step, 
     }
 
     /**
-     * Adds the indices of the keys in {@code args} to {@code into}; malformed calls give none, the handler refuses. What
-     * stands behind a keyword is a key each time the word is there: the handler decides which of them counts.
+     * Adds the indices of the keys in {@code args} to {@code into}. A malformed call yields none, and the handler
+     * rejects it. Every occurrence of a keyword yields keys, because only the handler knows which one applies.
      */
     public void collect(byte[][] args, List<Integer> into) {
         if (find == Find.RANGE) {
@@ -162,7 +168,7 @@ public record KeySpec(Find find, String keyword, int begin, int last, int step, 
         }
     }
 
-    /** Whether there are as many arguments as the number of keys says; if not, the handler refuses the call. */
+    /** Whether the call has enough arguments for its key count. If not, the handler rejects it. */
     public boolean isCountRight(byte[][] args) {
         // The last key must be an argument.
         return find != Find.COUNT
@@ -171,8 +177,8 @@ public record KeySpec(Find find, String keyword, int begin, int last, int step, 
     }
 
     /**
-     * Indices of the keys as COMMAND GETKEYS tells them: none if there are fewer arguments than their number says, and of several
-     * keywords the first counts.
+     * The key indices as COMMAND GETKEYS reports them. There are none if the key count exceeds the arguments, and only
+     * the first occurrence of a keyword applies.
      */
     public List<Integer> told(byte[][] args) {
         List<Integer> indices = new ArrayList<>();

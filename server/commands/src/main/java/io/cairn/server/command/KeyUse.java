@@ -3,12 +3,12 @@ package io.cairn.server.command;
 import java.util.Set;
 
 /**
- * What a call does to its only key, where that depends on its options ({@link KeySpec.Access#VARIABLE_FLAGS}).
+ * Determines how a call accesses its only key, if that depends on options ({@link KeySpec.Access#VARIABLE_FLAGS}).
  *
  * <p><i>Immutable.</i>
  */
 @FunctionalInterface
 public interface KeyUse {
-    /** What this call does to it. */
+    /** Returns the access flags for these arguments. */
     Set<KeySpec.Access> by(byte[][] args);
 }

@@ -8,11 +8,11 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sums of INCRBYFLOAT and HINCRBYFLOAT to the digit: they are made in the 80-bit floating point format of x86 (64 bits of
- * significand), which Java does not have, and printed with 17 digits behind the point.
+ * Reproduces the results of INCRBYFLOAT and HINCRBYFLOAT exactly. Redis computes them in the 80-bit floating-point
+ * format of x86 (64-bit significand), which Java lacks, and prints them with 17 decimal places.
  *
- * <p>A value is {@code significand * 2^exponent}, exactly, and one that the format can hold. The infinities take part in
- * no sum: they make its result invalid.
+ * <p>A value is exactly {@code significand * 2^exponent} and is representable in that format. An infinite operand makes
+ * the sum invalid.
  *
  * <p><i>Immutable.</i>
  */
@@ -23,7 +23,7 @@ public final class LongDouble {
     private static final int SHOWN_DIGITS = 17;
     private static final int MAX_TEXT_BYTES = 5 * 1024;
 
-    /** Powers of ten, and of two by four, beyond which digits of the allowed length cannot make up for them. */
+    /** The largest decimal exponent (times four for binary) that digits of the allowed length can compensate for. */
     private static final int MAX_POWER = 20_000;
 
     private static final String NO_FLOAT = "ERR value is not a valid float";
@@ -42,15 +42,15 @@ public final class LongDouble {
     }
 
     /**
-     * The sum of two numbers in text, as text.
+     * Adds two numbers given as text and formats the sum.
      *
-     * @throws CommandException if one is no number, or the sum is none
+     * @throws CommandException if an operand is not a number or the sum is not finite
      */
     public static byte[] sum(byte[] value, byte[] increment) {
         return sum(value, increment, NO_FLOAT);
     }
 
-    /** As {@link #sum(byte[], byte[])} with another error for a stored value that is no number. */
+    /** Like {@link #sum(byte[], byte[])}, with a custom error for a stored value that is not a number. */
     public static byte[] sum(byte[] value, byte[] increment, String invalidValue) {
         LongDouble left = parse(value, invalidValue);
         LongDouble right = parse(increment, NO_FLOAT);
@@ -77,7 +77,7 @@ public final class LongDouble {
         return INFINITE.matcher(text.toLowerCase(Locale.ROOT)).matches();
     }
 
-    // ---- reading
+    // ---- parsing
 
     /** The number, or null for an infinity. */
     private static @Nullable LongDouble parse(byte[] bytes, String error) {
@@ -115,7 +115,7 @@ public final class LongDouble {
                 : ofFraction(digits.shiftLeft(power), BigInteger.ONE, error);
     }
 
-    /** The digits before and behind the point as one integer, with the sign. */
+    /** The digits before and after the point as one signed integer. */
     private static BigInteger digits(Matcher number, int radix, String error) {
         String digits = number.group(2) + number.group(3);
         if (digits.isEmpty()) {
@@ -137,15 +137,15 @@ public final class LongDouble {
         return power.intValue();
     }
 
-    private static LongDouble ofFraction(BigInteger over, BigInteger under, String error) {
-        int bits = over.bitLength() - under.bitLength(); // of the quotient, or one less
+    private static LongDouble ofFraction(BigInteger numerator, BigInteger denominator, String error) {
+        int bits = numerator.bitLength() - denominator.bitLength(); // bit length of the quotient, or one less
         int exponent = Math.max(bits - SIGNIFICAND_BITS, MIN_EXPONENT);
-        BigInteger quotient = divide(over, under, exponent);
+        BigInteger quotient = divide(numerator, denominator, exponent);
         if (quotient.abs().bitLength() > SIGNIFICAND_BITS) {
             exponent++;
-            quotient = divide(over, under, exponent);
+            quotient = divide(numerator, denominator, exponent);
         }
-        if (quotient.signum() == 0 && over.signum() != 0) {
+        if (quotient.signum() == 0 && numerator.signum() != 0) {
             throw new CommandException(error);
         }
         return new LongDouble(quotient, exponent);
@@ -161,22 +161,22 @@ public final class LongDouble {
         return new LongDouble(divide(exact, BigInteger.ONE, excess), common + excess);
     }
 
-    /** {@code over / (under * 2^exponent)} rounded to the nearest integer, ties to the even one. */
-    private static BigInteger divide(BigInteger over, BigInteger under, int exponent) {
-        BigInteger dividend = exponent < 0 ? over.abs().shiftLeft(-exponent) : over.abs();
-        BigInteger divisor = exponent > 0 ? under.shiftLeft(exponent) : under;
+    /** {@code numerator / (denominator * 2^exponent)} rounded to the nearest integer, ties to the even one. */
+    private static BigInteger divide(BigInteger numerator, BigInteger denominator, int exponent) {
+        BigInteger dividend = exponent < 0 ? numerator.abs().shiftLeft(-exponent) : numerator.abs();
+        BigInteger divisor = exponent > 0 ? denominator.shiftLeft(exponent) : denominator;
         BigInteger[] parts = dividend.divideAndRemainder(divisor);
         int half = parts[1].shiftLeft(1).compareTo(divisor);
         boolean up = half > 0 || (half == 0 && parts[0].testBit(0));
         BigInteger rounded = up ? parts[0].add(BigInteger.ONE) : parts[0];
-        return over.signum() < 0 ? rounded.negate() : rounded;
+        return numerator.signum() < 0 ? rounded.negate() : rounded;
     }
 
     private boolean isTooLarge() {
         return significand.signum() != 0 && significand.abs().bitLength() + exponent > MAX_BITS;
     }
 
-    // ---- writing
+    // ---- formatting
 
     private byte[] format() {
         BigInteger shown = exponent >= 0

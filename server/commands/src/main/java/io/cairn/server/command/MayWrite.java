@@ -3,7 +3,7 @@ package io.cairn.server.command;
 import io.cairn.engine.keyspace.CommandBatch;
 
 /**
- * Says of a call of a command that may write whether this one does: a script can declare that.
+ * Determines whether a particular call of a command may write. A script can declare this in its flags.
  *
  * <p><i>Immutable.</i>
  */
@@ -12,16 +12,16 @@ public interface MayWrite {
     /** What is known before the call runs. */
     enum Answer {
         NO,
-        /** It has declared nothing. */
+        /** The script has no flags declaration. */
         PERHAPS,
-        /** It has declared something, but not that it does not. */
+        /** The script declares flags, and they allow writes. */
         YES
     }
 
     /**
      * Whether the call writes.
      *
-     * @throws io.cairn.engine.rows.WouldBlockException if that must be read from the disk, and the batch may not
+     * @throws io.cairn.engine.rows.WouldBlockException if this needs a disk read and the batch may not block
      */
     Answer test(CommandBatch batch, byte[][] args);
 }

@@ -4,9 +4,9 @@ import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Numbers in arguments, as strictly as Redis reads them.
+ * Parses integer arguments as strictly as Redis does.
  *
- * <p>Integers: an optional minus, no plus, no leading zeroes, no blanks, within 64 bits.
+ * <p>An integer has an optional minus sign, no plus sign, leading zeros or whitespace, and fits in 64 bits.
  *
  * <p><i>Immutable.</i>
  */
@@ -24,7 +24,7 @@ public final class Numbers {
     }
 
     /**
-     * The integer.
+     * Parses an integer.
      *
      * @throws CommandException "value is not an integer or out of range"
      */
@@ -36,7 +36,7 @@ public final class Numbers {
         return value;
     }
 
-    /** The integer, or {@code otherwise} if the bytes are none. */
+    /** Parses an integer, or returns {@code otherwise} if the text is invalid. */
     public static long parseLongOr(byte[] text, long otherwise) {
         int length = text.length;
         if (length == 0 || length > LONG_DIGITS) {
@@ -67,12 +67,14 @@ public final class Numbers {
         return negative ? value : -value;
     }
 
-    /** Digits of an integer. */
+    /** Formats an integer in decimal. */
     public static byte[] bytes(long value) {
         return Long.toString(value).getBytes(StandardCharsets.US_ASCII);
     }
 
-    /** An unsigned 64-bit integer, or null. A negative long is refused; otherwise the syntax is that of C's strtoull. */
+    /**
+     * An unsigned 64-bit integer, or null. A negative long is refused; otherwise the syntax is that of C's strtoull.
+     */
     public static @Nullable Long parseUnsignedOrNull(byte[] text) {
         if (isLong(text)) {
             long value = parseLong(text);

@@ -3,18 +3,18 @@ package io.cairn.server.command;
 import java.util.function.ObjIntConsumer;
 
 /**
- * Keys that a call works on although no {@link KeySpec} names them: those in another database, and those that COMMAND calls
- * unknown.
+ * Finds the keys of a call that no {@link KeySpec} describes: keys in another database, and keys whose specification
+ * COMMAND reports as unknown.
  *
  * <p><i>Immutable.</i>
  */
 @FunctionalInterface
 public interface OtherKeys {
     /**
-     * Hands each with its database to {@code each}; malformed calls give none.
+     * Passes each key and its database to {@code each}. A malformed call yields none.
      *
-     * @param db the database that is selected
-     * @return whether these are all; if not, the call must run while no other batch is under way
+     * @param db the selected database
+     * @return whether all keys are known; if not, the call must run exclusively
      */
     boolean collect(int db, byte[][] args, ObjIntConsumer<byte[]> each);
 }

@@ -5,11 +5,12 @@ import java.util.Comparator;
 import java.util.List;
 
 /**
- * Quicksort that leaves out the parts in which no item is wanted: Bentley and McIlroy's ("Engineering a Sort Function",
- * 1993), with a median of three or nine and a partition that gathers what is equal to the pivot at both ends.
+ * A quicksort that skips partitions outside the requested range. It follows Bentley and McIlroy ("Engineering a Sort
+ * Function", 1993): the pivot is a median of three or nine, and partitioning collects items equal to the pivot at both
+ * ends.
  *
- * <p>It is not stable. The order in which it leaves equal items is part of what clients of Redis see, so every step of it
- * has to be the published one.
+ * <p>The sort is not stable. The order of equal items is visible to Redis clients, so every step must match the
+ * published algorithm.
  *
  * <p><i>Confined to the calling thread.</i>
  */
@@ -29,7 +30,7 @@ public final class PartialSort<T> {
         this.order = order;
     }
 
-    /** Puts those items in their places that belong there from {@code first} to {@code last}, both inclusive. */
+    /** Sorts the list far enough that positions {@code first} to {@code last}, inclusive, hold their final items. */
     public static <T> void sort(List<T> items, int first, int last, Comparator<? super T> order) {
         new PartialSort<>(items, first, last, order).sort(0, items.size());
     }
@@ -108,7 +109,7 @@ public final class PartialSort<T> {
         return compare(two, three) > 0 ? two : compare(one, three) < 0 ? one : three;
     }
 
-    /** Swaps the {@code count} items from {@code first} on with those in front of {@code end}. */
+    /** Swaps the {@code count} items that start at {@code first} with those that precede {@code end}. */
     private void swapRuns(int first, int end, int count) {
         for (int i = 0; i < count; i++) {
             Collections.swap(items, first + i, end - count + i);

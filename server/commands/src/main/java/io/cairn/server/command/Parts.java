@@ -5,22 +5,22 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The parts of a reply that may be many: while they are gathered the command asks for the heap that they take.
+ * Collects the elements of a potentially large reply and reserves heap for them as they are added.
  *
  * <p><i>Confined to the batch's thread.</i>
  */
 public final class Parts {
-    private static final int MOST_PLACES = 1 << 16; // at first: there may turn out to be fewer than expected
+    private static final int MAX_INITIAL_CAPACITY = 1 << 16; // there may be fewer elements than expected
 
     private final Gathered gathered;
     private final List<Reply> list;
 
     Parts(Gathered gathered, long expected) {
         this.gathered = gathered;
-        this.list = new ArrayList<>((int) Math.min(expected, MOST_PLACES));
+        this.list = new ArrayList<>((int) Math.min(expected, MAX_INITIAL_CAPACITY));
     }
 
-    /** Adds a part. */
+    /** Adds an element. */
     public void add(Reply reply) {
         count(reply);
         list.add(reply);
@@ -37,12 +37,12 @@ public final class Parts {
         }
     }
 
-    /** Number of parts so far. */
+    /** The number of elements so far. */
     public int size() {
         return list.size();
     }
 
-    /** The parts. */
+    /** The collected elements. */
     public List<Reply> list() {
         return list;
     }

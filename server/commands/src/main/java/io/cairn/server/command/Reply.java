@@ -5,10 +5,10 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 
 /**
- * What a command answers, before it is encoded for RESP2 or RESP3.
+ * The reply to a command, before it is encoded as RESP2 or RESP3.
  *
- * <p>Values, so that a command can be abandoned, queued in a transaction or run by a script without a byte being
- * written. Arrays inside must not be changed after construction.
+ * <p>Replies are values, so that a command can be aborted, queued in a transaction or run by a script without writing
+ * any output. The arrays inside a reply must not be modified after construction.
  *
  * <p><i>Immutable.</i>
  */
@@ -17,18 +17,18 @@ public sealed interface Reply {
     record Simple(String text) implements Reply {}
 
     /**
-     * An error; the text begins with its code: {@code ERR syntax error}.
+     * An error. The text begins with the error prefix, as in {@code ERR syntax error}.
      *
-     * @param counted whether it stands for an error within that was counted already
+     * @param counted whether it wraps a nested error that the statistics have already counted
      */
-    @SuppressWarnings("JavaLangClash") // the protocol calls it so
+    @SuppressWarnings("JavaLangClash") // the name used by the protocol
     record Error(String text, boolean counted) implements Reply {
-        /** An error that is to be counted. */
+        /** Creates an error that has not been counted yet. */
         public Error(String text) {
             this(text, false);
         }
 
-        /** Makes one line of it, as Redis does: line ends go from its end and become blanks within. */
+        /** Reduces the text to one line, as Redis does: strips trailing line breaks and replaces others by spaces. */
         public Error {
             int end = text.length();
             while (end > 0 && isLineEnd(text.charAt(end - 1))) {
@@ -48,16 +48,16 @@ public sealed interface Reply {
     /** A string: the bytes from {@code from} (inclusive) to {@code to} (exclusive). */
     record Bulk(byte[] bytes, int from, int to) implements Reply {}
 
-    /** No value where a string would be: {@code $-1}, in RESP3 {@code _}. */
+    /** A null string: {@code $-1}, or {@code _} in RESP3. */
     record Null() implements Reply {}
 
-    /** No value where an array would be: {@code *-1}, in RESP3 {@code _}. */
+    /** A null array: {@code *-1}, or {@code _} in RESP3. */
     record NullArray() implements Reply {}
 
     /** An array. */
     record Array(List<? extends Reply> items) implements Reply {}
 
-    /** A map as keys and values in turn; in RESP2 a flat array. */
+    /** A map as alternating keys and values; in RESP2 a flat array. */
     record Pairs(List<? extends Reply> items) implements Reply {}
 
     /** A set; in RESP2 an array. */
@@ -66,22 +66,22 @@ public sealed interface Reply {
     /** A double; in RESP2 a string, as {@link Doubles#format} prints it. */
     record Real(double value) implements Reply {}
 
-    /** A truth value; in RESP2 the integers 1 and 0. */
+    /** A boolean; in RESP2 the integer 1 or 0. */
     record Bool(boolean value) implements Reply {}
 
-    /** An integer of any length, its digits; in RESP2 a string. */
+    /** An integer of arbitrary size, given as digits; in RESP2 a string. */
     record BigNumber(String digits) implements Reply {}
 
-    /** A text with its format ("txt"); in RESP2 a string. */
+    /** A verbatim string with its format ("txt"); in RESP2 a string. */
     record Verbatim(String format, byte[] text) implements Reply {}
 
-    /** Something the client did not ask for (RESP3 push); in RESP2 an array. */
+    /** An out-of-band RESP3 push message; in RESP2 an array. */
     record Push(List<? extends Reply> items) implements Reply {}
 
-    /** Several answers to one command, one behind the other (SUBSCRIBE to more than one channel). */
+    /** Several consecutive replies to one command (SUBSCRIBE with more than one channel). */
     record Several(List<? extends Reply> items) implements Reply {}
 
-    /** Nothing at all: commands that are not answered (REPLCONF ACK), or whose answer was sent otherwise. */
+    /** No output, for a command that has no reply (REPLCONF ACK) or whose reply is sent separately. */
     record Silent() implements Reply {}
 
     /** {@code +OK}. */
@@ -102,7 +102,7 @@ public sealed interface Reply {
     /** {@code *0}. */
     Reply EMPTY_ARRAY = new Array(List.of());
 
-    /** Nothing. */
+    /** No output. */
     Reply SILENT = new Silent();
 
     /** An integer. */
@@ -130,12 +130,12 @@ public sealed interface Reply {
         return new Simple(text);
     }
 
-    /** An error; the text begins with its code. */
+    /** An error whose text begins with the error prefix. */
     static Reply error(String text) {
         return new Error(text);
     }
 
-    /** The error for what the engine could not do; its text begins with ERR where it has no code. */
+    /** The error reply for a storage failure. ERR is prepended if the message has no error prefix. */
     static Error error(StorageException failure) {
         String text = String.valueOf(failure.getMessage());
         int space = text.indexOf(' ');

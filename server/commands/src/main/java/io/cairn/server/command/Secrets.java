@@ -5,30 +5,30 @@ import java.util.Arrays;
 import java.util.function.IntConsumer;
 
 /**
- * Says which arguments of a command's calls are secrets (passwords and their users): operators that are shown a call see
- * {@value #REDACTED} there, as with Redis.
+ * Identifies the sensitive arguments of a command (passwords and their user names). Wherever a call is shown to
+ * operators, they are replaced by {@value #REDACTED}, as in Redis.
  *
  * <p><i>Immutable.</i>
  */
 @FunctionalInterface
 public interface Secrets {
-    /** What stands in the place of a secret. */
+    /** The replacement for a secret. */
     String REDACTED = "(redacted)";
 
-    /** There are none. */
+    /** No argument is secret. */
     Secrets NONE = (args, secret) -> {};
 
-    /** All arguments behind the command's name are secret. */
+    /** All arguments after the command name are secret. */
     Secrets ALL = (args, secret) -> {
         for (int i = 1; i < args.length; i++) {
             secret.accept(i);
         }
     };
 
-    /** Tells the index of each secret. */
+    /** Passes the index of each secret argument to {@code secret}. */
     void find(byte[][] args, IntConsumer secret);
 
-    /** So many arguments behind each option of that name are secret. */
+    /** The {@code count} arguments after each occurrence of the option are secret. */
     static Secrets behind(String option, int count) {
         return (args, secret) -> {
             for (int i = 1; i < args.length; i++) {
@@ -41,7 +41,7 @@ public interface Secrets {
         };
     }
 
-    /** These and others. */
+    /** Combines these secrets with {@code others}. */
     default Secrets and(Secrets others) {
         return (args, secret) -> {
             find(args, secret);
@@ -49,7 +49,7 @@ public interface Secrets {
         };
     }
 
-    /** The arguments as others may see them. */
+    /** Returns a copy of the arguments with the secrets redacted. */
     default byte[][] redact(byte[][] args) {
         byte[][] shown = Arrays.copyOf(args, args.length);
         find(args, index -> shown[index] = REDACTED.getBytes(StandardCharsets.US_ASCII));

@@ -8,10 +8,11 @@ import java.nio.charset.CoderResult;
 import java.nio.charset.StandardCharsets;
 
 /**
- * Text that came as bytes and goes as the same bytes, whether they are UTF-8 or not: scripts put anything into errors and status replies.
+ * A lossless conversion between bytes and strings, even for invalid UTF-8. Scripts can put arbitrary bytes into error
+ * and status replies.
  *
- * <p>A byte that is no part of a character becomes a character of its own, from {@code U+DC80} to {@code U+DCFF}, which UTF-8 does not
- * have.
+ * <p>Each byte that is not part of a valid sequence maps to a lone surrogate from {@code U+DC80} to {@code U+DCFF},
+ * which valid UTF-8 never produces.
  *
  * <p><i>Immutable.</i>
  */
@@ -21,14 +22,14 @@ public final class TextBytes {
 
     private TextBytes() {}
 
-    /** The text of the bytes. */
+    /** Decodes bytes. */
     public static String text(byte[] bytes) {
         String text = new String(bytes, StandardCharsets.UTF_8);
-        return text.indexOf(UNKNOWN) < 0 ? text : carefully(bytes);
+        return text.indexOf(UNKNOWN) < 0 ? text : decodeEscaping(bytes);
     }
 
-    private static String carefully(byte[] bytes) {
-        CharsetDecoder decoder = StandardCharsets.UTF_8.newDecoder(); // which stops at what is no character
+    private static String decodeEscaping(byte[] bytes) {
+        CharsetDecoder decoder = StandardCharsets.UTF_8.newDecoder(); // reports malformed input
         ByteBuffer left = ByteBuffer.wrap(bytes);
         CharBuffer text = CharBuffer.allocate(bytes.length);
         for (CoderResult result = decoder.decode(left, text, true);
@@ -41,7 +42,7 @@ public final class TextBytes {
         return text.flip().toString();
     }
 
-    /** The bytes of the text. */
+    /** Encodes text, restoring any invalid bytes. */
     public static byte[] bytes(String text) {
         int stray = nextStray(text, 0);
         if (stray == text.length()) {

@@ -3,19 +3,19 @@ package io.cairn.server.command;
 import java.util.List;
 
 /**
- * How many bytes requests and replies are on the wire.
+ * Computes the encoded size of requests and replies.
  *
  * <p><i>Immutable.</i>
  */
 public final class WireSize {
-    /** Type and end of a line. */
+    /** The type byte and CRLF. */
     private static final int LINE_BYTES = 3;
 
     private static final int END_BYTES = 2;
 
     private WireSize() {}
 
-    /** Of a request. */
+    /** The size of a request in bytes. */
     public static long of(byte[][] args) {
         long bytes = header(args.length);
         for (byte[] arg : args) {
@@ -24,7 +24,9 @@ public final class WireSize {
         return bytes;
     }
 
-    /** Of a reply, in RESP2. What is no text, integer or list of them counts as one digit: none is large. */
+    /**
+     * The size of a reply in RESP2. Types other than strings, integers and aggregates are small and count as one digit.
+     */
     public static long of(Reply reply) {
         if (reply instanceof Reply.Bulk bulk) {
             return string(bulk.to() - bulk.from());

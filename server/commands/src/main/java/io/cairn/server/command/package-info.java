@@ -1,9 +1,9 @@
 /**
- * What a command is: its declaration ({@link io.cairn.server.command.Command}), the call that a handler gets, the reply
- * that it gives back, and the table of all of them.
+ * The command model: the declaration of a command ({@link io.cairn.server.command.Command}), the call that its handler
+ * receives, the reply that the handler returns, and the command table.
  *
- * <p>Handlers stand in one class a family in packages below this one and are plain sequential code: binary arguments in,
- * rows changed through the batch, reply out; no locks, no channel.
+ * <p>The handlers are in subpackages, one per command family. They are plain sequential code that takes binary
+ * arguments, changes rows through the batch and returns a reply, without any locking or network I/O.
  */
 @NullMarked
 package io.cairn.server.command;

@@ -6,17 +6,18 @@ import java.util.Queue;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a connection is to be sent: pieces of bytes, in order.
+ * The output buffer of a connection: a sequence of byte chunks ({@link Piece}).
  *
- * <p>Small replies are written one behind the other into a piece under construction; a large string becomes a piece of
- * its own without being copied. Positions count bytes since the buffer was last empty.
+ * <p>Small replies are appended to the current chunk. A large string becomes a separate chunk without being copied.
+ * Positions count the bytes written since the buffer was last empty.
  *
- * <p>Replies to writes are noted until these are committed, so that {@link #failed} can put an error in their place.
+ * <p>The positions of replies to writes are tracked until the writes commit, so that {@link #failed} can replace them
+ * with an error.
  *
- * <p><i>Confined to the thread that has the connection's session.</i>
+ * <p><i>Confined to the thread that owns the connection's session.</i>
  */
 public final class ReplyBuffer {
-    /** Bytes of a piece under construction at first; pieces of this size are reusable. */
+    /** The initial size of a chunk. Chunks of this size can be reused. */
     public static final int PIECE_BYTES = 16 << 10;
 
     private static final int MAX_PIECE_BYTES = 64 << 10;
@@ -25,9 +26,9 @@ public final class ReplyBuffer {
     private static final long[] NO_RANGES = new long[0];
 
     /**
-     * Bytes of an array.
+     * A chunk of output: a range of a byte array.
      *
-     * @param owned whether the array was made here and may be used again once the piece is sent
+     * @param owned whether the buffer allocated the array, so that it may be reused once the chunk is sent
      */
     public record Piece(byte[] bytes, int from, int to, boolean owned) {
         /** Number of bytes. */
@@ -38,17 +39,17 @@ public final class ReplyBuffer {
 
     private byte[] bytes;
     private int size;
-    private long before; // bytes in `done`
+    private long before; // the number of bytes in done
     private @Nullable Queue<Piece> done;
-    private long[] uncommitted = NO_RANGES; // ranges with replies to writes since the last commit
+    private long[] uncommitted = NO_RANGES; // ranges of replies to uncommitted writes
     private int uncommittedCount;
 
-    /** An empty buffer; {@code first} is the first piece under construction. */
+    /** Creates an empty buffer with {@code first} as its current chunk. */
     public ReplyBuffer(byte[] first) {
         bytes = first;
     }
 
-    /** Gives an emptied buffer its next piece under construction. */
+    /** Resets a drained buffer, with {@code next} as its current chunk. */
     public void reset(byte[] next) {
         bytes = next;
         size = 0;
@@ -61,7 +62,7 @@ public final class ReplyBuffer {
         return before + size;
     }
 
-    /** The piece under construction if there is no other, as it is faster to send; else null. */
+    /** The current chunk if it is the only one, which is faster to send; otherwise null. */
     public byte @Nullable [] single() {
         return done == null ? bytes : null;
     }
@@ -69,12 +70,12 @@ public final class ReplyBuffer {
     /** A copy of what was written, which must be small. */
     public byte[] written() {
         if (done != null) {
-            throw new IllegalStateException("more than one piece was written");
+            throw new IllegalStateException("output spans more than one chunk");
         }
         return Arrays.copyOf(bytes, size);
     }
 
-    /** All pieces in order; the buffer must be {@link #reset} after. */
+    /** Returns all chunks in order. The buffer must be {@link #reset} afterwards. */
     public Queue<Piece> pieces() {
         Queue<Piece> all = done == null ? new ArrayDeque<>() : done;
         if (size > 0) {
@@ -95,7 +96,7 @@ public final class ReplyBuffer {
         put(source, 0, source.length);
     }
 
-    /** Writes bytes; a large range is referred to, not copied. */
+    /** Writes bytes. A large range is referenced instead of copied. */
     public void put(byte[] source, int from, int to) {
         int length = to - from;
         if (length >= SHARED_BYTES) {
@@ -164,7 +165,7 @@ public final class ReplyBuffer {
         }
     }
 
-    /** Ends the piece under construction; what it has room for is left to the next one. */
+    /** Finishes the current chunk and starts a new one. */
     private void seal() {
         if (size > 0) {
             pieces0().add(new Piece(bytes, 0, size, false));
@@ -183,7 +184,7 @@ public final class ReplyBuffer {
         return all;
     }
 
-    /** Writes all that another buffer has, which is empty after. */
+    /** Moves the contents of another buffer to the end of this one. */
     public void append(ReplyBuffer other) {
         for (Piece piece : other.pieces()) {
             put(piece.bytes(), piece.from(), piece.to());
@@ -192,7 +193,7 @@ public final class ReplyBuffer {
 
     // ---- replies to writes
 
-    /** Notes that the bytes from {@code start} on answer a write that is not committed yet; whether it is the first. */
+    /** Marks the bytes from {@code start} on as the reply to an uncommitted write. Returns whether it is the first. */
     public boolean uncommitted(long start) {
         long end = position();
         if (end == start) {
@@ -206,12 +207,12 @@ public final class ReplyBuffer {
         return uncommittedCount == 2;
     }
 
-    /** The writes are committed: their replies stand. */
+    /** Confirms the replies after the writes have committed. */
     public void committed() {
         uncommittedCount = 0;
     }
 
-    /** The writes could not be committed: {@code error} takes the place of each reply. */
+    /** Replaces the reply to each uncommitted write with {@code error}, after the commit has failed. */
     public void failed(byte[] error) {
         int count = uncommittedCount;
         uncommittedCount = 0;
@@ -219,9 +220,9 @@ public final class ReplyBuffer {
     }
 
     /**
-     * Replaces ranges of what was written, in rising order, by {@code replacement} each.
+     * Replaces each of the given ranges, which are in ascending order, with {@code replacement}.
      *
-     * @param ranges start and end positions in turn, {@code count} numbers
+     * @param ranges alternating start and end positions, {@code count} numbers in total
      */
     private void replace(long[] ranges, int count, byte[] replacement) {
         Queue<Piece> old = pieces();

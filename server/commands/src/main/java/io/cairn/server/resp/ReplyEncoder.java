@@ -7,10 +7,10 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 
 /**
- * Writes replies as RESP2 or RESP3.
+ * Encodes replies as RESP2 or RESP3.
  *
- * <p>What only RESP3 can say becomes in RESP2 what Redis makes of it: maps and sets are arrays, doubles and verbatim
- * texts strings, truth values integers.
+ * <p>For RESP2, the RESP3 types are converted as in Redis: maps and sets become arrays, doubles and verbatim strings
+ * become bulk strings, and booleans become integers.
  *
  * <p><i>Immutable.</i>
  */
@@ -40,38 +40,38 @@ public final class ReplyEncoder {
     }
 
     private static void writeRare(ReplyBuffer out, Reply reply, int protocol) {
-        boolean old = protocol == 2;
+        boolean resp2 = protocol == 2;
         if (reply instanceof Reply.Simple simple) {
             writeLine(out, '+', simple.text());
         } else if (reply instanceof Reply.Error error) {
             writeLine(out, '-', error.text());
         } else if (reply instanceof Reply.NullArray) {
-            out.put(old ? NULL_ARRAY_2 : NULL_3);
+            out.put(resp2 ? NULL_ARRAY_2 : NULL_3);
         } else if (reply instanceof Reply.Pairs pairs) {
             out.header(
-                    old ? '*' : '%', old ? pairs.items().size() : pairs.items().size() / 2);
+                    resp2 ? '*' : '%', resp2 ? pairs.items().size() : pairs.items().size() / 2);
             pairs.items().forEach(item -> write(out, item, protocol));
         } else if (reply instanceof Reply.Members members) {
-            writeAll(out, old ? '*' : '~', members.items(), protocol);
+            writeAll(out, resp2 ? '*' : '~', members.items(), protocol);
         } else if (reply instanceof Reply.Push push) {
-            writeAll(out, old ? '*' : '>', push.items(), protocol);
+            writeAll(out, resp2 ? '*' : '>', push.items(), protocol);
         } else if (reply instanceof Reply.Real real) {
-            writeDouble(out, Doubles.format(real.value()), old);
+            writeDouble(out, Doubles.format(real.value()), resp2);
         } else if (reply instanceof Reply.Bool bool) {
-            if (old) {
+            if (resp2) {
                 out.header(':', bool.value() ? 1 : 0);
             } else {
                 writeLine(out, '#', bool.value() ? "t" : "f");
             }
         } else if (reply instanceof Reply.BigNumber number) {
-            if (old) {
+            if (resp2) {
                 byte[] digits = TextBytes.bytes(number.digits());
                 writeBulk(out, digits, 0, digits.length);
             } else {
                 writeLine(out, '(', number.digits());
             }
         } else if (reply instanceof Reply.Verbatim verbatim) {
-            writeVerbatim(out, verbatim, old);
+            writeVerbatim(out, verbatim, resp2);
         } else if (reply instanceof Reply.Several several) {
             several.items().forEach(item -> write(out, item, protocol));
         } else if (!(reply instanceof Reply.Silent)) {
@@ -92,8 +92,8 @@ public final class ReplyEncoder {
         out.endLine();
     }
 
-    private static void writeDouble(ReplyBuffer out, byte[] digits, boolean old) {
-        if (old) {
+    private static void writeDouble(ReplyBuffer out, byte[] digits, boolean resp2) {
+        if (resp2) {
             writeBulk(out, digits, 0, digits.length);
         } else {
             out.put(',');
@@ -102,9 +102,9 @@ public final class ReplyEncoder {
         }
     }
 
-    private static void writeVerbatim(ReplyBuffer out, Reply.Verbatim verbatim, boolean old) {
+    private static void writeVerbatim(ReplyBuffer out, Reply.Verbatim verbatim, boolean resp2) {
         byte[] text = verbatim.text();
-        if (old) {
+        if (resp2) {
             writeBulk(out, text, 0, text.length);
             return;
         }
@@ -121,7 +121,7 @@ public final class ReplyEncoder {
         out.endLine();
     }
 
-    /** A text on one line: what would end the line is replaced by blanks, as in Redis. */
+    /** Writes text on one line, replacing CR and LF with spaces as Redis does. */
     private static void writeText(ReplyBuffer out, String text) {
         byte[] bytes = TextBytes.bytes(text);
         for (int i = 0; i < bytes.length; i++) {

@@ -1,6 +1,6 @@
 /**
- * Replies of RESP2 and RESP3 as bytes: {@link io.cairn.server.resp.ReplyEncoder} writes them, into a {@link
- * io.cairn.server.resp.ReplyBuffer}. Requests are read by {@link io.cairn.engine.resp.RequestDecoder}.
+ * The RESP2 and RESP3 encoding of replies. {@link io.cairn.server.resp.ReplyEncoder} writes them into a
+ * {@link io.cairn.server.resp.ReplyBuffer}. Requests are parsed by {@link io.cairn.engine.resp.RequestDecoder}.
  */
 @NullMarked
 package io.cairn.server.resp;

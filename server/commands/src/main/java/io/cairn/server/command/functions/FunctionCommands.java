@@ -26,9 +26,10 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * The command FUNCTION.
+ * The FUNCTION command.
  *
- * <p>Libraries come by FUNCTION LOAD and RESTORE, and with a primary's stream and snapshots; they are kept as they were written.
+ * <p>Libraries are received through FUNCTION LOAD and RESTORE, the replication stream and snapshots. They are stored as
+ * unmodified source code.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -42,26 +43,26 @@ public final class FunctionCommands {
             "LIST [LIBRARYNAME PATTERN] [WITHCODE]",
             "    Return the libraries: name, engine, functions and, with WITHCODE, code.",
             "STATS",
-            "    Return the function that runs, and how many libraries and functions each engine has.",
+            "    Return the running function and the number of libraries and functions per engine.",
             "KILL",
-            "    End functions that run for longer than busy-reply-threshold. What they wrote is undone.",
+            "    Kill functions that have run longer than busy-reply-threshold and roll back their writes.",
             "FLUSH [ASYNC|SYNC]",
             "    Delete all libraries.",
             "DUMP",
             "    Return all libraries as a payload for FUNCTION RESTORE.",
             "RESTORE <PAYLOAD> [FLUSH|APPEND|REPLACE]",
-            "    Restore libraries from a payload. APPEND, the default, refuses names that are taken.",
+            "    Restore libraries from a payload. APPEND, the default, fails if a name already exists.",
             "HELP",
             "    Prints this help.");
 
     private final FunctionEngine engine;
 
-    /** Commands on libraries whose functions the engine runs. */
+    /** Creates the commands for the given function engine. */
     public FunctionCommands(FunctionEngine engine) {
         this.engine = engine;
     }
 
-    /** All commands on functions. */
+    /** The declaration of FUNCTION. */
     public List<Command> commands() {
         return List.of(Command.container("function")
                 .group("scripting")

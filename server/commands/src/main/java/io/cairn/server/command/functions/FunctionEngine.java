@@ -6,7 +6,7 @@ import java.util.Collection;
 import java.util.List;
 
 /**
- * What runs functions, as far as the commands that keep their libraries need it.
+ * The interface to the engine that runs functions, as needed by the FUNCTION command.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -15,24 +15,24 @@ public interface FunctionEngine {
      * A function of a library.
      *
      * @param name letters, digits and underscores
-     * @param description what the library says of it, or null
-     * @param flags names of its flags
+     * @param description the description registered by the library, or a null reply
+     * @param flags the names of its flags
      */
     record Described(String name, Reply description, Reply flags) {}
 
     /**
-     * A function that runs.
+     * A running function.
      *
-     * @param name of the function
-     * @param command the call's arguments
-     * @param millis for how long
+     * @param name the function name
+     * @param command the arguments of the call
+     * @param millis how long it has been running
      */
     record Running(String name, List<byte[]> command, long millis) {}
 
     /**
-     * Looks whether a library can be loaded beside others.
+     * Checks that a library can be loaded together with the others.
      *
-     * @throws io.cairn.server.command.CommandException if its code fails, or a function's name is another's
+     * @throws io.cairn.server.command.CommandException if its code fails or a function name is already taken
      */
     void check(FunctionLibrary library, Collection<FunctionLibrary> others);
 
@@ -43,20 +43,20 @@ public interface FunctionEngine {
      */
     default void checkMemory() {}
 
-    /** The functions of a library that was checked, by name; none if it cannot be loaded any more. */
+    /** The functions of a checked library, ordered by name. Empty if the library can no longer be loaded. */
     List<Described> functions(FunctionLibrary library);
 
-    /** The functions that run at the moment, longest first. */
+    /** The currently running functions, longest-running first. */
     List<Running> running();
 
-    /** Ends functions that have run for long; whether there was any. */
+    /** Kills long-running functions and returns whether there were any. */
     boolean kill();
 
-    /** Takes every library: the server that wrote the stream has checked them. */
+    /** Accepts every library, because the server that logged it has already checked it. */
     FunctionEngine TRUSTING = new FunctionEngine() {
         @Override
         public void check(FunctionLibrary library, Collection<FunctionLibrary> others) {
-            // the server that wrote the stream did
+            // Already checked by the server that logged the library.
         }
 
         @Override

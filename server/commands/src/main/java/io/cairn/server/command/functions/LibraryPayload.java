@@ -24,7 +24,7 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * What FUNCTION DUMP gives and FUNCTION RESTORE takes.
+ * The payload of FUNCTION DUMP and FUNCTION RESTORE.
  *
  * <pre>
  *   payload := ( F5 code )* RDB version(2, little endian) CRC-64 of all that precedes(8, little endian)
@@ -52,7 +52,7 @@ final class LibraryPayload {
             }
             writer.flush();
         } catch (IOException e) {
-            throw new IllegalStateException("bytes in memory cannot fail", e);
+            throw new IllegalStateException("unexpected I/O error on an in-memory buffer", e);
         }
         ByteBuffer payload = ByteBuffer.allocate(bytes.size() + FOOTER_BYTES)
                 .order(ByteOrder.LITTLE_ENDIAN)
@@ -88,7 +88,7 @@ final class LibraryPayload {
         } catch (RdbException e) {
             throw new CommandException("ERR failed loading functions");
         } catch (IOException e) {
-            throw new IllegalStateException("bytes in memory cannot fail", e);
+            throw new IllegalStateException("unexpected I/O error on an in-memory buffer", e);
         }
     }
 
@@ -105,7 +105,7 @@ final class LibraryPayload {
         throw new CommandException("ERR DUMP payload version or checksum are wrong");
     }
 
-    /** Takes libraries; keys have no place in the payload. */
+    /** Collects the libraries and records whether the payload contains a key, which is invalid. */
     private static final class Collected implements EntrySink {
         private final List<FunctionLibrary> found = new ArrayList<>();
         private boolean sawKey;
@@ -127,27 +127,27 @@ final class LibraryPayload {
 
         @Override
         public void element(byte[] element) {
-            // of a key
+            // Key contents are ignored.
         }
 
         @Override
         public void pair(byte[] field, byte[] value) {
-            // of a key
+            // Key contents are ignored.
         }
 
         @Override
         public void scored(byte[] member, double score) {
-            // of a key
+            // Key contents are ignored.
         }
 
         @Override
         public void part(StreamPart part) {
-            // of a key
+            // Key contents are ignored.
         }
 
         @Override
         public void end() {
-            // of a key
+            // Key contents are ignored.
         }
     }
 }

@@ -1,8 +1,7 @@
 /**
- * FUNCTION: libraries of functions are loaded, kept, listed, dumped and restored; {@link
- * io.cairn.server.command.functions.FunctionCommands} declares it all.
- *
- * <p>What runs them is a {@link io.cairn.server.command.functions.FunctionEngine}.
+ * The FUNCTION command, which loads, stores, lists, dumps and restores function libraries. {@link
+ * io.cairn.server.command.functions.FunctionCommands} declares it, and a {@link
+ * io.cairn.server.command.functions.FunctionEngine} runs the functions.
  */
 @NullMarked
 package io.cairn.server.command.functions;

@@ -17,34 +17,34 @@ record Extent(boolean circle, double width, double height, double unitMeters) im
     }
 
     @Override
-    public boolean contains(Point middle, Point point) {
+    public boolean contains(Point center, Point point) {
         if (circle) {
-            return !(middle.metersTo(point) > width * unitMeters);
+            return !(center.metersTo(point) > width * unitMeters);
         }
-        Point sameLatitude = new Point(middle.longitude(), point.latitude());
-        return !(point.metersAlongMeridian(middle) > height * unitMeters / 2)
+        Point sameLatitude = new Point(center.longitude(), point.latitude());
+        return !(point.metersAlongMeridian(center) > height * unitMeters / 2)
                 && !(point.metersTo(sameLatitude) > width * unitMeters / 2);
     }
 
     @Override
-    public double reachMeters(Point middle) {
+    public double reachMeters(Point center) {
         double reach = circle ? width : Math.sqrt((width / 2) * (width / 2) + (height / 2) * (height / 2));
         return reach * unitMeters;
     }
 
     @Override
-    public Area.Bounds bounds(Point middle) {
+    public Area.Bounds bounds(Point center) {
         double northDegrees = Point.degrees(unitMeters * (circle ? height : height / 2) / Point.EARTH_RADIUS_METERS);
-        boolean southern = middle.latitude() < 0;
-        double widest = southern ? middle.latitude() - northDegrees : middle.latitude() + northDegrees;
+        boolean southern = center.latitude() < 0;
+        double widest = southern ? center.latitude() - northDegrees : center.latitude() + northDegrees;
         double eastDegrees = Point.degrees(unitMeters
                 * (circle ? width : width / 2)
                 / Point.EARTH_RADIUS_METERS
                 / StrictMath.cos(Point.radians(widest)));
         return new Area.Bounds(
-                middle.longitude() - eastDegrees,
-                middle.longitude() + eastDegrees,
-                middle.latitude() - northDegrees,
-                middle.latitude() + northDegrees);
+                center.longitude() - eastDegrees,
+                center.longitude() + eastDegrees,
+                center.latitude() - northDegrees,
+                center.latitude() + northDegrees);
     }
 }

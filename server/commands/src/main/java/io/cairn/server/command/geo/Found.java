@@ -12,10 +12,10 @@ import java.util.List;
  */
 record Found(Scored scored, Point point, double meters) {
     /**
-     * Puts the {@code wanted} first of the list in order of distance at its beginning; the rest behind in no order.
+     * Moves the first {@code wanted} members by distance to the front of the list, in order. The rest is unordered.
      *
-     * <p>Which of several members at the same distance comes first, and is among the wanted at all, is not defined, but
-     * clients see it: all are sorted by a stable sort, some by {@link PartialSort}, as Redis does.
+     * <p>The order of members at equal distance, and which of them are included, is unspecified but visible to clients.
+     * As in Redis, a full sort is stable and a partial one uses {@link PartialSort}.
      */
     static void sort(List<Found> all, int wanted, boolean descending) {
         Comparator<Found> nearest = Comparator.comparingDouble(Found::meters);

@@ -10,7 +10,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Arguments that several geo commands take.
+ * Parses the arguments that several geo commands share.
  *
  * <p><i>Immutable.</i>
  */
@@ -19,7 +19,7 @@ final class GeoArguments {
 
     private GeoArguments() {}
 
-    /** Longitude and latitude at {@code index} and behind. */
+    /** Parses a longitude and latitude starting at {@code index}. */
     static Point point(Call call, int index) {
         Point point = new Point(Doubles.parse(call.arg(index)), Doubles.parse(call.arg(index + 1)));
         if (!point.isValid()) {
@@ -30,7 +30,7 @@ final class GeoArguments {
         return point;
     }
 
-    /** Radius and unit at {@code index} and behind. */
+    /** Parses a radius and unit starting at {@code index}. */
     static Extent circle(Call call, int index) {
         double radius = number(call, index, "need numeric radius");
         if (radius < 0) {
@@ -39,7 +39,7 @@ final class GeoArguments {
         return Extent.circle(radius, unitMeters(call, index + 1));
     }
 
-    /** Width, height and unit at {@code index} and behind. */
+    /** Parses a width, height and unit starting at {@code index}. */
     static Extent box(Call call, int index) {
         double width = number(call, index, "need numeric width");
         double height = number(call, index + 1, "need numeric height");
@@ -49,7 +49,7 @@ final class GeoArguments {
         return Extent.box(width, height, unitMeters(call, index + 2));
     }
 
-    /** The number of vertices at {@code index}, and their longitudes and latitudes behind. */
+    /** Parses the number of vertices at {@code index}, followed by their longitudes and latitudes. */
     static Polygon polygon(Call call, int index) {
         long vertices = Numbers.parseLongOr(call.arg(index), Long.MAX_VALUE);
         if (vertices != (int) vertices) {
@@ -65,7 +65,7 @@ final class GeoArguments {
         return new Polygon(points);
     }
 
-    /** Length of a unit. */
+    /** Parses a unit and returns its length in meters. */
     static double unitMeters(Call call, int index) {
         if (call.is(index, "m")) {
             return 1;
@@ -90,7 +90,7 @@ final class GeoArguments {
         return number;
     }
 
-    /** Where the member at an argument is, or null if it is nowhere. */
+    /** The location of the member at an argument, or null if it does not exist. */
     static @Nullable Point member(Call call, byte @Nullable [] row, int index) {
         double score = row == null ? Double.NaN : SortedSets.score(call.batch(), row, call.arg(index));
         return Double.isNaN(score) ? null : Point.ofScore(score);

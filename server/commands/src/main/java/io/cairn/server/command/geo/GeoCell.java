@@ -3,12 +3,12 @@ package io.cairn.server.command.geo;
 import io.cairn.engine.types.ScoreRange;
 
 /**
- * A field of the grid that divides the map into {@code 2^steps} columns (west to east) and as many rows (south to
+ * A cell of the grid that divides the map into {@code 2^steps} columns (west to east) and as many rows (south to
  * north).
  *
- * <p>Its bits are those of column and row in turn, the row's lowest bit first; a cell of more steps within it has the same
- * bits in front, so all points of a cell are one range of scores. The utmost east and north lie behind the last column
- * and row, as in Redis.
+ * <p>Its bits interleave those of the column and the row, starting with the lowest bit of the row. Every finer cell
+ * inside it has these bits as a prefix, so the points of a cell form one range of scores. As in Redis, the eastern and
+ * northern edges of the map lie past the last column and row.
  *
  * <p><i>Immutable.</i>
  */
@@ -26,7 +26,7 @@ record GeoCell(long column, long row, int steps) {
         return new GeoCell((long) (east * (1L << steps)), (long) (north * (1L << steps)), steps);
     }
 
-    /** The cell with the bits. */
+    /** Decodes a cell from its interleaved bits. */
     static GeoCell ofBits(long bits, int steps) {
         return new GeoCell(everySecond(bits >>> 1), everySecond(bits), steps);
     }
@@ -35,14 +35,14 @@ record GeoCell(long column, long row, int steps) {
         return spread(column) << 1 | spread(row);
     }
 
-    /** The scores of the points in it. */
+    /** The range of scores of the points in this cell. */
     ScoreRange scores() {
         int shift = 2 * (MAX_STEPS - steps);
         long bits = bits();
         return new ScoreRange(bits << shift, false, (bits + 1) << shift, true);
     }
 
-    /** The cell some columns to the east and rows to the north; the map has no end in either direction. */
+    /** The cell at the given column and row offsets. The map wraps around in both directions. */
     GeoCell neighbor(int east, int north) {
         long last = (1L << steps) - 1;
         return new GeoCell(east == 0 ? column : column + east & last, north == 0 ? row : row + north & last, steps);
@@ -64,8 +64,8 @@ record GeoCell(long column, long row, int steps) {
         return -Point.MAX_LATITUDE + (row + 1) * 1.0 / (1L << steps) * HEIGHT_DEGREES;
     }
 
-    /** The middle, on the map even if the cell is not. */
-    Point middle() {
+    /** The center, clamped to the map even if the cell is outside it. */
+    Point center() {
         return new Point(
                 within((west() + east()) / 2, Point.MAX_LONGITUDE),
                 within((south() + north()) / 2, Point.MAX_LATITUDE));

@@ -23,7 +23,7 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * The declarations of all geo commands, and those of them that do not search.
+ * The declarations of the geo commands, and the handlers of those that do not search.
  *
  * <p><i>Immutable.</i>
  */
@@ -84,7 +84,7 @@ public final class GeoCommands {
                 .logs(SortedSetEffects.DELETED, SortedSetEffects.STORED);
     }
 
-    /** GEOADD is a ZADD of scores, and logged as one. */
+    /** GEOADD is executed and logged as a ZADD with geohash scores. */
     private static Reply geoadd(Call call) {
         int first = 2;
         boolean nx = false;

@@ -6,7 +6,7 @@ import java.math.RoundingMode;
 import java.util.List;
 
 /**
- * Coordinates and distances in replies and error messages.
+ * Formats coordinates and distances for replies and error messages.
  *
  * <p><i>Immutable.</i>
  */
@@ -15,12 +15,12 @@ final class Numerals {
 
     private Numerals() {}
 
-    /** A distance: always 4 digits behind the point. */
+    /** Formats a distance with exactly 4 decimal places. */
     static Reply distance(double distance) {
         return Reply.bulk(fixed(distance, DISTANCE_DIGITS));
     }
 
-    /** A number with {@code digits} digits behind the point. */
+    /** Formats a number with {@code digits} decimal places. */
     static String fixed(double number, int digits) {
         if (Double.isInfinite(number)) {
             return number > 0 ? "inf" : "-inf";

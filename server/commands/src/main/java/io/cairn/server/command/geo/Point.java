@@ -3,10 +3,10 @@ package io.cairn.server.command.geo;
 import java.nio.charset.StandardCharsets;
 
 /**
- * A place on the earth, in degrees.
+ * A location on the earth, in degrees.
  *
- * <p>As a score it is the {@link GeoCell} of 26 steps that it lies in, a number of 52 bits; back from a score comes the
- * middle of that cell. Latitudes end where a square map of the world does, at 85.05112878 degrees.
+ * <p>Its score is the 52-bit number of the 26-step {@link GeoCell} that contains it, and decoding a score yields the
+ * center of that cell. Latitudes are limited to 85.05112878 degrees, the edge of a square Mercator map.
  *
  * <p><i>Immutable.</i>
  */
@@ -24,7 +24,7 @@ record Point(double longitude, double latitude) {
     private static final byte[] ALPHABET = "0123456789bcdefghjkmnpqrstuvwxyz".getBytes(StandardCharsets.US_ASCII);
     private static final double TWO_TO_63 = 0x1p63;
 
-    /** Whether the point can be a score. */
+    /** Whether the point can be encoded as a score. */
     boolean isValid() {
         return Math.abs(longitude) <= MAX_LONGITUDE && Math.abs(latitude) <= MAX_LATITUDE;
     }
@@ -34,12 +34,12 @@ record Point(double longitude, double latitude) {
         return GeoCell.of(this, GeoCell.MAX_STEPS, MAX_LATITUDE).bits();
     }
 
-    /** The point that a score stands for; any double stands for one. */
+    /** Decodes a score. Every double decodes to some point. */
     static Point ofScore(double score) {
-        return GeoCell.ofBits(unsigned(score), GeoCell.MAX_STEPS).middle();
+        return GeoCell.ofBits(unsigned(score), GeoCell.MAX_STEPS).center();
     }
 
-    /** Conversion to 64 bits without a sign as x86 does it, out of range included. */
+    /** Converts to an unsigned 64-bit integer as x86 does, including for values out of range. */
     private static long unsigned(double score) {
         return score >= TWO_TO_63 ? signed(score - TWO_TO_63) ^ Long.MIN_VALUE : signed(score);
     }
@@ -49,8 +49,8 @@ record Point(double longitude, double latitude) {
     }
 
     /**
-     * The geohash that maps on the web use: 11 letters of 5 bits each, of a grid over all latitudes. The 52 bits end within
-     * the last letter, which is always 0.
+     * The standard geohash string: 11 characters of 5 bits each, on a grid that covers all latitudes. The 52 bits end
+     * within the last character, which is always 0.
      */
     byte[] geohash() {
         long bits = GeoCell.of(this, GeoCell.MAX_STEPS, 90).bits();
@@ -72,7 +72,7 @@ record Point(double longitude, double latitude) {
         double to = radians(other.latitude);
         double u = Trigonometry.sin((to - from) / 2);
         double a = u * u + Trigonometry.cos(from) * Trigonometry.cos(to) * v * v;
-        // Between antipodes, rounding may lead beyond 1, where there is no arc.
+        // For antipodes, rounding may exceed 1, where the arcsine is undefined.
         return 2.0 * EARTH_RADIUS_METERS * Trigonometry.asin(Math.sqrt(Math.min(1, a)));
     }
 

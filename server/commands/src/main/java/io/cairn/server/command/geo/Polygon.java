@@ -3,23 +3,23 @@ package io.cairn.server.command.geo;
 import java.util.List;
 
 /**
- * A polygon on a map whose meridians and parallels are straight lines, so no side crosses the 180th meridian. Its sides may cross
- * each other; inside is what an odd number of them parts from the outside.
+ * A polygon on a map whose meridians and parallels are straight lines, so that no edge crosses the 180th meridian.
+ * Edges may intersect each other, and the even-odd rule defines the interior.
  *
- * <p>Its middle is the mean of its vertices on the globe. It may lie outside, with few cells around it: such a polygon is searched
- * as far as Valkey searches it.
+ * <p>The center is the mean of the vertices on the globe. It may be outside the polygon, with few cells around it. Such
+ * a polygon is searched only as far as Valkey searches it.
  *
  * <p><i>Immutable.</i>
  */
 record Polygon(List<Point> vertices) implements Area.Shape {
-    Point middle() {
+    Point center() {
         double x = 0;
         double y = 0;
         double z = 0;
         for (Point vertex : vertices) {
             double longitude = Point.radians(vertex.longitude());
             double latitude = Point.radians(vertex.latitude());
-            // In meters: distances are told from this point, and stored to the last bit.
+            // Compute in meters: distances are measured from this point and stored with full precision.
             double fromAxis = Point.EARTH_RADIUS_METERS * Trigonometry.cos(latitude);
             x += fromAxis * Trigonometry.cos(longitude);
             y += fromAxis * Trigonometry.sin(longitude);
@@ -39,7 +39,7 @@ record Polygon(List<Point> vertices) implements Area.Shape {
     }
 
     @Override
-    public boolean contains(Point middle, Point point) {
+    public boolean contains(Point center, Point point) {
         boolean inside = false;
         Point from = vertices.get(vertices.size() - 1);
         for (Point to : vertices) {
@@ -49,7 +49,7 @@ record Polygon(List<Point> vertices) implements Area.Shape {
         return inside;
     }
 
-    /** Whether the way from a point to the east crosses the side between two vertices. */
+    /** Whether a ray from the point to the east crosses the edge between two vertices. */
     private static boolean isWestOf(Point point, Point one, Point other) {
         if (one.latitude() > point.latitude() == other.latitude() > point.latitude()) {
             return false;
@@ -61,19 +61,19 @@ record Polygon(List<Point> vertices) implements Area.Shape {
     }
 
     @Override
-    public double reachMeters(Point middle) {
-        Area.Bounds bounds = bounds(middle);
+    public double reachMeters(Point center) {
+        Area.Bounds bounds = bounds(center);
         double reach = 0;
         for (double longitude : new double[] {bounds.west(), bounds.east()}) {
             for (double latitude : new double[] {bounds.south(), bounds.north()}) {
-                reach = Math.max(reach, middle.metersTo(new Point(longitude, latitude)));
+                reach = Math.max(reach, center.metersTo(new Point(longitude, latitude)));
             }
         }
         return reach;
     }
 
     @Override
-    public Area.Bounds bounds(Point middle) {
+    public Area.Bounds bounds(Point center) {
         double west = Point.MAX_LONGITUDE;
         double east = -Point.MAX_LONGITUDE;
         double south = Point.MAX_LATITUDE;

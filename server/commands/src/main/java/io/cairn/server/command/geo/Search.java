@@ -16,9 +16,10 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * GEOSEARCH, GEORADIUS and their kin.
+ * GEOSEARCH, GEORADIUS and their variants.
  *
- * <p>Arguments are read against the sorted set, in Redis's order: which error is told depends on it.
+ * <p>Parsing the arguments also looks up members in the sorted set. It follows the order of Redis, which determines the
+ * error that is reported.
  *
  * <p><i>Confined to the calling thread.</i>
  */
@@ -57,7 +58,7 @@ final class Search {
     private byte @Nullable [] row;
     private byte @Nullable [] store;
     private boolean storeDistances;
-    private @Nullable Point middle;
+    private @Nullable Point center;
     private Area.@Nullable Shape shape;
     private boolean fromMember;
     private boolean fromPoint;
@@ -86,7 +87,7 @@ final class Search {
         return into == null ? reply(found) : store(into, found);
     }
 
-    /** Reads the arguments in front of the options; the index of the first option. */
+    /** Parses the arguments before the options and returns the index of the first option. */
     private int fixedArguments() {
         return switch (form) {
             case SEARCH -> 2;
@@ -95,13 +96,13 @@ final class Search {
                 yield 3;
             }
             case RADIUS, RADIUS_RO -> {
-                middle = GeoArguments.point(call, 2);
+                center = GeoArguments.point(call, 2);
                 shape = GeoArguments.circle(call, 4);
                 yield 6;
             }
             case RADIUS_BY_MEMBER, RADIUS_BY_MEMBER_RO -> {
                 if (row != null) {
-                    middle = member(row, 2);
+                    center = member(row, 2);
                     shape = GeoArguments.circle(call, 3);
                 }
                 yield 5;
@@ -147,7 +148,7 @@ final class Search {
         }
     }
 
-    /** Reads an option of GEORADIUS; the number of arguments that it took, 0 if there is none such. */
+    /** Parses a GEORADIUS option. Returns the number of arguments consumed, or 0 if the option is unknown. */
     private int storeOption(int at, int left) {
         boolean distances = call.is(at, "storedist");
         if (!form.mayStore() || left == 0 || !distances && !call.is(at, "store")) {
@@ -158,16 +159,16 @@ final class Search {
         return 2;
     }
 
-    /** Reads an option of GEOSEARCH; the number of arguments that it took, 0 if there is none such. */
+    /** Parses a GEOSEARCH option. Returns the number of arguments consumed, or 0 if the option is unknown. */
     private int searchOption(int at, int left) {
         if (call.is(at, "frommember") && left >= 1 && !fromPoint && !byPolygon) {
             byte[] stored = row;
-            middle = stored == null ? null : member(stored, at + 1);
+            center = stored == null ? null : member(stored, at + 1);
             fromMember = true;
             return 2;
         }
         if (call.is(at, "fromlonlat") && left >= 2 && !fromMember && !byPolygon) {
-            middle = GeoArguments.point(call, at + 1);
+            center = GeoArguments.point(call, at + 1);
             fromPoint = true;
             return 3;
         }
@@ -183,7 +184,7 @@ final class Search {
         }
         if (call.is(at, "bypolygon") && left >= 1 && !fromMember && !fromPoint && !byRadius && !byBox) {
             Polygon polygon = GeoArguments.polygon(call, at + 1);
-            middle = polygon.middle();
+            center = polygon.center();
             shape = polygon;
             byPolygon = true;
             return 2 + 2 * polygon.vertices().size();
@@ -213,9 +214,9 @@ final class Search {
         }
     }
 
-    /** What is in the area: in the order asked for, or that of the cells; no more than asked for. */
+    /** The members in the area, up to COUNT, in the requested order or else in cell order. */
     private List<Found> find(byte[] stored) {
-        Area area = new Area(Objects.requireNonNull(middle), Objects.requireNonNull(shape));
+        Area area = new Area(Objects.requireNonNull(center), Objects.requireNonNull(shape));
         List<Found> found = new ArrayList<>();
         Gathered gathered = call.batch().wants().gather(0);
         for (GeoCell cell : area.cells()) {
@@ -230,7 +231,7 @@ final class Search {
         return found.subList(0, wanted);
     }
 
-    /** Adds what is in the area and a cell; false if that is enough. */
+    /** Adds the members of a cell that are in the area. Returns false once enough have been found. */
     private boolean collect(byte[] stored, Area area, GeoCell cell, List<Found> found, Gathered gathered) {
         try (ScoredCursor members = SortedSets.byScore(call.batch(), stored, cell.scores(), false, 0)) {
             while (members.next()) {
@@ -279,8 +280,8 @@ final class Search {
     }
 
     /**
-     * Stores what was found, and logs it as such: how far a place is, and so whether it is in the area at all, hangs on the last bit of a
-     * sine, of which a replica's C library may have another opinion.
+     * Stores the results and logs them explicitly. A distance, and thus whether a member is in the area at all, depends
+     * on the last bit of a sine, which the C library of a replica may round differently.
      */
     private Reply store(byte[] into, List<Found> all) {
         List<Scored> members = new ArrayList<>(all.size());

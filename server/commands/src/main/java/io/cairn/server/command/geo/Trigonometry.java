@@ -4,11 +4,11 @@ import java.math.BigDecimal;
 import java.math.MathContext;
 
 /**
- * Sine, cosine and their inverses as the double nearest to the true value.
+ * Correctly rounded sine, cosine and inverse functions.
  *
- * <p>Distances may be stored as scores, so their last bits are seen. Java's own functions are off by one in the last place
- * every few calls, and not alike on all machines where they are intrinsic; C libraries are off in about one of a thousand.
- * So the value is computed to twice the digits, as the sum of two doubles, and rounded once.
+ * <p>Distances may be stored as scores, so their last bits are visible. Java's functions are off by one ulp every few
+ * calls, and their intrinsics differ between machines; C libraries are off in about one call in a thousand. This class
+ * therefore computes with twice the precision, as the sum of two doubles, and rounds once.
  *
  * <p><i>Immutable.</i>
  */
@@ -19,7 +19,7 @@ final class Trigonometry {
     private static final Pair HALF_PI_LOW = Pair.of(HALF_PI.subtract(new BigDecimal(Math.PI / 2)));
     private static final int TERMS = 15;
 
-    /** From this term on of a series, its sum is so small that a double has digits enough. */
+    /** From this term on, the rest of a series is small enough for plain double precision. */
     private static final int SMALL_TERMS = 8;
 
     private static final Pair[] SINE = series(1);
@@ -27,7 +27,7 @@ final class Trigonometry {
 
     private Trigonometry() {}
 
-    /** A number as the sum of two, the second one less than the last bit of the first. */
+    /** A double-double number: the sum of two doubles, where {@code low} is below the last bit of {@code high}. */
     private record Pair(double high, double low) {
         static Pair of(BigDecimal number) {
             double high = number.doubleValue();
@@ -40,7 +40,7 @@ final class Trigonometry {
             return new Pair(sum, one - (sum - added) + (other - added));
         }
 
-        /** A sum of which the second part is known to be the smaller. */
+        /** Adds two doubles, the second of which is known to be smaller in magnitude. */
         private static Pair normal(double large, double small) {
             double sum = large + small;
             return new Pair(sum, small - (sum - large));
@@ -62,7 +62,10 @@ final class Trigonometry {
         }
     }
 
-    /** Coefficients of the powers of a square: with alternating signs, one through the factorials from {@code first} on. */
+    /**
+     * The Taylor coefficients for powers of x squared: alternating reciprocals of every second factorial, starting at
+     * {@code first}.
+     */
     private static Pair[] series(int first) {
         Pair[] terms = new Pair[TERMS];
         BigDecimal factorial = BigDecimal.ONE;
@@ -75,12 +78,12 @@ final class Trigonometry {
         return terms;
     }
 
-    /** Sine of an angle of some circles at most. */
+    /** The sine of an angle of at most a few full turns. */
     static double sin(double radians) {
         return turned(radians, 0).high;
     }
 
-    /** Cosine of an angle of some circles at most. */
+    /** The cosine of an angle of at most a few full turns. */
     static double cos(double radians) {
         return turned(radians, 1).high;
     }
@@ -92,7 +95,7 @@ final class Trigonometry {
         return error.high == 0 ? near : near + error.high / cos(near);
     }
 
-    /** Angle of the point (x, y), seen from the origin against the x axis. */
+    /** The angle between the x axis and the point (x, y). */
     static double atan2(double y, double x) {
         double near = StrictMath.atan2(y, x);
         Pair sine = turned(near, 0);
@@ -102,7 +105,7 @@ final class Trigonometry {
         return across.high == 0 ? near : near + across.high / (x * cosine.high + y * sine.high);
     }
 
-    /** Sine of an angle to which a quarter of a circle is added some times. */
+    /** The sine of an angle plus {@code quarters} right angles. */
     private static Pair turned(double radians, int quarters) {
         double nearest = Math.rint(radians / (Math.PI / 2));
         Pair rest = Pair.sum(radians - nearest * (Math.PI / 2), -nearest * HALF_PI_LOW.high);

@@ -1,7 +1,7 @@
 /**
- * The geo commands: {@link io.cairn.server.command.geo.GeoCommands} is the table. Places are members of sorted sets whose
- * scores are geohashes ({@link io.cairn.server.command.geo.Point}); a search asks for the scores of the cells that its
- * area touches ({@link io.cairn.server.command.geo.Area}) and measures what lies in them.
+ * The geospatial commands, declared by {@link io.cairn.server.command.geo.GeoCommands}. Locations are members of a
+ * sorted set whose scores are geohashes ({@link io.cairn.server.command.geo.Point}). A search reads the score ranges of
+ * the cells that its {@link io.cairn.server.command.geo.Area} touches and filters the members in them by distance.
  */
 @NullMarked
 package io.cairn.server.command.geo;

@@ -25,10 +25,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Commands on when fields of hashes expire, as of Redis 7.4.
+ * The hash field expiration commands of Redis 7.4.
  *
- * <p>Times are logged as points in time (HPEXPIREAT, with the fields that got one), a point that has passed as a deletion
- * (HDEL).
+ * <p>They are logged as HPEXPIREAT with an absolute time and the affected fields, or as HDEL if the time has passed.
  *
  * <p><i>Immutable.</i>
  */
@@ -37,7 +36,10 @@ final class FieldExpiry {
     private static final byte[] HDEL = ascii("HDEL");
     private static final byte[] FIELDS = ascii("FIELDS");
 
-    /** Latest time that a client can give a field, Unix milliseconds: Redis keeps 46 bits for it. Dumped values may have later ones. */
+    /**
+     * The maximum expiration time that a client may set, in Unix milliseconds. Redis stores it in 46 bits. Restored
+     * values may have later times.
+     */
     private static final long MAX_MILLIS = (1L << 46) - 1;
 
     private static final long MILLIS = 1000;
@@ -86,7 +88,7 @@ final class FieldExpiry {
 
     // ---- arguments
 
-    /** Under which condition a time is set. */
+    /** The condition for setting an expiration time. */
     private enum Condition {
         NONE(""),
         NX("nx"),
@@ -121,7 +123,7 @@ final class FieldExpiry {
         }
     }
 
-    /** What stands behind the time, in any order: a condition, and {@code FIELDS count field ...}. */
+    /** The arguments after the time, in any order: a condition and {@code FIELDS count field ...}. */
     private record Targets(Condition condition, List<byte[]> fields) {
         static Targets parse(Call call) {
             Condition condition = Condition.NONE;
@@ -163,7 +165,7 @@ final class FieldExpiry {
         }
     }
 
-    /** The fields behind {@code FIELDS count}, which must stand at {@code index} and take up the rest of the call. */
+    /** Parses {@code FIELDS count field ...}, which must start at {@code index} and extend to the last argument. */
     private static List<byte[]> fields(Call call, int index, String badCount) {
         if (index >= call.count() || !call.is(index, "fields")) {
             throw new CommandException("ERR Mandatory argument FIELDS is missing or not at the right position");
@@ -178,24 +180,24 @@ final class FieldExpiry {
         return List.of(call.args()).subList(index + 2, call.count());
     }
 
-    /** The fields of a call that has nothing but them behind the key. */
+    /** Parses the fields of a command that has no other arguments after the key. */
     static List<byte[]> fields(Call call) {
         return fields(call, 2, "ERR Number of fields must be a positive integer");
     }
 
-    /** The time in an argument, Unix milliseconds. */
+    /** Parses an expiration time into Unix milliseconds. */
     static long dueMillis(Call call, int index, boolean seconds, boolean absolute, String command) {
         long time = call.integer(index);
         if (time < 0) {
             throw new CommandException("ERR invalid expire time, must be >= 0");
         }
-        long mostMillis = call.batch().isStreaming() ? Long.MAX_VALUE : MAX_MILLIS;
-        if (seconds && time > mostMillis / MILLIS) {
+        long maxMillis = call.batch().isStreaming() ? Long.MAX_VALUE : MAX_MILLIS;
+        if (seconds && time > maxMillis / MILLIS) {
             throw Expiry.invalid(command);
         }
         long millis = seconds ? time * MILLIS : time;
         long from = absolute ? 0 : call.batch().nowMillis();
-        if (millis > mostMillis - from) {
+        if (millis > maxMillis - from) {
             throw Expiry.invalid(command);
         }
         return millis + from;
@@ -230,11 +232,11 @@ final class FieldExpiry {
         if (!set.isEmpty()) {
             propagate(call, dueMillis, set);
         }
-        tell(call, hash, !set.isEmpty(), !deleted.isEmpty());
+        notifyChanges(call, hash, !set.isEmpty(), !deleted.isEmpty());
         return Reply.array(replies);
     }
 
-    private static void tell(Call call, HashEdit hash, boolean set, boolean deleted) {
+    private static void notifyChanges(Call call, HashEdit hash, boolean set, boolean deleted) {
         if (deleted) {
             call.notify(Event.HASH, "hdel", call.arg(1));
             if (hash.count() == 0) {
@@ -266,15 +268,15 @@ final class FieldExpiry {
         return dueMillis == HashEdit.NEVER || dueMillis > call.batch().expiryClockMillis();
     }
 
-    /** Logs that fields expire at a point in time. */
+    /** Logs an absolute expiration time for the fields. */
     static void propagate(Call call, long dueMillis, List<byte[]> fields) {
-        List<byte[]> begin =
+        List<byte[]> prefix =
                 List.of(HPEXPIREAT, call.arg(1), Numbers.bytes(dueMillis), FIELDS, Numbers.bytes(fields.size()));
-        call.propagate(effect(begin, fields));
+        call.propagate(effect(prefix, fields));
     }
 
-    private static byte[][] effect(List<byte[]> begin, List<byte[]> fields) {
-        List<byte[]> effect = new ArrayList<>(begin);
+    private static byte[][] effect(List<byte[]> prefix, List<byte[]> fields) {
+        List<byte[]> effect = new ArrayList<>(prefix);
         effect.addAll(fields);
         return effect.toArray(new byte[0][]);
     }

@@ -27,9 +27,9 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Commands that set or return values of fields together with their expiry, or delete what they return: HSETEX, HGETEX, HGETDEL.
+ * HSETEX, HGETEX and HGETDEL, which set or return field values and also change their expiration or delete them.
  *
- * <p>They are logged as HSET, HPEXPIREAT, HPERSIST and HDEL, which older servers know, too.
+ * <p>They are logged as HSET, HPEXPIREAT, HPERSIST and HDEL, which older servers also support.
  *
  * <p><i>Immutable.</i>
  */
@@ -65,16 +65,16 @@ final class FieldValues {
                 .group("hash");
     }
 
-    /** What stands behind the key, in any order: when the fields expire, under which condition, and the fields. */
+    /** The arguments after the key, in any order: the expiration, the conditions and the fields. */
     private static final class Options {
         private final Call call;
         private final String command;
-        private final int step; // arguments a field: itself, and its value
+        private final int step; // arguments per field: 1, or 2 with a value
         private Expiry.Unit unit = Expiry.Unit.NONE;
         private long dueMillis = HashEdit.NEVER;
         private boolean keepsExpiry; // KEEPTTL
         private boolean persist;
-        private @Nullable Boolean wantsKey; // XX and NX, which Valkey has
+        private @Nullable Boolean wantsKey; // XX and NX, Valkey extensions
         private @Nullable Boolean wantsFields; // FXX and FNX
         private int fieldsAt;
         private int fields;
@@ -158,7 +158,7 @@ final class FieldValues {
         }
     }
 
-    /** What happened to fields, to be logged when all is done. */
+    /** The field changes to log at the end of the command. */
     private static final class Changes {
         private final List<byte[]> set = new ArrayList<>();
         private final Map<Long, List<byte[]>> expiring = new LinkedHashMap<>();
@@ -198,7 +198,7 @@ final class FieldValues {
         Options options = new Options(call, "hsetex", true);
         long dueMillis = options.dueMillis;
         HashEdit hash = HashCalls.edit(call);
-        // What is in a stream has succeeded, on a key that may have been over.
+        // A replicated or replayed command has already succeeded, possibly on a key that had expired.
         if (options.wantsKey != null && call.caller() != null && options.wantsKey != hash.count() > 0) {
             return Reply.ZERO;
         }
@@ -241,7 +241,7 @@ final class FieldValues {
         return Reply.ONE;
     }
 
-    /** A primary deletes fields whose time has passed at once. */
+    /** Whether the time is in the past, in which case a primary deletes the field immediately. */
     private static boolean hasPassed(Call call, long dueMillis) {
         return dueMillis != HashEdit.NEVER && call.batch().expiresImmediately(dueMillis);
     }

@@ -6,14 +6,14 @@ import io.cairn.engine.types.Hashes;
 import io.cairn.server.command.Call;
 
 /**
- * What handlers of hash commands share.
+ * Helpers shared by the hash commands.
  *
  * <p><i>Immutable.</i>
  */
 final class HashCalls {
     private HashCalls() {}
 
-    /** Starts to change the hash at the first argument. */
+    /** Opens the hash at the first argument for editing. */
     static HashEdit edit(Call call) {
         return Hashes.edit(call.batch(), call.db(), call.arg(1), call.write(1, ValueType.HASH));
     }

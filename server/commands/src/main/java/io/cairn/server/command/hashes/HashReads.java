@@ -138,7 +138,7 @@ final class HashReads {
         return Reply.array(shape(drawn, withValues, call.isResp3()));
     }
 
-    /** With values RESP2 has fields and values in turn, RESP3 an array a field. */
+    /** With values, RESP2 alternates fields and values, and RESP3 has one nested array per field. */
     private static List<Reply> shape(List<Element> drawn, boolean withValues, boolean nested) {
         List<Reply> items = new ArrayList<>(drawn.size() * (withValues && !nested ? 2 : 1));
         for (Element element : drawn) {

@@ -114,13 +114,13 @@ final class HashWrites {
         call.notify(Event.HASH, "hincrbyfloat", call.arg(1));
         call.propagate(HSET, call.arg(1), call.arg(2), sum);
         long dueMillis = hash.expiry(call.arg(2));
-        if (dueMillis != HashEdit.NEVER) { // which HSET has taken away
+        if (dueMillis != HashEdit.NEVER) { // the logged HSET clears the expiration time
             FieldExpiry.propagate(call, dueMillis, List.of(call.arg(2)));
         }
         return Reply.bulk(sum);
     }
 
-    /** A primary deletes the field that a command is about to look at, if it has expired. */
+    /** On a primary, deletes the field that the command is about to access if it has expired. */
     private static void deleteIfDue(Call call, HashEdit hash) {
         if (hash.removeIfDue(call.arg(2), call.batch().expiryClockMillis())) {
             call.batch().effect(call.db(), HDEL, call.arg(1), call.arg(2));

@@ -1,6 +1,6 @@
 /**
- * The commands on hashes: {@link io.cairn.server.command.hashes.HashCommands} declares them all, their handlers stand
- * beside it by what they do (read, write, scan and draw).
+ * The hash commands. {@link io.cairn.server.command.hashes.HashCommands} declares them, and the handlers are grouped
+ * into reads, writes and field expiration.
  */
 @NullMarked
 package io.cairn.server.command.hashes;

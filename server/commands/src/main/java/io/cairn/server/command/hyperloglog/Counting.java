@@ -13,15 +13,15 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * PFADD, PFCOUNT, PFMERGE, PFDEBUG.
+ * PFADD, PFCOUNT, PFMERGE and PFDEBUG.
  *
- * <p>PFCOUNT of one key remembers its estimate in the value, as Redis does: a read that writes. It is logged as it was
- * called. Where this node may not write (a replica, a full disk) it only answers.
+ * <p>As in Redis, PFCOUNT of a single key caches its estimate in the value, so this read also writes and is logged
+ * verbatim. If the node may not write (on a replica or with a full disk), it only replies.
  *
  * <p><i>Immutable.</i>
  */
 final class Counting {
-    /** To merge a value takes as long as to go over so many rows. */
+    /** Merging one value takes about as long as scanning this many rows. */
     private static final int ROWS_PER_MERGE = 64;
 
     private Counting() {}
@@ -125,7 +125,7 @@ final class Counting {
         return true;
     }
 
-    /** The largest value of each register in all the keys from an argument on. */
+    /** The maximum of each register over all keys starting at argument {@code first}. */
     private static Registers union(Call call, int first) {
         call.batch().wants().expectRows((long) ROWS_PER_MERGE * (call.count() - first));
         Registers union = new Registers();

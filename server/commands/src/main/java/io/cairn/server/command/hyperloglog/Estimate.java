@@ -1,10 +1,10 @@
 package io.cairn.server.command.hyperloglog;
 
 /**
- * How many elements a HyperLogLog has seen, estimated from how many of its registers have each value.
+ * Estimates the cardinality of a HyperLogLog from the histogram of its register values.
  *
- * <p>The estimator of Otmar Ertl, "New cardinality estimation algorithms for HyperLogLog sketches" (2017), algorithm 6, in
- * the order of operations in which Redis computes it, so that the last bit is the same.
+ * <p>This is algorithm 6 of Otmar Ertl, "New cardinality estimation algorithms for HyperLogLog sketches" (2017). The
+ * operations are in the same order as in Redis, so that the result is identical to the last bit.
  *
  * <p><i>Immutable.</i>
  */
@@ -12,7 +12,7 @@ final class Estimate {
     /** 0.5 / ln 2. */
     private static final double ALPHA_INFINITE = 0.7213475204444817;
 
-    /** Bits of a hash behind those that choose the register. */
+    /** The hash bits that remain after those that select the register. */
     private static final int RANK_BITS = 50;
 
     private Estimate() {}
@@ -28,7 +28,7 @@ final class Estimate {
         return rounded(ALPHA_INFINITE * m * m / z);
     }
 
-    /** To the nearest integer, halves up; what is too large (only registers that no hash gives) is the smallest long. */
+    /** Rounds half up. An overflow, which needs register values that no hash produces, yields the smallest long. */
     private static long rounded(double estimate) {
         if (!(estimate < 0x1p63)) {
             return Long.MIN_VALUE;

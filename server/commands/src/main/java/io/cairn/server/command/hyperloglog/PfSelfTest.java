@@ -5,7 +5,8 @@ import io.cairn.server.command.Reply;
 import java.nio.ByteBuffer;
 
 /**
- * PFSELFTEST: sketches in both encodings take in the same elements, and have to agree on how many there were, and to be right.
+ * PFSELFTEST: adds the same elements to a sparse and a dense sketch, and checks that the estimates are equal and
+ * accurate.
  *
  * <p><i>Immutable.</i>
  */
@@ -14,7 +15,7 @@ final class PfSelfTest {
     private static final int SPARSE_MAX_BYTES = 3000;
 
     /** Six times the standard error. */
-    private static final double ERROR_MOST = 6 * 1.04 / Math.sqrt(Sketch.REGISTERS);
+    private static final double MAX_ERROR = 6 * 1.04 / Math.sqrt(Sketch.REGISTERS);
 
     private PfSelfTest() {}
 
@@ -36,7 +37,7 @@ final class PfSelfTest {
     }
 
     private static void check(int count, long sparse, long dense) {
-        if (sparse != dense || Math.abs(dense - count) > Math.ceil(ERROR_MOST * count)) {
+        if (sparse != dense || Math.abs(dense - count) > Math.ceil(MAX_ERROR * count)) {
             throw new CommandException("TESTFAILED " + count + " elements are counted as " + sparse + " (sparse) and "
                     + dense + " (dense)");
         }

@@ -1,7 +1,7 @@
 package io.cairn.server.command.hyperloglog;
 
 /**
- * The registers of a union, a byte each.
+ * The registers of a union, one byte each.
  *
  * <p><i>Confined to the calling thread.</i>
  */
@@ -19,12 +19,12 @@ final class Registers {
         }
     }
 
-    /** Says that one of the merged was dense. */
+    /** Records that one of the merged sketches was dense. */
     void mergedDense() {
         sawDense = true;
     }
 
-    /** Whether one of the merged was dense. */
+    /** Whether one of the merged sketches was dense. */
     boolean sawDense() {
         return sawDense;
     }

@@ -6,17 +6,17 @@ import java.nio.ByteOrder;
 import java.util.Arrays;
 
 /**
- * A HyperLogLog as the string that holds it: 16384 registers of 6 bits, each the highest rank that was seen among the
- * elements whose hash chooses it.
+ * A HyperLogLog in its string representation: 16384 registers of 6 bits, each holding the highest rank among the
+ * elements that hash to it.
  *
  * <pre>
  *   sketch = "HYLL" encoding(1) 0(3) estimate(8) registers
  *   encoding   0 dense: 12288 bytes, register r is the 6 bits from bit 6r on, low bits first
  *              1 sparse: runs, see {@link SparseRegisters}
- *   estimate   little endian, what was counted last; top bit set: the registers have changed since
+ *   estimate   little endian, the cached cardinality; stale if the top bit is set
  * </pre>
  *
- * The bytes are a stranger's: what does not hold is refused where it is met.
+ * <p>The bytes are untrusted. Corruption is rejected when it is encountered.
  *
  * <p><i>Confined to the calling thread.</i>
  */
@@ -44,7 +44,7 @@ final class Sketch {
         this.bytes = bytes;
     }
 
-    /** One that has seen nothing: sparse, a single run of zeroes. */
+    /** An empty sketch: sparse, with a single run of zeros. */
     static Sketch empty() {
         byte[] bytes = new byte[HEADER_BYTES + 2];
         bytes[0] = 'H';
@@ -56,15 +56,15 @@ final class Sketch {
         return new Sketch(bytes);
     }
 
-    /** The one that a string holds; the array is given away. */
+    /** Wraps a string value and takes ownership of the array. */
     static Sketch of(byte[] value) {
-        boolean holds = value.length >= HEADER_BYTES
+        boolean valid = value.length >= HEADER_BYTES
                 && value[0] == 'H'
                 && value[1] == 'Y'
                 && value[2] == 'L'
                 && value[3] == 'L'
                 && (value[ENCODING_AT] == SPARSE || value[ENCODING_AT] == DENSE && value.length == DENSE_BYTES);
-        if (!holds) {
+        if (!valid) {
             throw new CommandException("WRONGTYPE Key is not a valid HyperLogLog string value.");
         }
         return new Sketch(value);
@@ -74,7 +74,7 @@ final class Sketch {
         return new CommandException("INVALIDOBJ Corrupted HLL object detected");
     }
 
-    /** The string. */
+    /** The string representation. */
     byte[] bytes() {
         return bytes;
     }
@@ -83,7 +83,7 @@ final class Sketch {
         return bytes[ENCODING_AT] == DENSE;
     }
 
-    // ---- the remembered estimate
+    // ---- cached estimate
 
     boolean knowsEstimate() {
         return bytes[ESTIMATE_AT + 7] >= 0;
@@ -103,14 +103,14 @@ final class Sketch {
 
     // ---- registers
 
-    /** Takes an element in; true if a register changed. A sparse sketch that gets longer than allowed becomes dense. */
+    /** Adds an element and returns whether a register changed. A sparse sketch that grows too long becomes dense. */
     boolean add(byte[] element, long sparseMaxBytes) {
         long hash = ElementHash.of(element);
         int rank = Long.numberOfTrailingZeros(hash >>> REGISTER_BITS | RANK_END) + 1;
         return raise((int) (hash & REGISTERS - 1), rank, sparseMaxBytes);
     }
 
-    /** Raises a register to a value; false if it is as high. */
+    /** Raises a register to {@code value}. Returns false if it was already at least that high. */
     boolean raise(int register, int value, long sparseMaxBytes) {
         if (isDense()) {
             return raiseDense(register, value);
@@ -150,7 +150,7 @@ final class Sketch {
         return bytes[at] & 0xFF | next << 8;
     }
 
-    /** Makes it dense if it is not. */
+    /** Converts the sketch to the dense encoding if it is sparse. */
     void makeDense() {
         if (isDense()) {
             return;
@@ -173,7 +173,7 @@ final class Sketch {
         return histogram;
     }
 
-    /** Raises the registers of a union to these. */
+    /** Merges these registers into a union by taking the maximum of each. */
     void mergeInto(Registers union) {
         if (!isDense()) {
             new SparseRegisters(bytes).each(union::raise);

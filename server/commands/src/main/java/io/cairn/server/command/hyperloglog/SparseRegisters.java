@@ -3,7 +3,7 @@ package io.cairn.server.command.hyperloglog;
 import java.util.StringJoiner;
 
 /**
- * The registers of a sparse sketch: runs of equal values, one behind the other.
+ * The registers of a sparse sketch, encoded as consecutive runs of equal values.
  *
  * <pre>
  *   zeroes  00llllll            l + 1 registers that are zero, up to 64
@@ -11,8 +11,7 @@ import java.util.StringJoiner;
  *   values  1vvvvvll            l + 1 registers of v + 1; up to 4 registers, values up to 32
  * </pre>
  *
- * How a run is split when one of its registers is raised, and which neighbours are joined then, is what Redis does: the
- * bytes depend on it.
+ * <p>Runs are split and merged exactly as in Redis when a register is raised, because the resulting bytes depend on it.
  *
  * <p><i>Confined to the calling thread.</i>
  */
@@ -22,15 +21,15 @@ final class SparseRegisters {
     private static final int SHORT_ZEROES_MAX = 64;
     private static final int JOINED_RUNS = 5;
 
-    /** What became of a register that was to be raised. */
+    /** The result of an attempt to raise a register. */
     enum Outcome {
-        AS_HIGH,
+        UNCHANGED,
         RAISED,
         /** Nothing was changed: the sketch has to become dense first. */
         TOO_LONG
     }
 
-    /** Is shown registers that are not zero. */
+    /** Receives the non-zero registers. */
     @FunctionalInterface
     interface Visitor {
         void visit(int register, int value);
@@ -42,7 +41,7 @@ final class SparseRegisters {
         this.bytes = sketch;
     }
 
-    /** The sketch as changed. */
+    /** The updated sketch. */
     byte[] bytes() {
         return bytes;
     }
@@ -76,7 +75,7 @@ final class SparseRegisters {
         return isValues(at) ? (bytes[at] >>> 2 & 0x1F) + 1 : 0;
     }
 
-    /** Writes a run of zeroes in its shortest form; returns the index behind it. */
+    /** Writes a run of zeros in its shortest form and returns the index after it. */
     static int putZeroes(byte[] into, int at, int length) {
         if (length <= SHORT_ZEROES_MAX) {
             into[at] = (byte) (length - 1);
@@ -104,7 +103,7 @@ final class SparseRegisters {
         return text.toString();
     }
 
-    /** Shows all registers that are not zero; the runs must cover all registers. */
+    /** Visits all non-zero registers. The runs must cover all registers. */
     void each(Visitor visitor) {
         int register = 0;
         int at = Sketch.HEADER_BYTES;
@@ -164,7 +163,7 @@ final class SparseRegisters {
             throw Sketch.corrupt();
         }
         if (runValue(at) >= value) {
-            return Outcome.AS_HIGH;
+            return Outcome.UNCHANGED;
         }
         byte[] runs = new byte[5];
         int runsBytes = split(at, register - first, value, runs);
@@ -177,7 +176,7 @@ final class SparseRegisters {
         return Outcome.RAISED;
     }
 
-    /** What stands for a run of which one register is raised; returns its length in bytes. */
+    /** Writes the runs that replace a run in which one register is raised, and returns their length in bytes. */
     private int split(int at, int index, int value, byte[] into) {
         int old = runValue(at);
         int length = runLength(at);
@@ -193,7 +192,7 @@ final class SparseRegisters {
         return end;
     }
 
-    /** Replaces a run. If it is cut off by the end, so is what stands for it: its second byte was never there. */
+    /** Replaces a run. If the end of the value cuts off its second byte, the replacement is truncated likewise. */
     private void replace(int at, int oldBytes, byte[] with, int withBytes) {
         byte[] changed = oldBytes == withBytes ? bytes : new byte[bytes.length - oldBytes + withBytes];
         int rest = bytes.length - at - oldBytes;
@@ -207,7 +206,7 @@ final class SparseRegisters {
         bytes = changed;
     }
 
-    /** Joins runs of the same value that fit into one, among the few from {@code from} on. */
+    /** Merges adjacent runs of the same value that fit into one, among the few that start at {@code from}. */
     private void join(int from) {
         int at = from;
         byte[] joined = new byte[1];

@@ -1,9 +1,9 @@
 /**
- * The commands on HyperLogLogs, which are strings of a known layout: {@link
- * io.cairn.server.command.hyperloglog.HyperLogLogCommands} declares them, {@link
- * io.cairn.server.command.hyperloglog.Sketch} is the layout.
+ * The HyperLogLog commands. A HyperLogLog is a string with the layout of
+ * {@link io.cairn.server.command.hyperloglog.Sketch}, and {@link
+ * io.cairn.server.command.hyperloglog.HyperLogLogCommands} declares the commands.
  *
- * <p>Values are byte for byte what Redis makes of the same commands, so that either may go on with the other's.
+ * <p>The same commands produce byte-identical values in Cairn and Redis, so each can continue with the other's values.
  */
 @NullMarked
 package io.cairn.server.command.hyperloglog;

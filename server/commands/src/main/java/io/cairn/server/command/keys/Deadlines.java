@@ -10,7 +10,7 @@ import io.cairn.server.command.Reply;
 import java.nio.charset.StandardCharsets;
 
 /**
- * Commands on when keys expire. They are logged as points in time; a point that has passed, as a deletion.
+ * The key expiration commands. They are logged with an absolute time, or as a deletion if that time has passed.
  *
  * <p><i>Immutable.</i>
  */
@@ -20,7 +20,7 @@ final class Deadlines {
     private static final Reply NEVER = Reply.integer(-1);
     private static final long MILLIS = 1000;
 
-    /** Under which conditions an expiry is set. */
+    /** The conditions for setting an expiration time. */
     private record Conditions(boolean nx, boolean xx, boolean gt, boolean lt) {
         static Conditions parse(Call call) {
             boolean nx = false;
@@ -90,7 +90,8 @@ final class Deadlines {
             call.propagate(call.batch().handle().expireCommand(), key);
             return Reply.ONE;
         }
-        // The primary or the import source sends the deletion; a time before 1970 only has to be one that has passed.
+        // For a time in the past, the primary or the import source sends the deletion. A time before 1970 is stored as
+        // 0, since it only has to be in the past.
         call.batch().set(call.db(), key, MetaRow.withExpiry(row, Math.max(dueMillis, 0)));
         call.notify(Event.GENERIC, "expire", key);
         byte[][] effect = call.args().clone();
@@ -140,7 +141,7 @@ final class Deadlines {
             return NEVER;
         }
         long millis = absolute ? dueMillis : Math.max(dueMillis - call.batch().nowMillis(), 0);
-        // Unsigned, for the last half second that there is.
+        // Divide unsigned, because rounding overflows within half a second of the largest time.
         return Reply.integer(seconds ? Long.divideUnsigned(millis + MILLIS / 2, MILLIS) : millis);
     }
 

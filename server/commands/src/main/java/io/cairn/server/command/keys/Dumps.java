@@ -39,9 +39,10 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * DUMP and RESTORE: one value in the encoding of an RDB stream.
+ * DUMP and RESTORE: a single value in the RDB encoding.
  *
- * <p>The codec knows keys in streams only. So a {@link Payload} is read as a stream of one key with an empty name.
+ * <p>The RDB codec only handles complete streams, so a {@link Payload} is read as a stream that contains one key with
+ * an empty name.
  *
  * <p><i>Immutable.</i>
  */
@@ -60,10 +61,10 @@ final class Dumps {
     private static final int CRC_BYTES = 8;
     private static final int BUFFER_BYTES = 8 << 10;
 
-    /** A value is in the heap as it is, as pieces of a payload, and as these are put together. */
+    /** The heap holds three copies: the value, the chunks of the payload and the assembled payload. */
     private static final int COPIES = 3;
 
-    /** Up to so many bytes a payload is made without asking for the heap that it takes. */
+    /** A payload up to this size is built without reserving heap. */
     private static final int SMALL_BYTES = 256 << 10;
 
     private static final int MAX_FREQ = 255;
@@ -91,7 +92,7 @@ final class Dumps {
         return payload.toArray();
     }
 
-    /** About the bytes of a payload. That of a collection is made for it, and not kept, since nothing else tells. */
+    /** The approximate payload size. For a collection, the only way to find it is to serialize and discard it. */
     private static long bytes(CommandBatch batch, byte[] row) {
         if (MetaRow.type(row) == ValueType.STRING) {
             return Strings.length(row);
@@ -99,13 +100,13 @@ final class Dumps {
         try {
             return Payload.stream(batch, row, false, piece -> {});
         } catch (IOException e) {
-            throw new IllegalStateException("bytes in memory cannot fail", e);
+            throw new IllegalStateException("unexpected I/O error on an in-memory buffer", e);
         }
     }
 
     // ---- RESTORE
 
-    /** What stands behind the payload. */
+    /** The options that follow the payload. */
     private record Options(boolean replace, boolean absolute, long idleSeconds, int frequency) {
         static Options parse(Call call) {
             boolean replace = false;
@@ -148,11 +149,11 @@ final class Dumps {
         require(!exists || options.replace(), "BUSYKEY Target key name already exists.");
         long ttl = call.integer(2);
         if (ttl < 0 && call.caller() == null) {
-            ttl = 1; // a real primary adds the time to one that is too long, and has a key that is over
+            ttl = 1; // on a Redis primary, an overflowing TTL yields a key that has already expired
         }
         require(ttl >= 0, "ERR Invalid TTL value, must be >= 0");
         byte[] payload = call.arg(3);
-        require(isSound(payload), "ERR DUMP payload version or checksum are wrong");
+        require(hasValidFooter(payload), "ERR DUMP payload version or checksum are wrong");
         byte[] row = value(batch, payload);
         long dueMillis = ttl == 0 ? MetaRow.NO_EXPIRY : options.absolute() ? ttl : ttl + batch.nowMillis();
         if (ttl != 0 && batch.expiresImmediately(dueMillis)) {
@@ -163,7 +164,7 @@ final class Dumps {
             }
             return Reply.OK;
         }
-        batch.set(call.db(), key, null); // it is a new key, also if there was one before
+        batch.set(call.db(), key, null); // it counts as a new key even if it replaces one
         batch.set(call.db(), key, MetaRow.withExpiry(row, dueMillis));
         if (options.idleSeconds() >= 0 || options.frequency() >= 0) {
             new KeyAccessStats(batch).restored(call.db(), key, options.idleSeconds(), options.frequency());
@@ -181,8 +182,8 @@ final class Dumps {
     }
 
     /**
-     * The payload to log. A replica rejects one of a newer RDB version or of the other fork, and Valkey 9.1 one without a
-     * checksum; it would then lack the key.
+     * The payload to log. A replica rejects one of a newer RDB version or of the other fork, and Valkey 9.1 one without
+     * a checksum; it would then lack the key.
      */
     private static byte[] portable(Call call, byte[] payload, byte[] row) {
         int footer = payload.length - FOOTER_BYTES;
@@ -202,7 +203,7 @@ final class Dumps {
         return copy;
     }
 
-    /** Logged is a hash without the times, which every replica loads, and then when its fields expire. */
+    /** Logs the hash without field expiration times, which every replica can load, followed by HPEXPIREAT commands. */
     private static void propagateTimed(Call call, byte[] row, long dueMillis) {
         byte[] due = Numbers.bytes(Math.max(dueMillis, 0));
         call.propagate(
@@ -242,7 +243,7 @@ final class Dumps {
     }
 
     /** A checksum of 0 means that the payload has none. */
-    private static boolean isSound(byte[] payload) {
+    private static boolean hasValidFooter(byte[] payload) {
         if (payload.length < FOOTER_BYTES + 1) {
             return false;
         }
@@ -283,7 +284,7 @@ final class Dumps {
         } catch (RdbException e) {
             throw badFormat();
         } catch (IOException e) {
-            throw new IllegalStateException("bytes in memory cannot fail", e);
+            throw new IllegalStateException("unexpected I/O error on an in-memory buffer", e);
         }
     }
 

@@ -24,10 +24,10 @@ import java.util.concurrent.ThreadLocalRandom;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Commands that look through the keys of a database, which stand in a steady order.
+ * KEYS, SCAN and RANDOMKEY, which iterate over the keys of a database in a stable order.
  *
- * <p>SCAN goes on behind the last key that it looked at, so a key that exists all the while is returned exactly once,
- * whatever is added and deleted meanwhile. The cursor is a number by which the caller finds that key again.
+ * <p>SCAN resumes after the last key it examined, so a key that exists throughout the scan is returned exactly once,
+ * regardless of concurrent inserts and deletes. The cursor is a number that the caller maps to that last key.
  *
  * <p><i>Immutable.</i>
  */
@@ -35,7 +35,7 @@ final class Iteration {
     private static final int NAMESPACE_BYTES = 4;
     private static final long DEFAULT_COUNT = 10;
 
-    /** Random keys that may have expired before the first that has not is taken. */
+    /** The number of random picks to try before falling back to the first unexpired key. */
     private static final int DRAWS = 100;
 
     private Iteration() {}
@@ -74,7 +74,7 @@ final class Iteration {
         return Reply.array(found.stream().map(Reply::bulk).toList());
     }
 
-    /** What a call of SCAN looks for. */
+    /** The filters and count of a SCAN call. */
     private record Scan(
             Glob glob, boolean all, long count, @Nullable String type) {
         boolean matches(CommandBatch batch, byte[] key, byte[] row) {
@@ -151,7 +151,7 @@ final class Iteration {
         return firstAlive(call);
     }
 
-    /** Nearly all keys have expired or are gone: whichever comes first. */
+    /** Returns the first unexpired key. This is the fallback when nearly all keys are expired or deleted. */
     private static Reply firstAlive(Call call) {
         CommandBatch batch = call.batch();
         batch.wants().expectRows(batch.whole().keys(call.db()));

@@ -13,10 +13,11 @@ import java.util.function.ObjIntConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Commands on whether keys exist and what they are called.
+ * The commands that test for, delete, rename, copy and move keys.
  *
- * <p>A stream may rename or copy what is not here. That was a hash without fields, which HINCRBYFLOAT by infinity leaves behind in Redis
- * before 7.0 and no replica has. The key that it takes the place of is deleted.
+ * <p>A replicated command may rename or copy a key that does not exist here. That key was an empty hash, which
+ * HINCRBYFLOAT by infinity leaves in Redis before 7.0 and which no replica has. In that case the destination is
+ * deleted.
  *
  * <p><i>Immutable.</i>
  */
@@ -74,7 +75,7 @@ final class KeyNameCommands {
         return Reply.integer(rename(call, false));
     }
 
-    /** The value keeps its rows: they stand under its version, not under the key. */
+    /** Element rows are keyed by the value's version and not by its name, so a rename does not move them. */
     private static boolean rename(Call call, boolean overExisting) {
         CommandBatch batch = call.batch();
         byte[] from = call.arg(1);
@@ -136,7 +137,7 @@ final class KeyNameCommands {
 
     private static int targetOfCopy(Call call, int index) {
         if (call.batch().hasSlots() && database(call, index) != 0) {
-            throw new CommandException("ERR DB index is out of range"); // a cluster has only one
+            throw new CommandException("ERR DB index is out of range"); // a cluster has only one database
         }
         return database(call, index);
     }
@@ -163,13 +164,13 @@ final class KeyNameCommands {
         return Reply.ONE;
     }
 
-    /** Sets a key after deleting what it was: the key is a new one. */
+    /** Deletes the key before setting it, so that it counts as a new key. */
     private static void replace(CommandBatch batch, int db, byte[] key, byte @Nullable [] row) {
         batch.set(db, key, null);
         batch.set(db, key, row);
     }
 
-    /** The key that COPY makes, where it names another database. */
+    /** Reports the destination key of COPY if it is in another database. */
     static boolean keyOfCopy(int db, byte[][] args, ObjIntConsumer<byte[]> each) {
         for (int at = 3; at + 1 < args.length; at++) {
             if (Call.is(args[at], "db")) {
@@ -179,13 +180,15 @@ final class KeyNameCommands {
         return true;
     }
 
-    /** The key that MOVE makes. */
+    /** Reports the destination key of MOVE. */
     static boolean keyMovedTo(int db, byte[][] args, ObjIntConsumer<byte[]> each) {
         each.accept(args[1], databaseOr(args[2], db));
         return true;
     }
 
-    /** The database of that number, or {@code otherwise} if it can be none: the handler refuses that. */
+    /**
+     * Parses a database number, or returns {@code otherwise} if it is invalid, in which case the handler rejects it.
+     */
     private static int databaseOr(byte[] number, int otherwise) {
         long db = Numbers.parseLongOr(number, -1);
         return db < 0 || db > Integer.MAX_VALUE ? otherwise : (int) db;

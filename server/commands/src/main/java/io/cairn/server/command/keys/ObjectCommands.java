@@ -19,11 +19,11 @@ final class ObjectCommands {
             "ENCODING <key>",
             "    Return the name of the encoding of the value of <key>.",
             "FREQ <key>",
-            "    Return how often <key> is used, 0 to 255, on a scale of logarithms.",
+            "    Return the logarithmic access frequency counter of <key>, from 0 to 255.",
             "IDLETIME <key>",
             "    Return the seconds since <key> was last used.",
             "REFCOUNT <key>",
-            "    Return how often the value of <key> is referred to.",
+            "    Return the reference count of the value of <key>.",
             "HELP",
             "    Print this help.");
 
@@ -69,7 +69,7 @@ final class ObjectCommands {
 
     private static void requireKnown(KeyAccessStats uses) {
         if (!uses.isKnown()) {
-            throw new CommandException("ERR The use of keys is tracked with engine memory only");
+            throw new CommandException("ERR Key access is tracked only with engine memory");
         }
     }
 

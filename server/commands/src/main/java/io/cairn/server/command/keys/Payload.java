@@ -20,27 +20,28 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What DUMP makes of a value, in pieces: a large one is held once, and not copied as it grows.
+ * The serialized value that DUMP returns. It is stored in chunks, so that a large payload is held once and is not
+ * copied as it grows.
  *
  * <pre>
  *   payload := type(1) value RDB version(2, little endian) CRC-64 of all that precedes(8, little endian)
  * </pre>
  *
- * The codec knows keys in streams only. So a payload is written as a stream of one key with an empty name, {@code SELECTDB 0
- * type "" value}, of which the selection and the name are left out.
+ * <p>The RDB codec only handles complete streams. A payload is therefore written as a stream of one key with an empty
+ * name, {@code SELECTDB 0 type "" value}, from which the SELECTDB opcode and the name are removed.
  *
  * <p><i>Confined to the batch's thread.</i>
  */
 public final class Payload {
     private static final int VERSION = 9;
 
-    /** Of payloads of hashes of which fields expire, as Redis 7.4 writes them. */
+    /** The RDB version for hashes with field expiration, in the format of Redis 7.4. */
     private static final int TIMED_VERSION = 12;
 
-    /** The same, as Valkey 9 writes them. */
+    /** The RDB version for hashes with field expiration, in the format of Valkey 9. */
     private static final int VALKEY_VERSION = 80;
 
-    /** Of payloads of streams with messages that producers have named, as Redis 8.6 writes them. */
+    /** The RDB version for streams with idempotent producer state, in the format of Redis 8.6. */
     private static final int PRODUCERS_VERSION = 13;
 
     private static final int FOOTER_BYTES = 10;
@@ -54,23 +55,23 @@ public final class Payload {
 
     private final List<ByteBuffer> pieces = new ArrayList<>();
     private final RdbOutput output;
-    private final long most;
+    private final long maxBytes;
     private ByteBuffer last = ByteBuffer.allocate(BUFFER_BYTES);
     private long seen;
     private long crc;
     private long bytes;
 
-    private Payload(long most) {
-        this.most = most;
+    private Payload(long maxBytes) {
+        this.maxBytes = maxBytes;
         this.output = pieces::add;
     }
 
     private Payload(RdbOutput output) {
-        this.most = Long.MAX_VALUE;
+        this.maxBytes = Long.MAX_VALUE;
         this.output = output;
     }
 
-    /** The payload of a value, which is read now; its expiry is no part of it, but those of a hash's fields are. */
+    /** Serializes a value. The payload includes the expiration times of hash fields but not that of the key. */
     public static Payload of(CommandBatch batch, byte[] row) {
         return of(batch, row, version(row));
     }
@@ -85,31 +86,31 @@ public final class Payload {
                 : StoredStream.hasProducers(row) ? PRODUCERS_VERSION : VERSION;
     }
 
-    /** Whether it is a hash of which fields expire, for which Redis and Valkey have forms of their own. */
+    /** Whether the value is a hash with field expiration, which Redis and Valkey serialize differently. */
     public static boolean isTimed(byte[] row) {
         return MetaRow.fieldsExpireAtMillis(row) != MetaRow.NO_EXPIRY;
     }
 
-    /** The same, a hash of which fields expire as any other hash. */
+    /** Serializes a value, omitting the expiration times of hash fields. */
     static Payload withoutTimes(CommandBatch batch, byte[] row) {
         return of(batch, row, VERSION);
     }
 
-    /** The same as {@link #of(CommandBatch, byte[])}, but null if it would have more than {@code most} bytes. */
-    public static @Nullable Payload upTo(CommandBatch batch, byte[] row, long most, boolean forValkey) {
-        if (MetaRow.type(row) == ValueType.STRING && Strings.length(row) > most) {
-            return null; // it would be read whole first
+    /** Like {@link #of(CommandBatch, byte[])}, but returns null if the payload would exceed {@code maxBytes}. */
+    public static @Nullable Payload upTo(CommandBatch batch, byte[] row, long maxBytes, boolean forValkey) {
+        if (MetaRow.type(row) == ValueType.STRING && Strings.length(row) > maxBytes) {
+            return null; // avoids reading the entire string first
         }
         try {
-            return of(batch, row, version(row, forValkey), most);
+            return of(batch, row, version(row, forValkey), maxBytes);
         } catch (TooLargeException e) {
             return null;
         }
     }
 
     /**
-     * Makes the payload of a value of any size and hands it on as it is made, so that none of it is kept; its bytes. A value that is not written
-     * meanwhile has the same payload each time.
+     * Serializes a value of any size to {@code output} without retaining it, and returns the number of bytes. An
+     * unchanged value always yields the same payload.
      */
     public static long stream(CommandBatch batch, byte[] row, boolean forValkey, RdbOutput output) throws IOException {
         Payload payload = new Payload(output);
@@ -122,7 +123,7 @@ public final class Payload {
         return payload.bytes;
     }
 
-    /** A string that is as long as its chunks are not read at once. */
+    /** Serializes a chunked string without reading all of it at once. */
     private void string(CommandBatch batch, byte[] row) throws IOException {
         long length = Strings.length(row);
         add(ByteBuffer.allocate(6)
@@ -136,7 +137,7 @@ public final class Payload {
         }
     }
 
-    /** The payload of a stream as if it had no entries yet, with its groups, their consumers, and producers. */
+    /** Serializes a stream without its entries, but with its groups, consumers and producers. */
     public static Payload ofGroups(CommandBatch batch, byte[] row) {
         return written(version(row), Long.MAX_VALUE, sink -> StoredValues.drainGroups(batch, 0, NO_NAME, row, sink));
     }
@@ -145,8 +146,8 @@ public final class Payload {
         return of(batch, row, version, Long.MAX_VALUE);
     }
 
-    private static Payload of(CommandBatch batch, byte[] row, int version, long most) {
-        return written(version, most, sink -> drain(batch, row, sink));
+    private static Payload of(CommandBatch batch, byte[] row, int version, long maxBytes) {
+        return written(version, maxBytes, sink -> drain(batch, row, sink));
     }
 
     private static void drain(CommandBatch batch, byte[] row, EntrySink sink) throws IOException {
@@ -165,12 +166,12 @@ public final class Payload {
         }
     }
 
-    private static Payload written(int version, long most, Value value) {
-        Payload payload = new Payload(most);
+    private static Payload written(int version, long maxBytes, Value value) {
+        Payload payload = new Payload(maxBytes);
         try {
             payload.write(version, value);
         } catch (IOException e) {
-            throw new IllegalStateException("bytes in memory cannot fail", e);
+            throw new IllegalStateException("unexpected I/O error on an in-memory buffer", e);
         }
         return payload;
     }
@@ -187,17 +188,17 @@ public final class Payload {
         finish(version);
     }
 
-    /** Bytes of all pieces. */
+    /** The total size in bytes. */
     public long bytes() {
         return bytes;
     }
 
-    /** The pieces, each to be read from its position to its limit. */
+    /** The chunks, each to be read from its position to its limit. */
     public List<ByteBuffer> pieces() {
         return pieces;
     }
 
-    /** All of it; for values that fit into an array. */
+    /** The entire payload, which must fit in an array. */
     public byte[] toArray() {
         ByteBuffer all = ByteBuffer.allocate(Math.toIntExact(bytes));
         pieces.forEach(piece -> all.put(piece.duplicate()));
@@ -205,12 +206,12 @@ public final class Payload {
     }
 
     private void take(ByteBuffer more) throws IOException {
-        if (seen > most) {
+        if (seen > maxBytes) {
             throw new TooLargeException();
         }
         while (more.hasRemaining()) {
-            boolean left = seen < SELECTION_BYTES || seen == SELECTION_BYTES + 1; // the selection, the name's length
-            if (left) {
+            boolean omitted = seen < SELECTION_BYTES || seen == SELECTION_BYTES + 1; // SELECTDB, or the name's length
+            if (omitted) {
                 more.get();
                 seen++;
             } else if (seen == SELECTION_BYTES) {

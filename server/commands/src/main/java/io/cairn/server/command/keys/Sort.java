@@ -32,13 +32,14 @@ import org.jspecify.annotations.Nullable;
 /**
  * SORT and SORT_RO.
  *
- * <p>Which keys BY and GET read follows from the elements, so each is locked when it is met. Texts are compared byte by byte, as Redis does in the C locale. Elements for which BY finds the same stay in the order in which they come, or, if a part is
- * asked for, in the one that {@link PartialSort} leaves them in.
+ * <p>The keys that BY and GET read depend on the elements, so each is locked when it is encountered. Strings are
+ * compared byte by byte, as Redis does in the C locale. Elements with equal BY values keep their input order or, with
+ * LIMIT, the order that {@link PartialSort} produces.
  *
  * <p><i>Confined to the calling thread.</i>
  */
 final class Sort implements SortPattern.Values {
-    /** How a list that was stored is logged where the command does not tell its order. */
+    /** The logged form of a stored result whose order a replica could not reproduce from the command. */
     static final String STORED = "RPUSH key item ...";
 
     private static final byte[] DEL = "DEL".getBytes(StandardCharsets.US_ASCII);
@@ -46,7 +47,7 @@ final class Sort implements SortPattern.Values {
     private static final byte[] HDEL = "HDEL".getBytes(StandardCharsets.US_ASCII);
     private static final int ITEMS_PER_EFFECT = 1024;
 
-    /** An element with what it is sorted by: a number, or a text (null if there is none). */
+    /** An element and its sort key: a number, or a string that is null if it is missing. */
     private record Item(byte[] element, double number, byte @Nullable [] text) {}
 
     private final Call call;
@@ -55,7 +56,8 @@ final class Sort implements SortPattern.Values {
     private boolean descending;
     private boolean alpha;
     private boolean sorts = true;
-    private boolean hasUnportableNumber; // Hexadecimal, empty or padded: not every replica would parse it.
+    // Hexadecimal, empty or padded: not every replica would parse it.
+    private boolean hasUnportableNumber;
     private long limitStart;
     private long limitCount = -1;
     private @Nullable SortPattern by;
@@ -78,7 +80,7 @@ final class Sort implements SortPattern.Values {
         return sort.run();
     }
 
-    /** The key behind STORE; which keys the pattern of a BY or GET names cannot be told. */
+    /** Reports the STORE key. The keys that a BY or GET pattern refers to are not known in advance. */
     static boolean otherKeys(int db, byte[][] args, ObjIntConsumer<byte[]> each) {
         boolean all = true;
         for (int at = 2; at + 1 < args.length; at++) {
@@ -145,7 +147,7 @@ final class Sort implements SortPattern.Values {
         Caller caller = call.caller();
         boolean scripted = caller != null && caller.isScript();
         if (!sorts && type == ValueType.SET && (store != null || scripted)) {
-            // What is stored, or a script goes on with, must not depend on the order in which a set happens to be held.
+            // A stored result or a script's input must not depend on the internal order of a set.
             sorts = true;
             alpha = true;
             by = null;
@@ -173,8 +175,8 @@ final class Sort implements SortPattern.Values {
     }
 
     /**
-     * The row of a key. What is stored is logged as the command itself, so for that a key that has expired must be deleted,
-     * not only hidden: a server that applies the log takes it for alive.
+     * Returns the meta row of a key. SORT with STORE is logged verbatim, so it must delete an expired key and not just
+     * hide it: a server that replays the WAL would treat the key as live.
      */
     @Override
     public byte @Nullable [] row(byte[] key) {
@@ -182,7 +184,7 @@ final class Sort implements SortPattern.Values {
         return store == null ? call.batch().read(call.db(), key) : call.source(key);
     }
 
-    /** A field of a hash; for one that has expired the same is true as for a key. */
+    /** Returns a hash field. An expired field is deleted for the same reason as an expired key. */
     @Override
     public byte @Nullable [] field(byte[] key, byte[] row, byte[] field) {
         CommandBatch batch = call.batch();
@@ -200,8 +202,8 @@ final class Sort implements SortPattern.Values {
     }
 
     /**
-     * The elements from {@code start} (inclusive) to {@code end} (exclusive), as the collection has them; lists and sorted sets that stay
-     * unsorted in the direction asked for.
+     * The elements from {@code start} (inclusive) to {@code end} (exclusive) in storage order. If no sorting follows,
+     * lists and sorted sets are read in the requested direction.
      */
     private List<byte[]> elements(ValueType type, byte[] row, int start, int end) {
         CommandBatch batch = call.batch();
@@ -238,7 +240,7 @@ final class Sort implements SortPattern.Values {
         return elements;
     }
 
-    /** The elements that stand from {@code start} (inclusive) to {@code end} (exclusive) when all are in order. */
+    /** Sorts the elements and returns those from {@code start} (inclusive) to {@code end} (exclusive). */
     private List<byte[]> sorted(List<byte[]> elements, int start, int end) {
         List<Item> items = new ArrayList<>(elements.size());
         for (byte[] element : elements) {
@@ -262,7 +264,9 @@ final class Sort implements SortPattern.Values {
                 .thenComparing(Item::element, Arrays::compareUnsigned);
     }
 
-    /** A number as strtod reads it: blanks may come in front, a zero byte ends the text, no text at all is 0. */
+    /**
+     * Parses a number as strtod does: leading whitespace is skipped, a zero byte ends the text, and empty text is 0.
+     */
     private double number(byte[] value) {
         int end = 0;
         while (end < value.length && value[end] != 0) {
@@ -273,7 +277,7 @@ final class Sort implements SortPattern.Values {
             start++;
         }
         double number = end == 0 ? 0 : Doubles.parseOrNan(Arrays.copyOfRange(value, start, end));
-        boolean subnormal = number != 0 && Math.abs(number) < Double.MIN_NORMAL; // strtod says: out of range
+        boolean subnormal = number != 0 && Math.abs(number) < Double.MIN_NORMAL; // ERANGE in strtod
         if (Double.isNaN(number) || subnormal) {
             throw new CommandException("ERR One or more scores can't be converted into double");
         }
@@ -304,7 +308,7 @@ final class Sort implements SortPattern.Values {
         return Reply.array(replies);
     }
 
-    /** Stores the output as a list; what GET did not find becomes an empty item. */
+    /** Stores the output as a list. A value that GET did not find becomes an empty string. */
     private Reply store(byte[] key, List<byte @Nullable []> output, ValueType type) {
         CommandBatch batch = call.batch();
         boolean exists = batch.write(call.db(), key) != null;
@@ -337,8 +341,8 @@ final class Sort implements SortPattern.Values {
     }
 
     /**
-     * Logs what was stored. Members of which the texts are equal, or missing, stay in the order in which a set happens to be held, which is
-     * another one on a replica.
+     * Logs the stored list itself. Members with equal or missing sort keys keep the internal order of the set, which
+     * differs on a replica.
      */
     private void propagate(byte[] key, boolean replaces, List<byte[]> items) {
         if (replaces) {

@@ -9,7 +9,7 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A pattern of BY and GET: where the value for an element is.
+ * A BY or GET pattern, which maps an element to the location of a value.
  *
  * <pre>
  *   #              the element itself
@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  *   a*b->field     that field of the hash at the key
  * </pre>
  *
- * A pattern without a star names nothing.
+ * <p>A pattern without a star refers to no key.
  *
  * <p><i>Immutable.</i>
  */
@@ -41,7 +41,7 @@ final class SortPattern {
         return -1;
     }
 
-    /** Index of the first arrow behind the star with a field behind it, or -1. */
+    /** The index of the first arrow after the star that is followed by a field name, or -1. */
     private int arrow() {
         for (int at = star + 1; at + 1 < pattern.length; at++) {
             if (pattern[at] == '-' && pattern[at + 1] == '>') {
@@ -51,12 +51,12 @@ final class SortPattern {
         return -1;
     }
 
-    /** Whether it names something else for each element. */
+    /** Whether the pattern refers to a different key for each element. */
     boolean varies() {
         return star >= 0;
     }
 
-    /** Whether every key that it can name is in that slot: the hash tag must be complete before the star. */
+    /** Whether every key of the pattern is in the given slot. The hash tag must be complete before the star. */
     boolean staysIn(int slot) {
         byte[] prefix = varies() ? Arrays.copyOf(pattern, star) : pattern;
         return isElement() || (!varies() || KeySlot.isTagged(prefix)) && KeySlot.of(prefix) == slot;
@@ -66,7 +66,7 @@ final class SortPattern {
         return pattern.length == 1 && pattern[0] == '#';
     }
 
-    /** Gives values as the command is to see them. */
+    /** Looks up values on behalf of the command. */
     interface Values {
         /** The row of a key, or null. */
         byte @Nullable [] row(byte[] key);

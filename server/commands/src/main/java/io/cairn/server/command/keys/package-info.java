@@ -1,7 +1,7 @@
 /**
- * Commands on keys of whatever type: existence, names, expiry, iteration.
+ * The generic commands on keys of any type: existence, renaming, expiration and iteration.
  *
- * <p>{@link io.cairn.server.command.keys.KeyCommands} declares them; read by the command table alone.
+ * <p>{@link io.cairn.server.command.keys.KeyCommands} declares them for the command table.
  */
 @NullMarked
 package io.cairn.server.command.keys;

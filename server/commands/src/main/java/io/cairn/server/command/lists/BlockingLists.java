@@ -18,7 +18,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 
 /**
- * List commands that wait until there is an element. They are logged as those that do not wait.
+ * The blocking list commands. They are logged as their non-blocking equivalents.
  *
  * <p><i>Immutable.</i>
  */

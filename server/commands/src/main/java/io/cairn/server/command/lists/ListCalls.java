@@ -10,7 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * What handlers of list commands share.
+ * Helpers shared by the list commands.
  *
  * <p><i>Immutable.</i>
  */
@@ -21,7 +21,7 @@ final class ListCalls {
         return Command.of(name, arity, handler).flags(flags).group("list");
     }
 
-    /** LEFT or RIGHT: whether the head is meant. */
+    /** Parses LEFT or RIGHT, and returns true for LEFT (the head). */
     static boolean isHead(Call call, int index) {
         if (call.is(index, "left")) {
             return true;

@@ -81,7 +81,7 @@ final class ListEnds {
         return atHead ? "lpush" : "rpush";
     }
 
-    /** Tells that elements were popped. */
+    /** Publishes the keyspace events for a pop. */
     static void notifyPopped(Call call, boolean atHead, byte[] key) {
         call.notifyTaken(Event.LIST, atHead ? "lpop" : "rpop", key);
     }
@@ -118,7 +118,7 @@ final class ListEnds {
         }
         byte[] other = call.write(2, ValueType.LIST);
         if (other == source && Lists.size(source) == 1) {
-            // Both are the same list, which stays as it is, with its expiry; Redis logs that too.
+            // Rotating a one-element list leaves it and its expiration unchanged. Redis still logs the command.
             call.batch().touch(call.db(), call.arg(1));
             call.notify(Event.LIST, pushed(toHead), call.arg(2));
             notifyPopped(call, fromHead, call.arg(1));
@@ -141,9 +141,9 @@ final class ListEnds {
         return reply == null ? Reply.NULL_ARRAY : reply;
     }
 
-    /** What LMPOP and BLMPOP pop: of the first list that has any, from that end, so many. */
+    /** The arguments of LMPOP and BLMPOP: pop up to {@code count} elements from one end of the first non-empty list. */
     record MultiPop(List<byte[]> keys, boolean atHead, long count) {
-        /** Reads it from the number of keys on. */
+        /** Parses the arguments starting at {@code numkeys}. */
         static MultiPop parse(Call call, int at) {
             long keys = call.atLeast(at, 1, "numkeys should be greater than 0");
             if (keys >= call.count() - at - 1) {
@@ -161,7 +161,7 @@ final class ListEnds {
             return new MultiPop(Arrays.asList(call.args()).subList(at + 1, where), atHead, Math.max(count, 1));
         }
 
-        /** The reply, or null if there is no list. */
+        /** Returns the reply, or null if none of the lists exists. */
         @Nullable
         Reply run(Call call) {
             for (byte[] key : keys) {

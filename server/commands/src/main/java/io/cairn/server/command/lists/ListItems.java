@@ -21,7 +21,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * List commands that look inside: by index, by range, by value.
+ * The list commands that access elements by index, by range or by value.
  *
  * <p><i>Immutable.</i>
  */
@@ -207,7 +207,9 @@ final class ListItems {
         return rank;
     }
 
-    /** An index from 0; negative ones count from the tail (and stay negative if they are beyond the head). */
+    /**
+     * Converts a negative index, which counts from the tail, to a zero-based one. It stays negative if out of range.
+     */
     private static long fromTail(long index, long size) {
         return index < 0 ? index + size : index;
     }

@@ -1,6 +1,6 @@
 /**
- * The commands of lists: {@link io.cairn.server.command.lists.ListCommands} is the table, beside it a class for those
- * that work at the ends and one for those that look inside.
+ * The list commands. {@link io.cairn.server.command.lists.ListCommands} collects them from three classes: operations at
+ * the ends of a list, operations on its interior, and blocking commands.
  */
 @NullMarked
 package io.cairn.server.command.lists;

@@ -17,7 +17,7 @@ import java.util.List;
 import java.util.concurrent.ThreadLocalRandom;
 
 /**
- * The commands that take or show random members of a set. What was taken is logged by name.
+ * SPOP and SRANDMEMBER. Popped members are logged by name.
  *
  * <p><i>Immutable.</i>
  */

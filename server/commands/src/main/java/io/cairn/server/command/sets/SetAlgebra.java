@@ -21,7 +21,7 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Intersection, union and difference of sets, replied, counted or stored.
+ * The intersection, union and difference of sets, which are returned, counted or stored.
  *
  * <p><i>Immutable.</i>
  */
@@ -29,27 +29,27 @@ final class SetAlgebra {
     private SetAlgebra() {}
 
     static Reply sinter(Call call) {
-        return reply(intersection(call.batch(), sources(call, false), room(call)));
+        return reply(intersection(call.batch(), sources(call, false), newResult(call)));
     }
 
     static Reply sunion(Call call) {
-        return reply(union(call.batch(), sources(call, false), room(call)));
+        return reply(union(call.batch(), sources(call, false), newResult(call)));
     }
 
     static Reply sdiff(Call call) {
-        return reply(difference(call.batch(), sources(call, false), room(call)));
+        return reply(difference(call.batch(), sources(call, false), newResult(call)));
     }
 
     static Reply sinterstore(Call call) {
-        return store(call, "sinterstore", intersection(call.batch(), sources(call, true), roomToStore(call)));
+        return store(call, "sinterstore", intersection(call.batch(), sources(call, true), newResultToStore(call)));
     }
 
     static Reply sunionstore(Call call) {
-        return store(call, "sunionstore", union(call.batch(), sources(call, true), roomToStore(call)));
+        return store(call, "sunionstore", union(call.batch(), sources(call, true), newResultToStore(call)));
     }
 
     static Reply sdiffstore(Call call) {
-        return store(call, "sdiffstore", difference(call.batch(), sources(call, true), roomToStore(call)));
+        return store(call, "sdiffstore", difference(call.batch(), sources(call, true), newResultToStore(call)));
     }
 
     static Reply sintercard(Call call) {
@@ -71,17 +71,17 @@ final class SetAlgebra {
                 throw new CommandException("ERR LIMIT can't be negative");
             }
         }
-        long most = limit == 0 ? Long.MAX_VALUE : limit;
+        long max = limit == 0 ? Long.MAX_VALUE : limit;
         long[] count = new long[1];
-        intersect(call.batch(), rows(call, 2, options, false), member -> ++count[0] < most);
+        intersect(call.batch(), rows(call, 2, options, false), member -> ++count[0] < max);
         return Reply.integer(count[0]);
     }
 
-    private static MemberSet room(Call call) {
+    private static MemberSet newResult(Call call) {
         return new MemberSet(call.batch().wants().gather(0));
     }
 
-    private static MemberSet roomToStore(Call call) {
+    private static MemberSet newResultToStore(Call call) {
         return new MemberSet(call.batch().wants().gather(0));
     }
 
@@ -111,10 +111,10 @@ final class SetAlgebra {
     }
 
     /**
-     * The meta rows of the sets at the arguments from {@code from} to before {@code to}, null for those not there.
+     * The meta rows of the sets at arguments {@code from} (inclusive) to {@code to} (exclusive), null for missing keys.
      *
-     * @param forWriting whether the call is logged: sources that have expired must then be deleted before it, or a node that
-     *     applies the log would still see them
+     * @param forWriting whether the call is logged; if so, expired sources must be deleted first, or a node that
+     *     replays the WAL would still see them
      */
     private static List<byte @Nullable []> rows(Call call, int from, int to, boolean forWriting) {
         List<byte @Nullable []> rows = new ArrayList<>(to - from);
@@ -124,7 +124,7 @@ final class SetAlgebra {
         return rows;
     }
 
-    /** The sets to combine: from the first argument on, or behind the key to store in. */
+    /** The source sets, which start at the first argument or after the destination key. */
     private static List<byte @Nullable []> sources(Call call, boolean store) {
         return rows(call, store ? 2 : 1, call.count(), store);
     }
@@ -137,7 +137,10 @@ final class SetAlgebra {
         return found;
     }
 
-    /** Hands each member that all sets have to {@code found}, until it says no: those of the smallest, probed in the others. */
+    /**
+     * Passes each member of the intersection to {@code found} until it returns false. Iterates over the smallest set
+     * and probes the others.
+     */
     private static void intersect(CommandBatch batch, List<byte @Nullable []> rows, Predicate<byte[]> found) {
         List<byte[]> sets = new ArrayList<>(rows.size());
         for (byte[] row : rows) {
@@ -158,17 +161,17 @@ final class SetAlgebra {
         }
     }
 
-    /** Sets that are asked for the members of another one, in the order in which a cursor shows them. */
+    /** Sets that are probed for the members of another set, in the cursor order of that set. */
     private static final class Probes implements AutoCloseable {
         private final CommandBatch batch;
         private final List<byte[]> sets;
         private final List<@Nullable MemberWalk> walks = new ArrayList<>();
 
-        Probes(CommandBatch batch, byte[] asking, List<byte[]> sets) {
+        Probes(CommandBatch batch, byte[] source, List<byte[]> sets) {
             this.batch = batch;
             this.sets = sets;
             for (byte[] set : sets) {
-                walks.add(MetaRow.inRows(asking) ? MemberWalk.along(Sets.count(asking), batch, set) : null);
+                walks.add(MetaRow.inRows(source) ? MemberWalk.along(Sets.count(source), batch, set) : null);
             }
         }
 
@@ -227,8 +230,9 @@ final class SetAlgebra {
     }
 
     /**
-     * Probes the others with each member of the first set, or takes their members out of it: what costs less. Clients can
-     * see which it was: what members were taken out of is stored as a hash table if it was one before.
+     * Either probes the other sets for each member of the first, or removes their members from a copy of it, whichever
+     * is cheaper. Clients can observe the choice: after removal, the result keeps the hash table encoding if the first
+     * set had it.
      */
     private static MemberSet difference(CommandBatch batch, List<byte @Nullable []> rows, MemberSet members) {
         byte[] first = rows.get(0);
@@ -243,7 +247,7 @@ final class SetAlgebra {
                 allMembers += Sets.count(row);
             }
         }
-        // Probing finds half of what there is to find early, hence half the price; the first set counts on both sides.
+        // Probing stops at the first match, so it is estimated at half the cost. The first set counts on both sides.
         if (Sets.count(first) * (others.size() + 1) / 2 <= allMembers) {
             subtractByProbing(batch, first, others, members);
         } else {

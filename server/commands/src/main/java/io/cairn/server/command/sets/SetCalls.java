@@ -8,14 +8,14 @@ import io.cairn.server.command.Reply;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What handlers of set commands share.
+ * Helpers shared by the set commands.
  *
  * <p><i>Immutable.</i>
  */
 final class SetCalls {
     private SetCalls() {}
 
-    /** Starts to change the set at an argument, whose meta row was read for writing. */
+    /** Opens the set at an argument for editing. Its meta row must have been read for writing. */
     static SetEdit edit(Call call, int index, byte @Nullable [] row) {
         return Sets.edit(call.batch(), call.db(), call.arg(index), row);
     }

@@ -14,7 +14,7 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * The commands on the members of one set that they name, or on all of them.
+ * The commands on named members of a set or on all of its members.
  *
  * <p><i>Immutable.</i>
  */

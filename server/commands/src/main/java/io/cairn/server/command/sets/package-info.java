@@ -1,6 +1,6 @@
 /**
- * The commands on sets: {@link io.cairn.server.command.sets.SetCommands} declares them all, their handlers stand beside
- * it by what they do (members, random members, set algebra).
+ * The set commands. {@link io.cairn.server.command.sets.SetCommands} declares them, and the handlers are grouped into
+ * member operations, random members and set algebra.
  */
 @NullMarked
 package io.cairn.server.command.sets;

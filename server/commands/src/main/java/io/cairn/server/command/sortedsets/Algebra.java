@@ -21,10 +21,10 @@ import java.util.function.Predicate;
 import java.util.stream.LongStream;
 
 /**
- * Union, intersection and difference of sorted sets and sets (whose members have the score 1).
+ * The union, intersection and difference of sorted sets and plain sets, whose members have the score 1.
  *
- * <p>Unions and intersections go through their inputs from the smallest to the largest, as Redis does: the order shows
- * in sums of doubles.
+ * <p>Unions and intersections process their inputs from smallest to largest, as Redis does, because the order affects
+ * floating-point sums.
  *
  * <p><i>Immutable.</i>
  */
@@ -75,7 +75,7 @@ final class Algebra {
                 .keys(KeySpec.one(1, OW, UPDATE), KeySpec.count(2, RO, ACCESS));
     }
 
-    /** The arguments from the number of keys on. */
+    /** The arguments starting at {@code numkeys}. */
     private static final class Inputs {
         private final List<Input> inputs = new ArrayList<>();
         private Aggregate aggregate = Aggregate.SUM;
@@ -90,12 +90,12 @@ final class Algebra {
             if (keys > call.count() - at - 1) {
                 throw CommandException.syntax();
             }
-            int behind = at + 1 + (int) keys;
-            for (int i = at + 1; i < behind; i++) {
+            int optionsAt = at + 1 + (int) keys;
+            for (int i = at + 1; i < optionsAt; i++) {
                 inputs.add(Input.of(call, i, store));
             }
             boolean combines = operation != Operation.DIFFERENCE && !countOnly;
-            for (int i = behind; i < call.count(); ) {
+            for (int i = optionsAt; i < call.count(); ) {
                 int left = call.count() - i;
                 if (combines && left > keys && call.is(i, "weights")) {
                     weights(call, i + 1);
@@ -138,8 +138,8 @@ final class Algebra {
             throw CommandException.syntax();
         }
 
-        /** How many members the result can have. */
-        long most(Operation operation) {
+        /** The maximum number of members in the result. */
+        long maxSize(Operation operation) {
             LongStream sizes = inputs.stream().mapToLong(Input::size);
             return switch (operation) {
                 case UNION -> sizes.sum();
@@ -155,7 +155,7 @@ final class Algebra {
 
     private static Reply reply(Call call, String command, Operation operation) {
         Inputs inputs = new Inputs(call, command, 1, operation, false, false);
-        List<Scored> result = result(inputs, operation, call.batch().wants().gather(inputs.most(operation)));
+        List<Scored> result = result(inputs, operation, call.batch().wants().gather(inputs.maxSize(operation)));
         result.sort(Scored::compare);
         SortedSetCalls.Members members = new SortedSetCalls.Members(call, inputs.withScores, call.isResp3());
         result.forEach(members::add);
@@ -164,7 +164,7 @@ final class Algebra {
 
     private static Reply store(Call call, String command, Operation operation) {
         Inputs inputs = new Inputs(call, command, 2, operation, true, false);
-        Gathered gathered = call.batch().wants().gather(inputs.most(operation));
+        Gathered gathered = call.batch().wants().gather(inputs.maxSize(operation));
         return RangeCommands.store(call, command, call.arg(1), result(inputs, operation, gathered));
     }
 
@@ -211,7 +211,7 @@ final class Algebra {
         return union.members();
     }
 
-    /** Shows the members that all inputs have to {@code visitor}, until that returns false. */
+    /** Passes each member of the intersection to {@code visitor} until it returns false. */
     private static void intersect(Inputs inputs, Predicate<Scored> visitor) {
         inputs.smallestFirst();
         Input first = inputs.inputs.get(0);
@@ -241,7 +241,7 @@ final class Algebra {
         }
     }
 
-    /** What all inputs but the first say of the members of the first. */
+    /** Looks up the members of the first input in all other inputs. */
     private static final class Others implements AutoCloseable {
         private final List<Input.Scores> scores = new ArrayList<>();
 

@@ -16,8 +16,8 @@ import io.cairn.server.command.Timeouts;
 import java.util.List;
 
 /**
- * Commands that remove and return the members of lowest or highest score, and wait until there is one. They are logged
- * as those that do not wait.
+ * The blocking commands that pop the members with the lowest or highest scores. They are logged as their non-blocking
+ * equivalents.
  *
  * <p><i>Immutable.</i>
  */

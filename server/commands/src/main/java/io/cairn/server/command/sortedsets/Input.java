@@ -15,12 +15,12 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A sorted set, a set (score 1 each) or nothing, as an input of a union, an intersection or a difference.
+ * An input of a union, intersection or difference: a sorted set, a set whose scores are all 1, or a missing key.
  *
  * <p><i>Immutable.</i>
  */
 record Input(CommandBatch batch, byte @Nullable [] row, double weight) {
-    /** The input at a key argument; for commands that store, read for writing, so that an expired one is logged. */
+    /** The input at a key argument. A storing command reads it for writing, so that its expiration is logged. */
     static Input of(Call call, int index, boolean store) {
         byte[] key = call.arg(index);
         byte[] row = store ? call.source(key) : call.batch().read(call.db(), key);
@@ -42,7 +42,7 @@ record Input(CommandBatch batch, byte @Nullable [] row, double weight) {
         return isSet(stored) ? Sets.count(stored) : SortedSets.size(stored);
     }
 
-    /** Scores of the input's members, which are asked for in the order that {@link #forEach} of another input has. */
+    /** Looks up scores in this input, in the order in which {@link #forEach} of another input yields its members. */
     static final class Scores implements AutoCloseable {
         private final Input input;
         private final @Nullable MemberWalk walk;
@@ -52,24 +52,24 @@ record Input(CommandBatch batch, byte @Nullable [] row, double weight) {
             this.walk = walk;
         }
 
-        /** Score of a member without the weight, NaN if it is not there. */
+        /** The unweighted score of a member, or NaN if it is absent. */
         double of(Scored scored) {
             byte[] row = input.row;
             if (row == null) {
                 return Double.NaN;
             }
             if (isSet(row)) {
-                boolean there = walk == null
+                boolean present = walk == null
                         ? Sets.contains(input.batch, row, scored.member())
                         : walk.contains(scored.bytes(), scored.start(), scored.end());
-                return there ? 1 : Double.NaN;
+                return present ? 1 : Double.NaN;
             }
             return walk == null
                     ? SortedSets.score(input.batch, row, scored.member())
                     : walk.score(scored.bytes(), scored.start(), scored.end());
         }
 
-        /** Whether the member is there: takes no look at its score. */
+        /** Whether the member is present. This avoids reading its score. */
         boolean has(Scored member) {
             return walk == null
                     ? !Double.isNaN(of(member))
@@ -88,14 +88,14 @@ record Input(CommandBatch batch, byte @Nullable [] row, double weight) {
         }
     }
 
-    /** The scores of members of {@code other}. */
+    /** Returns a lookup in this input for the members of {@code other}. */
     Scores scoresFor(Input other) {
         byte[] stored = row;
         boolean ordered = other.row != null && MetaRow.inRows(other.row);
         return new Scores(this, ordered && stored != null ? MemberWalk.along(other.size(), batch, stored) : null);
     }
 
-    /** Shows all members, with scores without the weight, until the visitor returns false. */
+    /** Visits all members with their unweighted scores until the visitor returns false. */
     void forEach(Predicate<Scored> visitor) {
         byte[] stored = row;
         if (stored == null || isSet(stored)) {
@@ -110,7 +110,7 @@ record Input(CommandBatch batch, byte @Nullable [] row, double weight) {
         }
     }
 
-    /** Shows all members, with 1 in place of the scores, until the visitor returns false. */
+    /** Visits all members with a score of 1 until the visitor returns false. */
     void forEachMember(Predicate<Scored> visitor) {
         byte[] stored = row;
         if (stored == null) {

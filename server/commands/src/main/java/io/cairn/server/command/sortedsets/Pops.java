@@ -71,9 +71,9 @@ final class Pops {
         return reply == null ? Reply.NULL_ARRAY : reply;
     }
 
-    /** What ZMPOP and BZMPOP pop: of the first sorted set that has any, from that end, so many. */
+    /** The arguments of ZMPOP and BZMPOP: pop up to {@code count} members from the first non-empty sorted set. */
     record MultiPop(List<byte[]> keys, boolean highest, long count) {
-        /** Reads it from the number of keys on. */
+        /** Parses the arguments starting at {@code numkeys}. */
         static MultiPop parse(Call call, int at) {
             long keys = call.atLeast(at, 1, "numkeys should be greater than 0");
             if (keys >= call.count() - at - 1) {
@@ -94,7 +94,7 @@ final class Pops {
             return new MultiPop(Arrays.asList(call.args()).subList(at + 1, where), highest, Math.max(count, 1));
         }
 
-        /** The reply, or null if there is no sorted set. */
+        /** Returns the reply, or null if none of the sorted sets exists. */
         @Nullable
         Reply run(Call call) {
             for (byte[] key : keys) {

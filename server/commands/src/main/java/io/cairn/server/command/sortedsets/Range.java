@@ -11,21 +11,21 @@ import io.cairn.server.command.Doubles;
 import java.util.Arrays;
 
 /**
- * A part of a sorted set as arguments describe it: by rank, by score, or by member.
+ * A range of a sorted set, given by rank, by score or lexicographically.
  *
  * <p><i>Immutable.</i>
  */
 @FunctionalInterface
 interface Range {
-    /** A cursor over the members of a sorted set that lie in the range, but for the first {@code offset} that it would give. */
+    /** Opens a cursor over the members in the range, skipping the first {@code offset}. */
     ScoredCursor open(CommandBatch batch, byte[] row, long offset);
 
-    /** Whether every server finds the same members in it, in whatever layout it holds the set. */
+    /** Whether every server finds the same members in the range, regardless of how it encodes the set. */
     default boolean isCertain(CommandBatch batch, byte[] row) {
         return true;
     }
 
-    /** Ranks, counted in the direction of reading; negative ones count from the end. */
+    /** A range of ranks, counted in the direction of iteration. Negative ranks count from the end. */
     static Range ranks(Call call, int firstIndex, int lastIndex, boolean reverse) {
         long first = call.integer(firstIndex);
         long last = call.integer(lastIndex);
@@ -42,13 +42,13 @@ interface Range {
         };
     }
 
-    /** Scores, to be read in order or against it. */
+    /** A range of scores, in ascending or descending order. */
     static Range scores(Call call, int minIndex, int maxIndex, boolean reverse) {
         ScoreRange range = scoreRange(call, minIndex, maxIndex);
         return (batch, row, offset) -> SortedSets.byScore(batch, row, range, reverse, offset);
     }
 
-    /** The scores between two arguments. */
+    /** Parses the bounds of a score range. */
     static ScoreRange scoreRange(Call call, int minIndex, int maxIndex) {
         byte[] min = call.arg(minIndex);
         byte[] max = call.arg(maxIndex);
@@ -73,13 +73,13 @@ interface Range {
         return bound.length > 0 && bound[0] == '(';
     }
 
-    /** Members in byte order, to be read in order or against it. */
+    /** A lexicographical range, in ascending or descending order. */
     static Range members(Call call, int minIndex, int maxIndex, boolean reverse) {
         return new ByMember(memberRange(call, minIndex, maxIndex), reverse);
     }
 
     /**
-     * Members in byte order; which these are is only defined where all have the same score.
+     * A lexicographical range. Its contents are only defined if all members have the same score.
      *
      * <p><i>Immutable.</i>
      */
@@ -95,7 +95,7 @@ interface Range {
         }
     }
 
-    /** The members between two arguments. */
+    /** Parses the bounds of a lexicographical range. */
     static LexRange memberRange(Call call, int minIndex, int maxIndex) {
         return new LexRange(bound(call.arg(minIndex)), bound(call.arg(maxIndex)));
     }

@@ -30,7 +30,7 @@ import java.util.function.Consumer;
  */
 final class RangeCommands {
 
-    /** A larger sorted set that is stored is not made member by member. */
+    /** A stored result with more members is built in bulk instead of member by member. */
     private static final int EDITED_MAX = 1024;
 
     private RangeCommands() {}
@@ -72,7 +72,7 @@ final class RangeCommands {
         DOWN
     }
 
-    /** The arguments behind the source key. */
+    /** The arguments after the source key. */
     private static final class Options {
         private final Range range;
         private By by;
@@ -113,7 +113,7 @@ final class RangeCommands {
             int first = source + 1;
             int second = source + 2;
             if (byRank) {
-                offset = 0; // a LIMIT that got here has the count -1, and says nothing
+                offset = 0; // any LIMIT at this point has the count -1 and is ignored
                 range = Range.ranks(call, first, second, reverse);
             } else if (by == By.SCORE) {
                 range = Range.scores(call, reverse ? second : first, reverse ? first : second, reverse);
@@ -165,7 +165,7 @@ final class RangeCommands {
         return reply;
     }
 
-    /** Puts a new sorted set in the place of whatever stands at a key; nothing if it would be empty. */
+    /** Replaces the value at a key with a new sorted set, or deletes the key if there are no members. */
     static Reply store(Call call, String event, byte[] key, List<Scored> members) {
         int longest = 0;
         for (Scored scored : members) {
@@ -175,8 +175,8 @@ final class RangeCommands {
     }
 
     /**
-     * The same. What is known of it
-     * in advance (else 0) decides as in Redis whether it starts in the small encoding, which loses negative zeroes.
+     * Stores a sorted set. As in Redis, the sizes known in advance (0 if unknown) determine whether it starts in the
+     * listpack encoding, which loses the sign of negative zero.
      */
     static Reply store(
             Call call, String event, byte[] key, List<Scored> members, int knownCount, int knownMemberBytes) {

@@ -18,7 +18,7 @@ import io.cairn.server.command.Reply;
 import java.util.List;
 
 /**
- * Commands that add, move and remove members by name: ZADD, ZINCRBY, ZREM.
+ * ZADD, ZINCRBY and ZREM, which add, update and remove members by name.
  *
  * <p><i>Immutable.</i>
  */
@@ -41,7 +41,7 @@ final class ScoreChanges {
                         .build());
     }
 
-    /** The options in front of the first score. */
+    /** The options before the first score. */
     private static final class Options {
         private boolean nx;
         private boolean xx;

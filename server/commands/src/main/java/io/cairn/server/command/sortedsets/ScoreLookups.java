@@ -25,7 +25,7 @@ import java.util.List;
 import java.util.concurrent.ThreadLocalRandom;
 
 /**
- * Commands that ask for scores, ranks and counts, and for random members.
+ * The commands that return scores, ranks, counts and random members.
  *
  * <p><i>Immutable.</i>
  */
@@ -117,8 +117,8 @@ final class ScoreLookups {
         if (row == null || rank < 0) {
             return withScore ? Reply.NULL_ARRAY : Reply.NULL;
         }
-        Reply place = Reply.integer(reverse ? SortedSets.size(row) - 1 - rank : rank);
-        return withScore ? Reply.array(List.of(place, score(call, row, 2))) : place;
+        Reply position = Reply.integer(reverse ? SortedSets.size(row) - 1 - rank : rank);
+        return withScore ? Reply.array(List.of(position, score(call, row, 2))) : position;
     }
 
     private static Reply zrandmember(Call call) {

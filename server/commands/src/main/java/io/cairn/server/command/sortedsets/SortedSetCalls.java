@@ -10,7 +10,7 @@ import io.cairn.server.command.Reply;
 import java.util.List;
 
 /**
- * What handlers of sorted set commands share.
+ * Helpers shared by the sorted set commands.
  *
  * <p><i>Immutable.</i>
  */
@@ -26,7 +26,7 @@ public final class SortedSetCalls {
     }
 
     /**
-     * Collects members, with scores in turn or (nested) as pairs.
+     * Collects members for a reply, optionally with their scores, either alternating or as nested pairs.
      *
      * <p><i>Confined to the batch's thread.</i>
      */

@@ -8,7 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The declarations of all sorted set commands, and what other commands run of them.
+ * The declarations of the sorted set commands, and the operations that other command families reuse.
  *
  * <p><i>Immutable.</i>
  */
@@ -34,8 +34,8 @@ public final class SortedSetCommands {
     }
 
     /**
-     * Puts a new sorted set in the place of whatever stands at a key, nothing if it would be empty; the reply is the number
-     * of its members.
+     * Replaces the value at a key with a new sorted set, or deletes the key if there are no members. The reply is the
+     * number of members.
      */
     public static Reply store(Call call, String event, byte[] key, List<Scored> members) {
         return RangeCommands.store(call, event, key, members);

@@ -8,16 +8,16 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * What is logged where another server might find other members than this one did: the members.
+ * Logs the affected members explicitly, for commands that might select different members on another server.
  *
  * <p><i>Immutable.</i>
  */
 public final class SortedSetEffects {
-    /** How members that were removed are logged. */
+    /** The logged form for removed members. */
     static final String REMOVED = "ZREM key member ...";
-    /** How a sorted set that took the place of another value is logged: first this. */
+    /** The form that is logged first if a stored sorted set replaces another value. */
     public static final String DELETED = "DEL key";
-    /** How a sorted set that was stored is logged. */
+    /** The logged form for a stored sorted set. */
     public static final String STORED = "ZADD key score member ...";
 
     private static final byte[] DEL = "DEL".getBytes(StandardCharsets.US_ASCII);
@@ -35,7 +35,7 @@ public final class SortedSetEffects {
         }
     }
 
-    /** Logs that a key holds these members and nothing else; {@code replaces} if it held something before. */
+    /** Logs that a key holds exactly these members. {@code replaces} is true if the key existed before. */
     public static void stored(Call call, byte[] key, boolean replaces, List<Scored> members) {
         if (replaces) {
             call.propagate(DEL, key);

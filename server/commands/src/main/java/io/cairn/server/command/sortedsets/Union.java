@@ -8,33 +8,34 @@ import java.util.List;
 import java.util.function.DoubleBinaryOperator;
 
 /**
- * Members that come more than once, each with what came of its scores.
+ * Merges members that occur in several inputs and aggregates their scores.
  *
- * <p>An index with open addressing: there may be millions, and objects for a map's entries would take more than they do.
+ * <p>It uses an open-addressing index, because there may be millions of members and map entries would take more memory
+ * than the members themselves.
  *
  * <p><i>Confined to the calling thread.</i>
  */
 final class Union {
-    private static final int FEWEST_SLOTS = 64;
+    private static final int MIN_SLOTS = 64;
 
     private final Gathered gathered;
     private final List<Scored> members = new ArrayList<>();
-    private int[] hashes = new int[FEWEST_SLOTS / 2]; // of members, by index
-    private int[] slots = new int[FEWEST_SLOTS]; // index of a member and 1, 0 if free; at most half are taken
+    private int[] hashes = new int[MIN_SLOTS / 2]; // by member index
+    private int[] slots = new int[MIN_SLOTS]; // member index + 1, or 0 if free; at most half full
 
     Union(Gathered gathered) {
         this.gathered = gathered;
     }
 
-    /** Adds a member, or unites its score with the one that it has. */
-    void add(Scored scored, DoubleBinaryOperator unite) {
+    /** Adds a member, or aggregates its score with the existing one. */
+    void add(Scored scored, DoubleBinaryOperator aggregate) {
         int hash = hash(scored);
         int slot = hash & slots.length - 1;
         for (; slots[slot] != 0; slot = slot + 1 & slots.length - 1) {
             int index = slots[slot] - 1;
             Scored known = members.get(index);
             if (hashes[index] == hash && isSame(known, scored)) {
-                double score = unite.applyAsDouble(known.score(), scored.score());
+                double score = aggregate.applyAsDouble(known.score(), scored.score());
                 members.set(index, new Scored(known.bytes(), known.start(), known.end(), score));
                 return;
             }
@@ -78,7 +79,7 @@ final class Union {
         return Arrays.equals(one.bytes(), one.start(), one.end(), other.bytes(), other.start(), other.end());
     }
 
-    /** The members in the order in which they came first. */
+    /** The members in order of first occurrence. */
     List<Scored> members() {
         return members;
     }

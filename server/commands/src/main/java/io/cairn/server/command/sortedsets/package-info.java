@@ -1,6 +1,6 @@
 /**
- * The commands of sorted sets: {@link io.cairn.server.command.sortedsets.SortedSetCommands} is the table; beside it a
- * class each for changes, lookups, pops, ranges, and operations on several sets.
+ * The sorted set commands. {@link io.cairn.server.command.sortedsets.SortedSetCommands} collects them from one class
+ * each for updates, lookups, pops, ranges and operations on several sets.
  */
 @NullMarked
 package io.cairn.server.command.sortedsets;

@@ -15,16 +15,16 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * XCLAIM and XAUTOCLAIM: makes entries pending with a consumer.
+ * XCLAIM and XAUTOCLAIM, which transfer pending entries to a consumer.
  *
- * <p>An entry that is not there any more cannot be claimed; that it was pending is forgotten. The consumer is created even
- * if it gets no entry.
+ * <p>A deleted entry cannot be claimed and is removed from the pending entries list. The consumer is created even if it
+ * claims nothing.
  *
  * <p><i>Confined to the batch's thread.</i>
  */
 final class Claims {
     private static final long COUNT_MAX = Long.MAX_VALUE / 16;
-    private static final int LOOKS_AN_ENTRY = 10;
+    private static final int ATTEMPTS_PER_ENTRY = 10;
 
     private final Call call;
     private final StoredStream stream;
@@ -37,7 +37,7 @@ final class Claims {
     private boolean logged;
     private boolean isNewConsumer;
 
-    /** Looks for the group, then for the time: XCLAIM tells of them in this order. */
+    /** Looks up the group before parsing the idle time, because XCLAIM reports the errors in this order. */
     private Claims(Call call, LongSupplier minIdleMillis) {
         this.call = call;
         StoredStream found = StreamCalls.read(call, 1);
@@ -86,8 +86,8 @@ final class Claims {
                             "ERR Unrecognized XCLAIM option '" + StreamCalls.text(call.arg(i)) + "'");
                 }
             }
-            // A time that cannot be is taken for now: clients compute it by clocks of their own.
-            // What was logged is right by the clock of the primary, which may be ahead.
+            // An impossible time is replaced by the current time, because clients compute it from their own clocks. A
+            // logged time is correct by the primary's clock, which may be ahead.
             boolean ahead = options.deliveredMillis > nowMillis && !call.batch().isStreaming();
             if (options.deliveredMillis < 0 || ahead) {
                 options.deliveredMillis = nowMillis;
@@ -130,8 +130,8 @@ final class Claims {
 
     private void claim(StreamConsumer consumer, StreamId id, byte[] argument, Options options) {
         PendingEntry before = group.pending(id);
-        Packed words = stream.words(id);
-        if (words == null) {
+        Packed fields = stream.words(id);
+        if (fields == null) {
             if (before != null) {
                 forget(before, argument);
             }
@@ -143,14 +143,14 @@ final class Claims {
         if (before != null && isTooYoung(before)) {
             return;
         }
-        // One that is made pending by FORCE counts as delivered once before.
+        // An entry that FORCE makes pending counts as delivered once already.
         long deliveries = before == null ? 1 : before.deliveries();
         if (options.deliveries >= 0) {
             deliveries = options.deliveries;
         } else if (!justId) {
             deliveries++;
         }
-        take(consumer, before, id, words, argument, options.deliveredMillis, deliveries);
+        take(consumer, before, id, fields, argument, options.deliveredMillis, deliveries);
     }
 
     private boolean isTooYoung(PendingEntry entry) {
@@ -168,13 +168,13 @@ final class Claims {
             StreamConsumer consumer,
             @Nullable PendingEntry before,
             StreamId id,
-            Packed words,
+            Packed fields,
             byte[] argument,
             long millis,
             long deliveries) {
         consumer.active(nowMillis);
         group.claim(before, id, consumer, millis, deliveries);
-        claimed.add(justId ? StreamCalls.id(id) : StreamCalls.entry(id, words));
+        claimed.add(justId ? StreamCalls.id(id) : StreamCalls.entry(id, fields));
         effects.claim(argument, consumer.name(), millis, deliveries);
         call.changed(1);
         logged = true;
@@ -230,28 +230,28 @@ final class Claims {
         return count;
     }
 
-    /** One pass over pending entries, which ends where the next one begins. */
+    /** One XAUTOCLAIM pass over the pending entries. It stops at the cursor where the next pass begins. */
     private final class Scan {
         private final List<StreamId> deleted = new ArrayList<>();
         private final StreamConsumer consumer;
         private long left;
-        private long looks;
+        private long attempts;
         private StreamId cursor = StreamId.ZERO;
 
         Scan(StreamConsumer consumer, long count) {
             this.consumer = consumer;
             left = count;
-            looks = count > Long.MAX_VALUE / LOOKS_AN_ENTRY ? Long.MAX_VALUE : count * LOOKS_AN_ENTRY;
+            attempts = count > Long.MAX_VALUE / ATTEMPTS_PER_ENTRY ? Long.MAX_VALUE : count * ATTEMPTS_PER_ENTRY;
         }
 
         boolean visit(PendingEntry entry) {
-            if (looks == 0 || left == 0) {
+            if (attempts == 0 || left == 0) {
                 cursor = entry.id();
                 return false;
             }
-            looks--;
-            Packed words = stream.words(entry.id());
-            if (words == null) {
+            attempts--;
+            Packed fields = stream.words(entry.id());
+            if (fields == null) {
                 forget(entry, entry.id().text());
                 deleted.add(entry.id());
                 left--;
@@ -260,7 +260,7 @@ final class Claims {
                         consumer,
                         entry,
                         entry.id(),
-                        words,
+                        fields,
                         entry.id().text(),
                         nowMillis,
                         entry.deliveries() + (justId ? 0 : 1));

@@ -9,20 +9,21 @@ import java.util.Arrays;
 import java.util.Comparator;
 
 /**
- * Names that stand for an entry's fields and values ({@code XADD .. IDMPAUTO}), in whatever order they come.
+ * Derives the idempotent ID for {@code XADD .. IDMPAUTO} from the fields and values of an entry, independently of their
+ * order.
  *
  * <pre>
  *   name = XXH3, 128 bits, of (length(8) field length(8) value)*       lengths little endian, the name big endian
  * </pre>
  *
- * Pairs are taken in the order of their fields' bytes, then of their values'.
+ * <p>The pairs are sorted by the bytes of the field and then of the value.
  *
  * <p><i>Immutable.</i>
  */
 final class ContentNames {
     private ContentNames() {}
 
-    /** The name of the fields and values from an index on. */
+    /** The ID for the fields and values that start at argument {@code from}. */
     static byte[] of(byte[][] args, int from) {
         byte[][][] pairs = new byte[(args.length - from) / 2][][];
         for (int i = 0; i < pairs.length; i++) {
@@ -46,8 +47,9 @@ final class ContentNames {
     }
 
     /**
-     * The name that earlier versions gave, and Redis 8.6 gives, by which messages of theirs are found: each pair's hash is added to a sum and to a
-     * parity; the name is the halves of the sum, each with the other half of the parity in it.
+     * The ID that Redis 8.6 and earlier versions of Cairn compute, which is needed to find the messages that they
+     * recorded. The hashes of all pairs are both summed and XORed, and each half of the sum is then mixed with the
+     * opposite half of the XOR.
      */
     static byte[] former(byte[][] args, int from) {
         long high = 0;

@@ -17,16 +17,16 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * XDELEX and XACKDEL, and what trimming shares with them: deletes entries of a stream with regard to the groups in which
- * they are pending.
+ * Deletes stream entries, taking into account the consumer groups in which they are pending. It implements XDELEX and
+ * XACKDEL and is also used for trimming.
  *
  * <p><i>Confined to the batch's thread.</i>
  */
 final class Deletion {
-    /** How entries are logged that are pending no more. */
+    /** The logged form for entries that are no longer pending. */
     static final String ACKNOWLEDGED = "XACK key group id ...";
 
-    /** How entries are logged that are gone. */
+    /** The logged form for deleted entries. */
     static final String DELETED_ENTRIES = "XDEL key id ...";
 
     private static final byte[] XACK = "XACK".getBytes(StandardCharsets.US_ASCII);
@@ -40,7 +40,7 @@ final class Deletion {
     private final List<StreamGroup> groups;
     private final Map<StreamGroup, List<byte[]>> released = new LinkedHashMap<>();
 
-    /** Of entries that no command acknowledges meanwhile. */
+    /** Creates a deletion for a command that does not itself acknowledge entries. */
     Deletion(StoredStream stream, References references) {
         this(stream, references, references == References.KEEPREF ? List.of() : stream.groups());
     }
@@ -51,12 +51,12 @@ final class Deletion {
         this.groups = groups;
     }
 
-    /** Whether each group has read the entry and has it pending no more. */
+    /** Whether every group has read and acknowledged the entry. */
     boolean isAcknowledged(StreamId id) {
         return groups.stream().noneMatch(group -> group.lastId().isBefore(id) || group.pending(id) != null);
     }
 
-    /** Ends that an entry is pending anywhere, if the option says so. */
+    /** With DELREF, removes the entry from the pending entries lists of all groups. */
     void release(StreamId id) {
         if (references == References.DELREF) {
             groups.forEach(group -> release(group, id));
@@ -72,12 +72,12 @@ final class Deletion {
         return entry != null;
     }
 
-    /** Writes what has changed of groups. */
+    /** Stores the changes to the groups. */
     void store() {
         groups.forEach(StreamGroup::store);
     }
 
-    /** Logs which entries are pending no more, in words that every replica knows. */
+    /** Logs the released entries as XACK, which every replica supports. */
     void logReleased(Call call) {
         released.forEach((group, ids) -> propagate(call, ids, XACK, call.arg(1), group.name()));
     }
@@ -88,13 +88,13 @@ final class Deletion {
         call.propagate(effect.toArray(byte[][]::new));
     }
 
-    /** Deletes an entry; with a group, only one that is pending there, which it is no more then. */
+    /** Deletes an entry. If a group is given, the entry must be pending in it and is acknowledged first. */
     private long delete(StreamId id, @Nullable StreamGroup group) {
         if (group != null && !release(group, id)) {
             return MISSING;
         }
         if (references == References.ACKED && !isAcknowledged(id)) {
-            return REFERENCED; // as in Redis, also where there is no such entry
+            return REFERENCED; // as in Redis, even if the entry does not exist
         }
         release(id);
         return stream.delete(id) || group != null ? DELETED : MISSING;

@@ -94,7 +94,7 @@ final class EntryWrites {
         StreamProducers producers = new StreamProducers(stream, call.batch().nowMillis());
         if (production != null && any) {
             StreamId before = production.before(producers, call.args(), idAt + 1);
-            // Redis logs what it did not add as it was called, and what it added with the id.
+            // Redis logs a duplicate verbatim, and an added entry with its ID.
             if (before != null || effect) {
                 return duplicate(call, stream, producers, before == null ? last : before);
             }
@@ -102,7 +102,7 @@ final class EntryWrites {
         if (last.isLast()) {
             throw new CommandException("ERR The stream has exhausted the last possible ID, unable to add more items");
         }
-        StreamId id = given != null ? given : millis != null ? within(millis, last) : atOnce(call, last);
+        StreamId id = given != null ? given : millis != null ? within(millis, last) : nextAutoId(call, last);
         if (!id.isAfter(last)) {
             throw new CommandException(
                     "ERR The ID specified in XADD is equal or smaller than the target stream top item");
@@ -129,8 +129,8 @@ final class EntryWrites {
     }
 
     /**
-     * Only counts the message. That is not logged: a replica, whose clock may be ahead, could have forgotten it, and would add
-     * an entry.
+     * Only counts the duplicate. It is not logged, because a replica whose clock is ahead may have expired the
+     * idempotent ID and would add an entry.
      */
     private static Reply duplicate(Call call, StoredStream stream, StreamProducers producers, StreamId id) {
         producers.duplicate();
@@ -143,7 +143,7 @@ final class EntryWrites {
         return new StreamId(millis, last.millis() == millis ? last.sequence() + 1 : 0);
     }
 
-    private static StreamId atOnce(Call call, StreamId last) {
+    private static StreamId nextAutoId(Call call, StreamId last) {
         long now = call.batch().nowMillis();
         return Long.compareUnsigned(now, last.millis()) > 0 ? new StreamId(now, 0) : last.next();
     }

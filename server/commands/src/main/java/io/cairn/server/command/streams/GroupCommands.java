@@ -25,7 +25,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * XGROUP, and reading through a group.
+ * XGROUP and the declaration of XREADGROUP.
  *
  * <p><i>Immutable.</i>
  */
@@ -131,7 +131,7 @@ final class GroupCommands {
             throw StreamCalls.subcommand(call, "XGROUP");
         }
         long read = call.integer(at + 1);
-        // A count that a client has set near the greatest number goes on behind it, and is logged so.
+        // A count that a client set near the largest long can overflow, and is then logged as a negative number.
         if (read < StreamPart.State.UNKNOWN && call.caller() != null) {
             throw new CommandException("ERR value for ENTRIESREAD must be positive or -1");
         }
@@ -172,7 +172,7 @@ final class GroupCommands {
         return group;
     }
 
-    /** The error of XGROUP and XINFO for a group that is not there. */
+    /** The error of XGROUP and XINFO for a missing group. */
     static CommandException noGroup(Call call) {
         return new CommandException("NOGROUP No such consumer group '" + StreamCalls.text(call.arg(3))
                 + "' for key name '" + StreamCalls.text(call.arg(2)) + "'");

@@ -20,11 +20,11 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One stream of an XREADGROUP: delivers new entries, and what has been pending for long with others, or what is pending with the
- * consumer once more.
+ * Serves XREADGROUP for one stream. It delivers new entries and, with CLAIM, idle pending entries, or it redelivers the
+ * consumer's own pending entries.
  *
- * <p>The creation of a consumer and the redelivery of pending entries are always logged, even where Redis does not propagate
- * them. The time when a consumer was last seen is stored but not logged, so polling does not grow the WAL.
+ * <p>The creation of a consumer and the redelivery of pending entries are always logged, even where Redis does not
+ * propagate them. The time when a consumer was last seen is stored but not logged, so polling does not grow the WAL.
  *
  * <p><i>Confined to the batch's thread.</i>
  */
@@ -61,7 +61,7 @@ final class GroupRead {
         }
         StreamGroup group = requireGroup(stream, wanted.key(), name);
         StreamId after = wanted.after();
-        boolean news = after == null && hasNews(stream, group);
+        boolean news = after == null && hasNewEntries(stream, group);
         List<PendingEntry> idle = after == null ? idle(call, request, stream, group) : List.of();
         StreamEffects effects = new StreamEffects(call, wanted.key(), group);
         boolean created = group.consumer(request.consumer()) == null;
@@ -89,7 +89,7 @@ final class GroupRead {
         return Optional.of(Reply.array(read.entries.list()));
     }
 
-    /** The group of a stream at a key, for writing; an error if it is not there. */
+    /** Returns a group of the stream for writing, or throws NOGROUP. */
     static StreamGroup requireGroup(@Nullable StoredStream stream, byte[] key, byte[] group) {
         StreamGroup found = stream == null ? null : stream.group(group);
         if (found == null) {
@@ -102,14 +102,14 @@ final class GroupRead {
         return StreamCalls.noGroup(key, group, " in XREADGROUP with GROUP option");
     }
 
-    /** Whether there are entries that the group has delivered to nobody. */
-    private static boolean hasNews(StoredStream stream, StreamGroup group) {
+    /** Whether there are entries that the group has not delivered yet. */
+    private static boolean hasNewEntries(StoredStream stream, StreamGroup group) {
         return stream.length() > 0
                 && stream.lastId().isAfter(group.lastId())
                 && stream.lastEntryId().isAfter(group.lastId());
     }
 
-    /** What is pending for as long as the request says: the entries delivered first, and no more than are wanted. */
+    /** The pending entries that have been idle long enough to be claimed, oldest delivery first, up to COUNT. */
     private static List<PendingEntry> idle(Call call, ReadRequest request, StoredStream stream, StreamGroup group) {
         if (request.claimMillis() < 0) {
             return List.of();
@@ -126,7 +126,7 @@ final class GroupRead {
         return request.count() > 0 && found.size() > request.count() ? found.subList(0, (int) request.count()) : found;
     }
 
-    /** After how long the first pending entry may be claimed by the request; at least one. */
+    /** The milliseconds until the request can claim the first pending entry, at least 1. */
     static long millisToIdle(Call call, ReadRequest request, byte[] key) {
         StoredStream stream = StreamCalls.read(call, key);
         byte[] name = request.group();
@@ -168,7 +168,7 @@ final class GroupRead {
         effects.claim(entry.id().text(), consumer.name(), now, entry.deliveries() + 1);
     }
 
-    /** Adds an entry to the reply; a claim is told for how long it was pending and how often it was delivered before. */
+    /** Adds an entry to the reply. With CLAIM, its idle time and previous delivery count are included. */
     private void add(StreamId id, Packed words, long idleMillis, long deliveries) {
         entries.add(
                 request.claimMillis() < 0
@@ -205,7 +205,7 @@ final class GroupRead {
                 group.lastId(id, read(state, id));
                 add(id, cursor.words(), 0, 0);
                 if (!request.noAck()) {
-                    // It is pending already if the group was set back (XGROUP SETID).
+                    // The entry is already pending if the group was rewound with XGROUP SETID.
                     consumer.active(now);
                     group.claim(group.pending(id), id, consumer, now, 1);
                     effects.claim(id.text(), consumer.name(), now, 1);
@@ -215,7 +215,7 @@ final class GroupRead {
         effects.lastId();
     }
 
-    /** How many entries the group has read when it has this one, too. */
+    /** The entries-read counter of the group after reading this entry. */
     private long read(StreamPart.State state, StreamId id) {
         StreamId last = group.lastId();
         boolean counts = group.entriesRead() != StreamPart.State.UNKNOWN && !last.isBefore(state.firstId());

@@ -7,10 +7,10 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Ids in arguments, as Redis reads them.
+ * Parses stream IDs as Redis does.
  *
- * <p>{@code millis} or {@code millis-sequence}. A number is read strictly first and, if it is none, once more as C's
- * strtoull does: with blanks in front, a plus or a minus, leading zeroes. What stands behind a zero byte does not count.
+ * <p>An ID is {@code millis} or {@code millis-sequence}. Each number is first parsed strictly and, if that fails, like
+ * C's strtoull, which allows leading whitespace, a sign and leading zeros. Anything after a zero byte is ignored.
  *
  * <p><i>Immutable.</i>
  */
@@ -19,17 +19,17 @@ final class Ids {
 
     private Ids() {}
 
-    /** An id, its sequence being zero if there is none. */
+    /** Parses an ID. A missing sequence number is 0. */
     static StreamId strict(byte[] arg) {
         return parse(arg, 0, true);
     }
 
-    /** As {@link #strict}, but the words - and + are the first and the last id. */
+    /** Like {@link #strict}, but also accepts - and + for the smallest and the largest ID. */
     static StreamId lenient(byte[] arg, long missingSequence) {
         return parse(arg, missingSequence, false);
     }
 
-    /** An id, or null if the argument is none. */
+    /** Parses an ID, or returns null if it is invalid. */
     static @Nullable StreamId strictOrNull(byte[] arg) {
         return parseOrNull(cString(arg), 0, true);
     }
@@ -44,7 +44,7 @@ final class Ids {
         return Numbers.parseUnsignedOrNull(Arrays.copyOf(text, dash));
     }
 
-    /** The start of an interval; {@code (} in front excludes it. */
+    /** Parses the start of an interval. A leading {@code (} makes it exclusive. */
     static StreamId start(byte[] arg) {
         boolean excluded = isExcluded(arg);
         StreamId id = excluded ? strict(rest(arg)) : lenient(arg, 0);
@@ -54,7 +54,7 @@ final class Ids {
         return excluded ? id.next() : id;
     }
 
-    /** The end of an interval; {@code (} in front excludes it. */
+    /** Parses the end of an interval. A leading {@code (} makes it exclusive. */
     static StreamId end(byte[] arg) {
         boolean excluded = isExcluded(arg);
         StreamId id = excluded ? parse(rest(arg), -1, true) : lenient(arg, -1);

@@ -23,7 +23,8 @@ import java.util.List;
 /**
  * XINFO.
  *
- * <p>Redis tells the keys and nodes of the tree that it keeps entries in. Here each entry counts as one key.
+ * <p>Redis reports the number of keys and nodes in the radix tree of a stream. Cairn has no such tree and counts each
+ * entry as one key.
  *
  * <p><i>Immutable.</i>
  */
@@ -187,7 +188,7 @@ final class InfoCommands {
         return Reply.array(consumers);
     }
 
-    /** How many entries the group has not read, as far as that can be told. */
+    /** The number of entries that the group has not read, or a null reply if it cannot be determined. */
     private static Reply lag(StreamPart.State state, StreamGroup group) {
         return orNull(state.lag(group.lastId(), group.entriesRead()));
     }

@@ -25,7 +25,7 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Commands on what is pending: XACK, XPENDING, and the declarations of XCLAIM and XAUTOCLAIM.
+ * The commands on pending entries: XACK, XPENDING, and the declarations of XACKDEL, XCLAIM and XAUTOCLAIM.
  *
  * <p><i>Immutable.</i>
  */

@@ -13,14 +13,15 @@ import io.cairn.server.command.Reply;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The producer of an entry, as XADD names it with IDMP or IDMPAUTO, so that an entry that is sent again is not added again.
+ * The IDMP or IDMPAUTO option of XADD. It identifies the producer and the message, so that a resent entry is not added
+ * twice.
  *
  * <p><i>Immutable.</i>
  *
- * @param message the producer's name for the entry; null if its fields and values stand for it
+ * @param message the idempotent ID of the entry, or null if it is derived from the fields and values
  */
 record Production(byte[] producer, byte @Nullable [] message) {
-    /** How new streams are logged that have other settings than the usual ones. */
+    /** The logged forms for a new stream with non-default idempotency settings. */
     static final String[] SETTINGS = {
         "XGROUP CREATE key group $ MKSTREAM",
         "XGROUP DESTROY key group",
@@ -31,7 +32,7 @@ record Production(byte[] producer, byte @Nullable [] message) {
     private static final long MESSAGES_MAX = 10_000;
     private static final long NOT_GIVEN = -1;
 
-    /** Reads the option at an index, which has all of its arguments. */
+    /** Parses the option at {@code index}. The caller has checked that all its arguments are present. */
     static Production parse(Call call, int index) {
         boolean named = call.is(index, "idmp");
         String option = named ? "IDMP" : "IDMPAUTO";
@@ -44,20 +45,20 @@ record Production(byte[] producer, byte @Nullable [] message) {
         return new Production(call.arg(index + 1), named ? call.arg(index + 2) : null);
     }
 
-    /** The entry's name: as it was given, or the one that stands for its fields and values. */
+    /** The idempotent ID: the explicit one, or the one derived from the fields and values. */
     byte[] message(byte[][] args, int from) {
         byte[] given = message;
         return given == null ? ContentNames.of(args, from) : given;
     }
 
-    /** The entry that this one was when it came before, or null if it has not. */
+    /** The entry ID under which this message was already added, or null if it is new. */
     @Nullable
     StreamId before(StreamProducers producers, byte[][] args, int from) {
         StreamId before = producers.find(producer, message(args, from));
         return before == null && message == null ? producers.find(producer, ContentNames.former(args, from)) : before;
     }
 
-    /** Remembers an entry that is there, as Redis has it in append-only files. */
+    /** XIDMPRECORD: records the idempotent ID of an existing entry. Redis writes this command to its AOF. */
     static Reply xidmprecord(Call call) {
         StreamId id = Ids.strict(call.arg(4));
         byte[] producer = call.arg(2);
@@ -87,8 +88,9 @@ record Production(byte[] producer, byte @Nullable [] message) {
     }
 
     /**
-     * Logs that there is a new stream with settings that are not the usual ones, before what is done with it; returns whether it has them.
-     * Other servers know no command that makes an empty stream but this, which makes a group, too.
+     * If a new stream has non-default settings, logs its creation and settings ahead of the command itself and returns
+     * true. The only command that creates an empty stream on other servers is XGROUP CREATE with MKSTREAM, so a
+     * temporary group is created and destroyed.
      */
     static boolean logSettings(Call call, byte[] key, StoredStream stream) {
         ProducerState state = stream.producers();
@@ -114,37 +116,37 @@ record Production(byte[] producer, byte @Nullable [] message) {
             throw new CommandException("ERR no such key");
         }
         long seconds = NOT_GIVEN;
-        long most = NOT_GIVEN;
+        long maxSize = NOT_GIVEN;
         for (int i = 2; i < call.count(); i += 2) {
             boolean more = i + 1 < call.count();
             if (more && call.is(i, "idmp-duration")) {
                 seconds = once(call, i, seconds, "IDMP-DURATION", SECONDS_MAX, "seconds");
             } else if (more && call.is(i, "idmp-maxsize")) {
-                most = once(call, i, most, "IDMP-MAXSIZE", MESSAGES_MAX, "entries");
+                maxSize = once(call, i, maxSize, "IDMP-MAXSIZE", MESSAGES_MAX, "entries");
             } else {
                 throw CommandException.syntax();
             }
         }
-        if (seconds == NOT_GIVEN && most == NOT_GIVEN) {
+        if (seconds == NOT_GIVEN && maxSize == NOT_GIVEN) {
             throw new CommandException("ERR At least one parameter must be specified");
         }
         ProducerState before = stream.producers();
         StreamProducers producers = new StreamProducers(stream, call.batch().nowMillis());
         if (producers.configure(
-                seconds == NOT_GIVEN ? before.durationSeconds() : seconds, most == NOT_GIVEN ? before.most() : most)) {
+                seconds == NOT_GIVEN ? before.durationSeconds() : seconds, maxSize == NOT_GIVEN ? before.most() : maxSize)) {
             stream.store(call.db(), call.arg(1));
             call.changed();
         }
         return Reply.OK;
     }
 
-    private static long once(Call call, int index, long before, String name, long greatest, String unit) {
+    private static long once(Call call, int index, long before, String name, long max, String unit) {
         if (before != NOT_GIVEN) {
             throw new CommandException("ERR " + name + " specified multiple times");
         }
         long value = call.integer(index + 1);
-        if (value < 1 || value > greatest) {
-            throw new CommandException("ERR " + name + " must be between 1 and " + greatest + " " + unit);
+        if (value < 1 || value > max) {
+            throw new CommandException("ERR " + name + " must be between 1 and " + max + " " + unit);
         }
         return value;
     }

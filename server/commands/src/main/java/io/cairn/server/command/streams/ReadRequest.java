@@ -5,16 +5,16 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What an XREAD or XREADGROUP asks for.
+ * The parsed arguments of XREAD or XREADGROUP.
  *
  * <p><i>Immutable.</i>
  *
  * @param group null for XREAD
  * @param consumer empty for XREAD
- * @param count entries a stream at most; 0 for all
- * @param blockMillis how long to wait, 0 without an end, -1 not at all
- * @param claimMillis entries that are pending for so long with any consumer are wanted, too, before new ones; -1 for none
- * @param wanted a stream each
+ * @param count the maximum number of entries per stream, or 0 for no limit
+ * @param blockMillis how long to block: 0 for indefinitely, -1 for not at all
+ * @param claimMillis the idle time from which pending entries of any consumer are returned before new ones, or -1
+ * @param wanted one element per stream
  */
 record ReadRequest(
         byte @Nullable [] group,
@@ -26,9 +26,9 @@ record ReadRequest(
         List<Wanted> wanted) {
 
     /**
-     * A stream, and behind which id entries are wanted.
+     * A stream and the ID after which to read.
      *
-     * @param after null for those that the group has delivered to nobody
+     * @param after null for the entries that the group has not delivered yet
      */
     record Wanted(byte[] key, @Nullable StreamId after) {}
 }

@@ -5,19 +5,19 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What deleting an entry means for the groups in which it is pending: an option of commands that delete entries.
+ * The option of the deleting commands that determines how they treat consumer group references to an entry.
  *
  * <p><i>Immutable.</i>
  */
 enum References {
-    /** It stays pending. */
+    /** The entry stays pending. */
     KEEPREF,
-    /** It is pending nowhere any more. */
+    /** The entry is removed from all pending entries lists. */
     DELREF,
-    /** It is deleted only if each group has read and acknowledged it. */
+    /** The entry is deleted only if every group has read and acknowledged it. */
     ACKED;
 
-    /** What an argument says, or null if it says something else. */
+    /** The option that an argument names, or null. */
     static @Nullable References of(Call call, int index) {
         for (References one : values()) {
             if (call.is(index, one.name().toLowerCase(Locale.ROOT))) {

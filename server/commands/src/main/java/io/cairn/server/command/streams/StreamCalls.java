@@ -23,7 +23,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What handlers of stream commands share: the stream that a key argument names, other arguments, and replies.
+ * Helpers shared by the stream commands for key lookup, argument parsing and replies.
  *
  * <p><i>Immutable.</i>
  */
@@ -82,7 +82,7 @@ final class StreamCalls {
         return value;
     }
 
-    /** A name as Redis puts it into messages: up to a zero byte. */
+    /** A name as Redis prints it in error messages: truncated at the first zero byte. */
     static String text(byte[] name) {
         int end = 0;
         while (end < name.length && name[end] != 0) {
@@ -91,16 +91,16 @@ final class StreamCalls {
         return new String(name, 0, end, StandardCharsets.UTF_8);
     }
 
-    /** The id as a reply. */
+    /** The ID as a reply. */
     static Reply id(StreamId id) {
         return Reply.bulk(id.text());
     }
 
-    /** An entry as a reply: its id, its fields and values, and what else is told of it. */
-    static Reply entry(StreamId id, Packed words, Reply... more) {
-        List<Reply> items = new ArrayList<>(2 * words.count());
-        while (words.next()) {
-            items.add(new Reply.Bulk(words.bytes(), words.start(), words.end()));
+    /** An entry as a reply: its ID, its fields and values, and any additional elements. */
+    static Reply entry(StreamId id, Packed fields, Reply... more) {
+        List<Reply> items = new ArrayList<>(2 * fields.count());
+        while (fields.next()) {
+            items.add(new Reply.Bulk(fields.bytes(), fields.start(), fields.end()));
         }
         List<Reply> entry = new ArrayList<>(2 + more.length);
         entry.add(id(id));
@@ -115,7 +115,7 @@ final class StreamCalls {
                 + "'. Try " + container + " HELP.");
     }
 
-    /** Entries between two ids; {@code count} at most if it is positive. */
+    /** The entries between two IDs, at most {@code count} if that is positive. */
     static List<Reply> entries(
             Call call, StoredStream stream, StreamId start, StreamId end, boolean reverse, long count) {
         Parts entries = call.parts(0);
@@ -127,7 +127,7 @@ final class StreamCalls {
         return entries.list();
     }
 
-    /** The error for a key or a group that is not there; {@code where} follows it. */
+    /** The error for a missing key or group. {@code where} is appended to the message. */
     static CommandException noGroup(byte[] key, byte[] group, String where) {
         return new CommandException(
                 "NOGROUP No such key '" + text(key) + "' or consumer group '" + text(group) + "'" + where);

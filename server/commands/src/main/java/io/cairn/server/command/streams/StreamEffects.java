@@ -8,7 +8,7 @@ import io.cairn.server.command.Call;
 import io.cairn.server.command.Numbers;
 
 /**
- * What becomes of a group as commands for the stream of effects, in the forms that Redis uses.
+ * Logs the changes to a consumer group as the commands that Redis propagates for them.
  *
  * <p><i>Confined to the batch's thread.</i>
  */
@@ -45,7 +45,7 @@ final class StreamEffects {
         this.group = group;
     }
 
-    /** An entry is pending with a consumer; or, if the entry is not there any more, is not pending. */
+    /** Logs that an entry is pending for a consumer or, if the entry was deleted, that it is no longer pending. */
     void claim(byte[] id, byte[] consumer, long deliveredMillis, long deliveries) {
         call.propagate(
                 XCLAIM,
@@ -64,7 +64,7 @@ final class StreamEffects {
                 group.lastId().text());
     }
 
-    /** The group stands at another id. */
+    /** Logs the last delivered ID of the group. */
     void lastId() {
         call.propagate(
                 XGROUP,
@@ -76,7 +76,7 @@ final class StreamEffects {
                 Numbers.bytes(group.entriesRead()));
     }
 
-    /** There is a consumer. */
+    /** Logs the creation of a consumer. */
     void consumer(StreamConsumer consumer) {
         call.propagate(XGROUP, CREATECONSUMER, key, group.name(), consumer.name());
     }

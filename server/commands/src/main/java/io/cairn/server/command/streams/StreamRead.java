@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * <p><i>Immutable.</i>
  */
 final class StreamRead {
-    private static final long SHORTEST_LOOK_MILLIS = 100;
+    private static final long MIN_RETRY_MILLIS = 100;
 
     private final ReadRequest request;
 
@@ -25,12 +25,12 @@ final class StreamRead {
         this.request = request;
     }
 
-    /** The handler of both; a wrong type or a group that is not there is an error at once. */
+    /** The handler of both commands. A wrong type or a missing group is an immediate error. */
     static Reply run(Call call) {
         return new StreamRead(new StreamReadParser(call).parse()).serveOrWait(call);
     }
 
-    /** The answer, or null if there is nothing to answer now. */
+    /** Returns the reply, or null if there are no entries yet. */
     private @Nullable Reply serve(Call call) {
         List<Reply> streams = new ArrayList<>();
         for (ReadRequest.Wanted one : request.wanted()) {
@@ -45,7 +45,7 @@ final class StreamRead {
         return streams.isEmpty() ? null : reply(call, streams);
     }
 
-    /** Names and entries of streams in turn, as the client's protocol has it. */
+    /** Builds the reply for the client's protocol from alternating stream names and entries. */
     private static Reply reply(Call call, List<Reply> streams) {
         if (call.isResp3()) {
             return new Reply.Pairs(streams);
@@ -57,7 +57,7 @@ final class StreamRead {
         return Reply.array(pairs);
     }
 
-    /** The answer; or, if there is none now and it is asked to, the client waits. */
+    /** Returns the reply, or blocks the client if there are no entries and BLOCK was given. */
     private Reply serveOrWait(Call call) {
         Reply served = serve(call);
         if (served != null || request.blockMillis() < 0) {
@@ -65,14 +65,16 @@ final class StreamRead {
         }
         List<byte[]> keys =
                 request.wanted().stream().map(ReadRequest.Wanted::key).toList();
-        lookAgain(call);
+        scheduleRetry(call);
         return call.await(
                 new BlockRequest(
                         ValueType.STREAM, keys, request.blockMillis(), request.group() != null, resolved(call)),
                 Reply.NULL_ARRAY);
     }
 
-    /** The arguments with each {@code $} replaced by the ID that it means now, or the command would never find an entry. */
+    /**
+     * The arguments with each {@code $} replaced by the ID that it means now, or the command would never find an entry.
+     */
     private byte[][] resolved(Call call) {
         byte[][] args = call.args().clone();
         int index = args.length - request.wanted().size();
@@ -85,10 +87,13 @@ final class StreamRead {
         return args;
     }
 
-    /** No key changes when an entry has been pending for long enough: the one that is first, or one that is delivered from now on. */
-    private void lookAgain(Call call) {
+    /**
+     * Schedules a retry for CLAIM, because no key changes when an entry becomes idle enough. The next such entry is
+     * either the oldest pending one or one that is delivered from now on.
+     */
+    private void scheduleRetry(Call call) {
         if (request.claimMillis() >= 0) {
-            long millis = Math.max(request.claimMillis(), SHORTEST_LOOK_MILLIS);
+            long millis = Math.max(request.claimMillis(), MIN_RETRY_MILLIS);
             for (ReadRequest.Wanted one : request.wanted()) {
                 millis = Math.min(millis, GroupRead.millisToIdle(call, request, one.key()));
             }

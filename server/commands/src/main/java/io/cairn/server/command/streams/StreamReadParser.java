@@ -10,17 +10,17 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the arguments of XREAD and XREADGROUP.
+ * Parses the arguments of XREAD and XREADGROUP.
  *
  * <p><i>Confined to the batch's thread.</i>
  */
 final class StreamReadParser {
-    private static final byte[] NOBODY = {};
+    private static final byte[] NO_CONSUMER = {};
 
     private final Call call;
     private final boolean grouped;
     private byte @Nullable [] group;
-    private byte[] consumer = NOBODY;
+    private byte[] consumer = NO_CONSUMER;
     private long count;
     private long blockMillis = -1;
     private long claimMillis = -1;
@@ -96,8 +96,8 @@ final class StreamReadParser {
     }
 
     /**
-     * The id behind which entries are wanted, null for those that the group has not delivered. With {@code $} only later ones
-     * are, with {@code +} the last one that is there, too.
+     * The ID after which to read, or null for the entries that the group has not delivered. {@code $} selects only
+     * future entries, and {@code +} also the current last entry.
      */
     private @Nullable StreamId after(byte[] key, int index) {
         byte[] of = group;

@@ -11,10 +11,11 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How a stream is to be trimmed, and what stands beside it among the arguments of XADD and XTRIM.
+ * The trimming strategy and the other options of XADD and XTRIM.
  *
- * <p>With {@code ~} Redis deletes whole nodes of entries; here a node is {@code stream-node-max-entries} entries from the
- * front, whatever their size. What was deleted is logged exactly, so nobody else has to decide alike.
+ * <p>With {@code ~}, Redis deletes only whole radix tree nodes. Cairn treats every {@code stream-node-max-entries}
+ * entries from the front as one node, regardless of their size. The exact result is logged, so replicas need not make
+ * the same decision.
  *
  * <p><i>Confined to the batch's thread.</i>
  */
@@ -44,7 +45,7 @@ final class Trim {
     private int referencesAt;
     private @Nullable Deletion deletion;
     private @Nullable Production production;
-    private int unnamedAt = -1; // where IDMPAUTO stands
+    private int unnamedAt = -1; // argument index of IDMPAUTO
     private int end;
 
     private Trim(Call call, boolean adding) {
@@ -53,9 +54,9 @@ final class Trim {
     }
 
     /**
-     * Reads options from index 2 on.
+     * Parses the options starting at index 2.
      *
-     * @param adding whether it is XADD, whose options end where its id is
+     * @param adding whether the command is XADD, whose options end at the entry ID
      */
     static Trim parse(Call call, boolean adding) {
         Trim trim = new Trim(call, adding);
@@ -135,7 +136,7 @@ final class Trim {
             throw new CommandException("ERR syntax error, XTRIM must be called with a trimming strategy");
         }
         if (call.caller() == null) {
-            limit = 0; // a stream of effects says exactly what to delete
+            limit = 0; // a logged command specifies exactly what to delete
         } else if (limited && !approximate) {
             throw new CommandException("ERR syntax error, LIMIT cannot be used without the special ~ option");
         } else if (!limited && approximate) {
@@ -144,22 +145,22 @@ final class Trim {
         }
     }
 
-    /** Whether there is anything to trim by. */
+    /** Whether a trimming strategy was given. */
     boolean trims() {
         return byLength || minId != null;
     }
 
-    /** Index of the argument that ended the options: the id of XADD. */
+    /** The index of the first argument after the options, which is the entry ID of XADD. */
     int end() {
         return end;
     }
 
-    /** Whether XADD shall not make a stream. */
+    /** Whether NOMKSTREAM was given. */
     boolean existing() {
         return existing;
     }
 
-    /** The producer of the entry of XADD, if it names one. */
+    /** The IDMP or IDMPAUTO option of XADD, if any. */
     @Nullable
     Production production() {
         return production;
@@ -169,10 +170,10 @@ final class Trim {
     long apply(StoredStream stream) {
         Deletion trimming = new Deletion(stream, references == null ? References.KEEPREF : references);
         deletion = trimming;
-        long most = limit == 0 ? Long.MAX_VALUE : limit;
+        long maxDeleted = limit == 0 ? Long.MAX_VALUE : limit;
         long deleted = references == References.ACKED
-                ? stream.trimWhere(keep, minId, most, trimming::isAcknowledged)
-                : stream.trim(keep, minId, block(), most, trimming::release);
+                ? stream.trimWhere(keep, minId, maxDeleted, trimming::isAcknowledged)
+                : stream.trim(keep, minId, block(), maxDeleted, trimming::release);
         trimming.store();
         return deleted;
     }
@@ -185,17 +186,18 @@ final class Trim {
         return node <= 0 ? BLOCK_DEFAULT : Math.min(node, BLOCK_MAX);
     }
 
-    /** Whether the command as it was called says exactly what was deleted, to any replica. */
+    /** Whether the verbatim command deletes exactly the same entries on every replica. */
     boolean isPlain() {
         return !approximate && references == null;
     }
 
     /**
-     * Logs the command with arguments that say exactly what was deleted. What it means for groups is said apart, in words that
-     * every replica knows; only which entries ACKED has left among deleted ones takes the option.
+     * Logs the command with arguments that specify exactly what was deleted. Effects on consumer groups are logged
+     * separately as commands that every replica supports. The ACKED option is kept only after trimming, where it may
+     * have left entries between deleted ones.
      *
-     * @param args what it was called with, its own copy
-     * @param message what the entry's producer calls it, or what stands for its fields and values: replicas may have another rule for that
+     * @param args a copy of the command's arguments, which this method modifies
+     * @param message the idempotent ID, which is logged explicitly because replicas may derive it differently
      */
     void log(byte[][] args, StoredStream stream, boolean trimmed, byte @Nullable [] message) {
         if (approximate) {
@@ -209,18 +211,18 @@ final class Trim {
                     stream.length() == 0 ? StreamId.LAST : stream.state().firstId();
             args[argument] = byLength ? Numbers.bytes(stream.length()) : first.text();
         }
-        boolean isToldApart = references != null && (references != References.ACKED || !trimmed);
-        List<byte[]> words = new ArrayList<>(args.length + 1);
+        boolean isLoggedSeparately = references != null && (references != References.ACKED || !trimmed);
+        List<byte[]> effect = new ArrayList<>(args.length + 1);
         for (int i = 0; i < args.length; i++) {
-            if (i != referencesAt || !isToldApart) {
-                words.add(i == unnamedAt ? IDMP : args[i]);
+            if (i != referencesAt || !isLoggedSeparately) {
+                effect.add(i == unnamedAt ? IDMP : args[i]);
             }
             if (i == unnamedAt + 1 && unnamedAt >= 0 && message != null) {
-                words.add(message);
+                effect.add(message);
             }
         }
-        call.propagate(words.toArray(byte[][]::new));
-        if (isToldApart && deletion != null) {
+        call.propagate(effect.toArray(byte[][]::new));
+        if (isLoggedSeparately && deletion != null) {
             deletion.logReleased(call);
         }
     }

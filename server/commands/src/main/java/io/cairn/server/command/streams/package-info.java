@@ -1,7 +1,7 @@
 /**
- * The commands of streams: {@link io.cairn.server.command.streams.StreamCommands} is the table, beside it a class for
- * those that write entries, those that read them, groups, pending entries, and XINFO. {@code StreamRead}
- * answers XREAD and XREADGROUP, perhaps later.
+ * The stream commands. {@link io.cairn.server.command.streams.StreamCommands} collects them from one class each for
+ * writing entries, reading entries, consumer groups, pending entries and XINFO. {@code StreamRead} runs XREAD and
+ * XREADGROUP, which may block.
  */
 @NullMarked
 package io.cairn.server.command.streams;

@@ -17,7 +17,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * BITFIELD: integers of any width anywhere in a value; on a large one each touches only the chunks it stands in.
+ * BITFIELD: integers of any width at any offset in a string. In a large value, each operation accesses only the chunks
+ * that contain its integer.
  *
  * <p><i>Immutable.</i>
  */
@@ -31,14 +32,14 @@ final class BitFields {
         SET(4),
         INCRBY(4);
 
-        private final int words;
+        private final int argCount;
 
-        Action(int words) {
-            this.words = words;
+        Action(int argCount) {
+            this.argCount = argCount;
         }
     }
 
-    /** One operation; {@code operand} is what to set or to add. */
+    /** One operation. {@code operand} is the value to set or the increment. */
     private record Operation(Action action, BitInteger type, long offset, long operand, Overflow overflow) {
         long at() {
             return offset >> 3;
@@ -51,25 +52,25 @@ final class BitFields {
 
     static Reply bitfield(Call call) {
         List<Operation> operations = parse(call);
-        long lengthMin = lengthMin(operations);
-        return lengthMin == 0
+        long minLength = minLength(operations);
+        return minLength == 0
                 ? answer(call, operations, call.read(1, ValueType.STRING))
-                : change(call, operations, lengthMin);
+                : change(call, operations, minLength);
     }
 
     static Reply bitfieldRo(Call call) {
         List<Operation> operations = parse(call);
-        if (lengthMin(operations) > 0) {
+        if (minLength(operations) > 0) {
             throw new CommandException("ERR BITFIELD_RO only supports the GET subcommand");
         }
         return answer(call, operations, call.read(1, ValueType.STRING));
     }
 
-    /** GETs alone only read it. */
+    /** The key is read-only if all operations are GETs. */
     static Set<KeySpec.Access> useOfKey(byte[][] args) {
         int at = 2;
         while (at < args.length && (Call.is(args[at], "get") || Call.is(args[at], "overflow"))) {
-            at += Call.is(args[at], "get") ? Action.GET.words : 2;
+            at += Call.is(args[at], "get") ? Action.GET.argCount : 2;
         }
         return at == args.length
                 ? Set.of(KeySpec.Access.RO, KeySpec.Access.ACCESS)
@@ -93,7 +94,7 @@ final class BitFields {
             long offset = offset(call, call.arg(at + 2), type);
             long operand = action == Action.GET ? 0 : call.integer(at + 3);
             operations.add(new Operation(action, type, offset, operand, overflow));
-            at += action.words;
+            at += action.argCount;
         }
         return operations;
     }
@@ -113,13 +114,13 @@ final class BitFields {
 
     private static Action action(Call call, int index) {
         Action action = call.is(index, "get") ? Action.GET : call.is(index, "set") ? Action.SET : Action.INCRBY;
-        if (action == Action.INCRBY && !call.is(index, "incrby") || index + action.words > call.count()) {
+        if (action == Action.INCRBY && !call.is(index, "incrby") || index + action.argCount > call.count()) {
             throw CommandException.syntax();
         }
         return action;
     }
 
-    /** A place in bits; {@code #7} is that of the eighth integer of the type. */
+    /** Parses a bit offset. {@code #7} is the offset of the eighth integer of the given type. */
     private static long offset(Call call, byte[] text, BitInteger type) {
         if (text.length == 0 || text[0] != '#') {
             return Bits.offset(call, text);
@@ -128,8 +129,8 @@ final class BitFields {
         return Bits.requireOffset(call, index * type.bits());
     }
 
-    /** Bytes that the value must have for all that is written; 0 if nothing is. */
-    private static long lengthMin(List<Operation> operations) {
+    /** The length in bytes that the write operations require, or 0 if there are none. */
+    private static long minLength(List<Operation> operations) {
         long length = 0;
         for (Operation operation : operations) {
             if (operation.action != Action.GET) {
@@ -149,13 +150,12 @@ final class BitFields {
         return Reply.array(replies);
     }
 
-    private static Reply change(Call call, List<Operation> operations, long lengthMin) {
+    private static Reply change(Call call, List<Operation> operations, long minLength) {
         byte[] row = call.write(1, ValueType.STRING);
-        if (row == null || Strings.length(row) < lengthMin) {
-            // The value grows even if every integer overflows and none is written. A real server does not propagate
-            // that,
-            // so its replicas do not know of it; here it is logged as any change.
-            Strings.writeRange(call.batch(), call.db(), call.arg(1), row, lengthMin, NOTHING);
+        if (row == null || Strings.length(row) < minLength) {
+            // The value grows even if every operation overflows and nothing is written. Redis does not propagate this,
+            // so its replicas miss it; Cairn logs it like any other change.
+            Strings.writeRange(call.batch(), call.db(), call.arg(1), row, minLength, NOTHING);
             call.changed();
         } else {
             Bits.makeRaw(call, row);

@@ -7,25 +7,25 @@ import java.util.Arrays;
 import java.util.OptionalLong;
 
 /**
- * An integer type of BITFIELD: {@code i1} to {@code i64}, {@code u1} to {@code u63}.
+ * An integer type of BITFIELD: {@code i1} to {@code i64}, or {@code u1} to {@code u63}.
  *
- * <p>An integer stands in a window of {@value #WINDOW_BYTES} bytes, the highest bit first, from one of the first byte's
- * bits on.
+ * <p>An integer is stored in a window of {@value #WINDOW_BYTES} bytes, most significant bit first, starting at any bit
+ * of the first byte.
  *
  * <p><i>Immutable.</i>
  */
 record BitInteger(boolean signed, int bits) {
-    /** Bytes that hold an integer wherever it begins in the first of them. */
+    /** Enough bytes to hold an integer that starts at any bit of the first byte. */
     static final int WINDOW_BYTES = 9;
 
-    /** What becomes of an integer that is too large or too small. */
+    /** The behavior on overflow or underflow. */
     enum Overflow {
         WRAP,
         SAT,
         FAIL
     }
 
-    /** The type of that name. */
+    /** Parses a type name. */
     static BitInteger parse(byte[] name) {
         boolean signed = name.length > 0 && name[0] == 'i';
         if (signed || name.length > 0 && name[0] == 'u') {
@@ -38,7 +38,7 @@ record BitInteger(boolean signed, int bits) {
                 "ERR Invalid bitfield type. Use something like i16 u8. Note that u64 is not supported but i64 is.");
     }
 
-    // ---- in and out of bytes
+    // ---- reading and writing
 
     /** The integer that begins at bit {@code shift} of the window. */
     long read(byte[] window, int shift) {
@@ -46,13 +46,13 @@ record BitInteger(boolean signed, int bits) {
         return cut(high << shift | (window[8] & 0xFF) >>> 8 - shift);
     }
 
-    /** Puts an integer where {@link #read} finds it. */
+    /** Writes an integer at bit {@code shift} of the window. */
     void write(byte[] window, int shift, long value) {
         long mask = -1L << 64 - bits;
         long aligned = value << 64 - bits;
         ByteBuffer high = ByteBuffer.wrap(window);
         high.putLong(0, high.getLong(0) & ~(mask >>> shift) | aligned >>> shift);
-        int rest = 8 - shift; // what did not fit in eight bytes goes to the top of the ninth
+        int rest = 8 - shift; // bits that do not fit in eight bytes go to the top of the ninth
         window[8] = (byte) (window[8] & ~(mask << rest) | aligned << rest);
     }
 
@@ -68,7 +68,7 @@ record BitInteger(boolean signed, int bits) {
 
     // ---- arithmetic
 
-    /** The sum as far as it is of this type, or what becomes of it, or none if it overflows and must not. */
+    /** Returns the sum with the overflow behavior applied, or empty if it overflows in FAIL mode. */
     OptionalLong sum(long value, long increment, Overflow overflow) {
         int side = side(value, increment);
         if (side == 0) {
@@ -89,7 +89,7 @@ record BitInteger(boolean signed, int bits) {
         return signed ? Long.MIN_VALUE >> 64 - bits : 0;
     }
 
-    /** Whether the sum lies above (1), below (-1) or within the type. */
+    /** Returns 1 if the sum is above the range of the type, -1 if it is below, and otherwise 0. */
     private int side(long value, long increment) {
         if (bits == 64) {
             long sum = value + increment;
@@ -97,9 +97,9 @@ record BitInteger(boolean signed, int bits) {
             return overflows ? Long.signum(increment) : 0;
         }
         if (!signed && value < 0) {
-            return 1; // set to a negative number, which counts as a very large one
+            return 1; // a negative value counts as a very large unsigned one
         }
-        // The difference wraps for a value near the smallest of all, which so counts as too large: as Redis has it.
+        // As in Redis, the difference wraps for a value near the smallest long, which then counts as too large.
         if (value > max() || increment > max() - value) {
             return 1;
         }

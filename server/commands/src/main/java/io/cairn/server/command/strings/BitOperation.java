@@ -13,7 +13,7 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * BITOP: values combined bit by bit, the shorter ones filled up with zeroes; large ones are gone through part by part.
+ * BITOP: combines values bit by bit, padding shorter ones with zeros. Large values are processed in chunks.
  *
  * <p><i>Immutable.</i>
  */
@@ -42,14 +42,14 @@ enum BitOperation {
             return ~one;
         }
     },
-    /** Bits of the first value that no other has. */
+    /** Bits set in the first value and in no other. */
     DIFF {
         @Override
         int combine(int one, int other) {
             return one & ~other;
         }
     },
-    /** Bits of any other value that the first has not. */
+    /** Bits set in any other value but not in the first. */
     DIFF1 {
         @Override
         int combine(int one, int other) {
@@ -61,7 +61,7 @@ enum BitOperation {
             return true;
         }
     },
-    /** Bits of the first value that any other has. */
+    /** Bits set in the first value and in any other. */
     ANDOR {
         @Override
         int combine(int one, int other) {
@@ -73,11 +73,11 @@ enum BitOperation {
             return true;
         }
     },
-    /** Bits that exactly one value has. */
+    /** Bits set in exactly one value. */
     ONE {
         @Override
         int combine(int one, int other) {
-            throw new IllegalStateException("needs to know what several have");
+            throw new IllegalStateException("ONE cannot be computed pairwise");
         }
     };
 
@@ -91,7 +91,7 @@ enum BitOperation {
 
     abstract int combine(int one, int other);
 
-    /** Whether the first value is combined with what any of the others has. */
+    /** Whether the first value is combined with the OR of all others. */
     boolean joinsOthersFirst() {
         return false;
     }
@@ -130,7 +130,7 @@ enum BitOperation {
         return Reply.integer(length);
     }
 
-    /** Replicas that do not know the operation are told the value. */
+    /** Logs the resulting value for the operations that older replicas do not support. */
     private void log(Call call, byte[] destination, long length) {
         if (compareTo(NOT) <= 0) {
             call.changed();

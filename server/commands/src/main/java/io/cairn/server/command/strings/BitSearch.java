@@ -11,8 +11,8 @@ import java.lang.invoke.VarHandle;
 import java.nio.ByteOrder;
 
 /**
- * Bits {@code first} to {@code last} of a value, both within it, in which bits are counted or looked for; a large value
- * is gone through chunk by chunk.
+ * BITCOUNT and BITPOS over the bits {@code first} to {@code last}, both within the value. A large value is scanned
+ * chunk by chunk.
  *
  * <p><i>Immutable.</i>
  */
@@ -56,7 +56,7 @@ record BitSearch(long first, long last) {
             return NOT_FOUND;
         }
         long found = range.find(call.batch(), row, bit == 1);
-        // Without an end the value is taken to go on with zeroes.
+        // Without an explicit end, the value is treated as padded with zeros.
         return Reply.integer(found < 0 && bit == 0 && !endGiven ? range.last + 1 : found);
     }
 
@@ -70,7 +70,7 @@ record BitSearch(long first, long last) {
         throw CommandException.syntax();
     }
 
-    /** A range in bits or bytes as clients give it: negative numbers count from the end. */
+    /** Converts a client's range in bits or bytes, in which negative numbers count from the end. */
     private static BitSearch of(long lengthBytes, long start, long end, boolean inBits) {
         long length = inBits ? lengthBytes * 8 : lengthBytes;
         long from = Math.max(start < 0 ? length + start : start, 0);
@@ -93,7 +93,7 @@ record BitSearch(long first, long last) {
             count[0] += ones(bytes, from, to);
             return true;
         });
-        // Whole bytes were counted: take back what of the outermost does not belong to the range.
+        // Whole bytes were counted, so subtract the bits of the first and last byte that are outside the range.
         int head = Strings.readRange(batch, row, first >> 3, 1)[0] & ~headMask();
         int tail = Strings.readRange(batch, row, last >> 3, 1)[0] & ~tailMask();
         return count[0] - Integer.bitCount(head & 0xFF) - Integer.bitCount(tail & 0xFF);
@@ -121,13 +121,13 @@ record BitSearch(long first, long last) {
 
     // ---- find
 
-    /** Place of the first bit of that kind, or -1. */
+    /** The position of the first bit with the given state, or -1. */
     private long find(CommandBatch batch, byte[] row, boolean set) {
         long[] next = {first >> 3};
         long[] found = {-1};
         Strings.scan(batch, row, first >> 3, (last >> 3) + 1, (offset, bytes, from, to) -> {
             if (!set && offset > next[0]) {
-                return false; // a gap is zeroes
+                return false; // a missing chunk reads as zeros
             }
             found[0] = findIn(offset, bytes, from, to, set);
             next[0] = offset + to - from;
@@ -145,12 +145,12 @@ record BitSearch(long first, long last) {
                 at += Long.BYTES;
                 continue;
             }
-            long place = offset + at - from;
+            long position = offset + at - from;
             int candidates = (set ? bytes[at] : ~bytes[at]) & 0xFF;
-            candidates &= place == first >> 3 ? headMask() : 0xFF;
-            candidates &= place == last >> 3 ? tailMask() : 0xFF;
+            candidates &= position == first >> 3 ? headMask() : 0xFF;
+            candidates &= position == last >> 3 ? tailMask() : 0xFF;
             if (candidates != 0) {
-                return place * 8 + Integer.numberOfLeadingZeros(candidates) - 24;
+                return position * 8 + Integer.numberOfLeadingZeros(candidates) - 24;
             }
             at++;
         }

@@ -16,7 +16,7 @@ import io.cairn.server.command.KeySpec;
 import java.util.List;
 
 /**
- * The declarations of all commands on bits of strings.
+ * The declarations of the bitmap commands.
  *
  * <p><i>Immutable.</i>
  */

@@ -13,9 +13,9 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Commands on single bits, and what commands on bits share; on a large value they touch only the chunk concerned.
+ * SETBIT, GETBIT and helpers for the other bitmap commands. In a large value they access only the affected chunk.
  *
- * <p>Bit 0 is the highest of the first byte.
+ * <p>Bit 0 is the most significant bit of the first byte.
  *
  * <p><i>Immutable.</i>
  */
@@ -53,12 +53,12 @@ final class Bits {
         return 0x80 >>> (int) (offset & 7);
     }
 
-    /** A bit's place. What a primary has accepted is applied, whatever its limit is. */
+    /** Parses a bit offset. Commands from a primary are exempt from the local size limit. */
     static long offset(Call call, byte[] text) {
         return requireOffset(call, Numbers.parseLongOr(text, -1));
     }
 
-    /** The offset, unless it is negative or too far out. */
+    /** Returns the offset, or throws if it is negative or exceeds the maximum string size. */
     static long requireOffset(Call call, long offset) {
         if (offset < 0
                 || offset >> 3 >= call.batch().limits().stringMaxBytes()
@@ -68,19 +68,19 @@ final class Bits {
         return offset;
     }
 
-    /** The {@code length} bytes from {@code from} on; what lies behind the end is zeroes. */
+    /** Reads {@code length} bytes at {@code from}, padded with zeros past the end of the value. */
     static byte[] read(Call call, byte @Nullable [] row, long from, int length) {
-        long there = row == null ? 0 : Math.min(length, Strings.length(row) - from);
-        if (row == null || there <= 0) {
+        long available = row == null ? 0 : Math.min(length, Strings.length(row) - from);
+        if (row == null || available <= 0) {
             return new byte[length];
         }
-        byte[] bytes = Strings.readRange(call.batch(), row, from, (int) there);
+        byte[] bytes = Strings.readRange(call.batch(), row, from, (int) available);
         return bytes.length == length ? bytes : Arrays.copyOf(bytes, length);
     }
 
     /**
-     * A value that a command would have changed is raw from then on, though it stayed as it was. Nothing is logged: a
-     * replica may name the encoding otherwise.
+     * Switches the value to the raw encoding, as a write does even if it changes no bit. This is not logged, so a
+     * replica may report a different encoding.
      */
     static void makeRaw(Call call, byte[] row) {
         if (MetaRow.encoding(row) != Encoding.RAW) {

@@ -11,7 +11,8 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a value must be for a command to change it: equal to an argument, or of a digest that a client has from DIGEST.
+ * The condition of a conditional write: a comparison of the current value with an argument, or of its digest with one
+ * that the client got from DIGEST.
  *
  * <p><i>Immutable.</i>
  */
@@ -42,7 +43,7 @@ enum Comparison {
         return null;
     }
 
-    /** Whether the value of a string's row, null if there is none, is as the argument says. */
+    /** Whether the string in {@code row}, which is null for a missing key, satisfies the condition. */
     boolean isMet(Call call, byte @Nullable [] row, byte[] argument) {
         if (row == null) {
             return !wantsEqual;

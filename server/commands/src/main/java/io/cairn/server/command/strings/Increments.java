@@ -14,14 +14,14 @@ import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Commands on numbers in values.
+ * The commands that increment and decrement numeric strings.
  *
  * <p><i>Immutable.</i>
  */
 final class Increments {
     private static final byte[] SET = "SET".getBytes(StandardCharsets.US_ASCII);
     private static final byte[] KEEPTTL = "KEEPTTL".getBytes(StandardCharsets.US_ASCII);
-    private static final byte[] NAUGHT = {'0'};
+    private static final byte[] ZERO = {'0'};
     private static final int NUMBER_MAX_BYTES = 5 * 1024;
 
     private Increments() {}
@@ -41,7 +41,7 @@ final class Increments {
 
     static Reply decrby(Call call) {
         long decrement = call.integer(2);
-        // Redis before 7.0 allows the least number of all, and takes it for its own negative, as Java does.
+        // Redis before 7.0 accepts the smallest long, whose negation overflows to itself, as in Java.
         if (decrement == Long.MIN_VALUE && !call.batch().isStreaming()) {
             throw new CommandException("ERR decrement would overflow");
         }
@@ -57,10 +57,10 @@ final class Increments {
         return Reply.bulk(sum);
     }
 
-    /** The bytes of the value, "0" without a key; what is too long for a number is cut, and still too long. */
+    /** The value to parse: "0" for a missing key, or an invalid placeholder if it is too long to be a number. */
     private static byte[] number(byte @Nullable [] row) {
         if (row == null) {
-            return NAUGHT;
+            return ZERO;
         }
         return MetaRow.inRows(row) ? new byte[NUMBER_MAX_BYTES] : MetaRow.payload(row);
     }

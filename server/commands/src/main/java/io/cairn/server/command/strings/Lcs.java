@@ -10,10 +10,10 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The longest common subsequence of two values.
+ * LCS: the longest common subsequence of two strings.
  *
- * <p>The length needs two rows of the table of lengths. To walk back through the table it is enough to know for each cell
- * which way the longer one of its neighbours lies: one bit a cell.
+ * <p>Computing the length needs only two rows of the dynamic programming table. Backtracking needs one bit per cell,
+ * which records the neighbor with the longer subsequence.
  *
  * <p><i>Confined to the calling thread.</i>
  */
@@ -26,18 +26,18 @@ final class Lcs {
     private final long[] upIsLonger;
     private int length;
 
-    private Lcs(byte[] a, byte[] b, boolean withWay) {
+    private Lcs(byte[] a, byte[] b, boolean withPath) {
         this.a = a;
         this.b = b;
         long cells = (a.length + 1L) * (b.length + 1L);
-        if (withWay && cells > CELLS_MAX) {
+        if (withPath && cells > CELLS_MAX) {
             throw new CommandException("ERR Insufficient memory, failed allocating transient memory for LCS");
         }
-        upIsLonger = withWay ? new long[(int) (cells >>> 6) + 1] : new long[0];
-        fill(withWay);
+        upIsLonger = withPath ? new long[(int) (cells >>> 6) + 1] : new long[0];
+        fill(withPath);
     }
 
-    private void fill(boolean withWay) {
+    private void fill(boolean withPath) {
         int[] above = new int[b.length + 1];
         int[] current = new int[b.length + 1];
         for (int i = 1; i <= a.length; i++) {
@@ -46,7 +46,7 @@ final class Lcs {
                     current[j] = above[j - 1] + 1;
                 } else if (above[j] > current[j - 1]) {
                     current[j] = above[j];
-                    if (withWay) {
+                    if (withPath) {
                         long cell = cell(i, j);
                         upIsLonger[(int) (cell >>> 6)] |= 1L << cell;
                     }
@@ -134,7 +134,7 @@ final class Lcs {
         return result;
     }
 
-    /** Runs of bytes that both values share, the last first. */
+    /** The matching ranges of the two strings, last match first. */
     private List<Reply> matches(long minMatchLen, boolean withMatchLen) {
         List<Reply> matches = new ArrayList<>();
         int i = a.length;

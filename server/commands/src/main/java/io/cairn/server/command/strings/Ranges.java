@@ -9,7 +9,7 @@ import io.cairn.server.command.CommandException;
 import io.cairn.server.command.Reply;
 
 /**
- * Commands on parts of values; on a large value they touch only the chunks concerned.
+ * The commands on ranges of a string. In a large value they access only the affected chunks.
  *
  * <p><i>Immutable.</i>
  */
@@ -78,7 +78,7 @@ final class Ranges {
         return Reply.integer(Math.max(length, offset + part.length));
     }
 
-    /** What a primary has accepted is applied, whatever its limit is. */
+    /** Enforces the maximum string size. Commands from a primary are exempt. */
     private static void requireLength(Call call, long length, int more) {
         if (length > call.batch().limits().stringMaxBytes() - more
                 && !call.batch().isStreaming()) {

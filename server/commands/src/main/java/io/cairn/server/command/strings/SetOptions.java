@@ -9,10 +9,10 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The options of SET and GETEX, from argument {@code from} on.
+ * The options of SET and GETEX.
  *
- * <p>{@code expiry} is the argument that holds the time, 0 for none; {@code unit} is how it is meant. {@code compared} is the
- * argument that the value before is compared with.
+ * <p>{@code expiry} is the index of the time argument, or 0 if there is none, and {@code unit} is its unit.
+ * {@code compared} is the index of the argument that the current value is compared with.
  *
  * <p><i>Immutable.</i>
  */
@@ -31,7 +31,7 @@ record SetOptions(
         return parse(call, 3, true);
     }
 
-    /** What SET does to its key. */
+    /** Determines how SET accesses its key. */
     static Set<KeySpec.Access> useOfKey(byte[][] args) {
         boolean compares = false;
         for (int at = 3; at < args.length; at++) {
@@ -48,7 +48,7 @@ record SetOptions(
         return parse(call, 2, false);
     }
 
-    /** Options from an argument on; {@code set}: those of SET, else those of GETEX. */
+    /** Parses the options starting at {@code from}: those of SET if {@code set} is true, otherwise those of GETEX. */
     static SetOptions parse(Call call, int from, boolean set) {
         boolean nx = false;
         boolean xx = false;
@@ -90,7 +90,7 @@ record SetOptions(
         return new SetOptions(nx, xx, get, keepTtl, persist, unit, expiry, comparison, compared);
     }
 
-    /** When the key is due, or {@link MetaRow#NO_EXPIRY} if no option says so. */
+    /** The expiration time, or {@link MetaRow#NO_EXPIRY} if no option sets one. */
     long dueMillis(Call call, String command) {
         return unit == Expiry.Unit.NONE ? MetaRow.NO_EXPIRY : unit.dueMillis(call, expiry, command);
     }

@@ -7,7 +7,7 @@ import io.cairn.server.command.Reply;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What handlers of string commands share.
+ * Helpers shared by the string commands.
  *
  * <p><i>Immutable.</i>
  */

@@ -48,7 +48,8 @@ final class StringValueCommands {
             Call.require(before, ValueType.STRING);
         }
         Reply reply = options.get() ? StringCalls.reply(call, before) : Reply.OK;
-        // In a stream there was something: in Redis before 7.0 perhaps a hash without fields, which no replica has.
+        // A replicated SET XX found a key on the primary. In Redis before 7.0 that may be an empty hash, which no
+        // replica has.
         boolean isMissing = before == null && !call.batch().isStreaming();
         boolean isRefused = comparison != null && !comparison.isMet(call, before, call.arg(options.compared()));
         if (isRefused || options.nx() && before != null || options.xx() && isMissing) {
@@ -80,7 +81,7 @@ final class StringValueCommands {
         Strings.set(call.batch(), call.db(), key, value, dueMillis);
     }
 
-    /** A SET is logged without GET: a replica has nobody to tell. */
+    /** SET is logged without GET, because a replica does not need the old value. */
     private static byte[][] withoutGet(Call call) {
         List<byte[]> args = new ArrayList<>(List.of(call.args()).subList(0, 3));
         for (int at = 3; at < call.count(); at++) {
@@ -260,7 +261,7 @@ final class StringValueCommands {
         return delete(call);
     }
 
-    /** DELIFEQ key value, as Valkey has it. */
+    /** DELIFEQ key value, a Valkey command. */
     static Reply delifeq(Call call) {
         byte[] row = call.source(1, ValueType.STRING);
         return row != null && Comparison.IFEQ.isMet(call, row, call.arg(2)) ? delete(call) : Reply.ZERO;

@@ -1,8 +1,8 @@
 /**
- * Commands on strings: values, numbers in them, parts of them, bits of them.
+ * The string commands: whole values, counters, ranges and bitmaps.
  *
  * <p>{@link io.cairn.server.command.strings.StringCommands} and {@link io.cairn.server.command.strings.BitmapCommands}
- * declare them; read by the command table alone.
+ * declare them for the command table, the only user of this package.
  */
 @NullMarked
 package io.cairn.server.command.strings;
