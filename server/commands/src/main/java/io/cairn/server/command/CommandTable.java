@@ -55,7 +55,8 @@ public final class CommandTable {
             onlyKey = command.otherKeys() == null ? onlyKey(command.keys()) : MANY_KEYS;
             elements = command.elements();
             if (elements != null && onlyKey <= NO_KEY) {
-                throw new IllegalArgumentException("'" + command.name() + "' declares elements but does not have exactly one key");
+                throw new IllegalArgumentException(
+                        "'" + command.name() + "' declares elements but does not have exactly one key");
             }
             plain = onlyKey != NO_KEY
                     && (is(Flag.WRITE) || is(Flag.READONLY))

@@ -49,7 +49,8 @@ public final class ReplyEncoder {
             out.put(resp2 ? NULL_ARRAY_2 : NULL_3);
         } else if (reply instanceof Reply.Pairs pairs) {
             out.header(
-                    resp2 ? '*' : '%', resp2 ? pairs.items().size() : pairs.items().size() / 2);
+                    resp2 ? '*' : '%',
+                    resp2 ? pairs.items().size() : pairs.items().size() / 2);
             pairs.items().forEach(item -> write(out, item, protocol));
         } else if (reply instanceof Reply.Members members) {
             writeAll(out, resp2 ? '*' : '~', members.items(), protocol);

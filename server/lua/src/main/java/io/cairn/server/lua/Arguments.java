@@ -3,7 +3,8 @@ package io.cairn.server.lua;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Arguments of functions in Java, checked and worded as Lua's C functions do. They are counted from 1.
+ * Validates the arguments of built-in functions, with the same checks and messages as Lua's C functions. Arguments are
+ * numbered from 1.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -21,7 +22,7 @@ public final class Arguments {
         return args.length < number ? null : args[number - 1];
     }
 
-    /** The error that an argument is of another type. */
+    /** The error for an argument of the wrong type. */
     public static LuaError wrongType(Lua lua, @Nullable Object[] args, int number, String expected) {
         String type = args.length < number ? "no value" : Conversions.type(args[number - 1]);
         return lua.badArgument(number, expected + " expected, got " + type);
@@ -42,7 +43,7 @@ public final class Arguments {
         throw wrongType(lua, args, number, "function");
     }
 
-    /** An argument that must be a number, or a string that can be read as one. */
+    /** An argument that must be a number or a string that converts to one. */
     public static double number(Lua lua, @Nullable Object[] args, int number) {
         Double value = Conversions.number(optional(args, number));
         if (value == null) {
@@ -51,7 +52,7 @@ public final class Arguments {
         return value;
     }
 
-    /** The same, cut to 64 bits. */
+    /** A numeric argument, truncated to 64 bits. */
     public static long integer(Lua lua, @Nullable Object[] args, int number) {
         return Conversions.integer(number(lua, args, number));
     }
@@ -60,7 +61,7 @@ public final class Arguments {
         return optional(args, number) == null ? otherwise : integer(lua, args, number);
     }
 
-    /** The same, cut to 32 bits. */
+    /** A numeric argument, truncated to 32 bits. */
     static int small(Lua lua, @Nullable Object[] args, int number) {
         return (int) integer(lua, args, number);
     }

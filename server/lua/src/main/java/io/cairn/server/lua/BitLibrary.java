@@ -6,19 +6,19 @@ import java.util.function.IntUnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The library {@code bit}: operations on the bits of integers of 32 bits.
+ * The {@code bit} library: bitwise operations on 32-bit integers.
  *
  * <p><i>Thread-safe.</i>
  */
 public final class BitLibrary {
-    /** The last bit of a number close to it stands for one. */
+    /** Adding this constant moves the integer part of a double into the low bits of its significand. */
     private static final double SHIFTER = 0x1.8p52;
 
     private static final int DIGITS = 8;
 
     private BitLibrary() {}
 
-    /** Adds its functions to a table. */
+    /** Registers the library's functions in a table. */
     public static void addTo(LuaTable table) {
         fold(table, "band", (a, b) -> a & b);
         fold(table, "bor", (a, b) -> a | b);
@@ -47,7 +47,7 @@ public final class BitLibrary {
                 (double) operation.applyAsInt(bits(lua, args, 1), bits(lua, args, 2) & 31));
     }
 
-    /** Operands behind the first are taken from the last one on, which shows in errors. */
+    /** Operands after the first are evaluated from last to first, which determines the argument that an error names. */
     private static void fold(LuaTable table, String name, IntBinaryOperator operation) {
         StandardFunctions.add(table, name, (lua, args) -> {
             int result = bits(lua, args, 1);

@@ -3,20 +3,20 @@ package io.cairn.server.lua;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A function that is written in Java.
+ * A function implemented in Java.
  *
  * <p><i>Confined to the thread that runs the state.</i>
  */
 public final class Builtin extends LuaFunction {
-    /** What a function returns that returns nothing. */
+    /** The result of a function that returns no values. */
     public static final @Nullable Object[] NOTHING = new Object[0];
 
-    /** What such a function does. */
+    /** The implementation of a built-in function. */
     public interface Body {
         /**
-         * Takes the arguments that there are.
+         * Calls the function with the given arguments.
          *
-         * @return the one result, or an array of Objects with all of them
+         * @return a single result, or an {@code Object[]} of all results
          */
         @Nullable
         Object call(Lua lua, @Nullable Object[] args);
@@ -24,14 +24,14 @@ public final class Builtin extends LuaFunction {
 
     final Body body;
     final @Nullable Object held;
-    int mark; // of the last measuring that has met it
+    int mark; // the last heap measurement that reached it
 
-    /** A function that does this. */
+    /** Creates a built-in function. */
     public Builtin(Body body) {
         this(body, null);
     }
 
-    /** A function that does this, and keeps a value of Lua's for it. */
+    /** Creates a built-in function that keeps the Lua value {@code held} reachable. */
     Builtin(Body body, @Nullable Object held) {
         this.body = body;
         this.held = held;

@@ -2,12 +2,12 @@ package io.cairn.server.lua;
 
 import org.jspecify.annotations.Nullable;
 
-/** A local variable that functions share. */
+/** An upvalue: a local variable that closures share. */
 final class Cell {
     @Nullable
     Object value;
 
-    int mark; // of the last measuring that has met it
+    int mark; // the last heap measurement that reached it
 
     Cell(@Nullable Object value) {
         this.value = value;

@@ -1,7 +1,7 @@
 package io.cairn.server.lua;
 
 /**
- * A function of Lua's: code, with the variables around it.
+ * A Lua function: compiled code with its upvalues and environment.
  *
  * <p><i>Confined to the thread that runs the state.</i>
  */
@@ -9,7 +9,7 @@ public final class Closure extends LuaFunction {
     final Prototype code;
     Globals globals;
     final Cell[] outer;
-    int mark; // of the last measuring that has met it
+    int mark; // the last heap measurement that reached it
 
     Closure(Prototype code, Globals globals, Cell[] outer) {
         this.code = code;

@@ -11,19 +11,19 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes instructions of a text, function by function.
+ * Compiles source code to instructions, one function at a time.
  *
- * <p>A register holds a local variable or an intermediate value; those of a function are given out like a stack.
+ * <p>A register holds a local variable or a temporary. The registers of a function are allocated like a stack.
  *
  * <p><i>Confined to the thread that runs the state.</i>
  */
 public final class Compiler extends Emitter {
     private static final int ITEMS_AT_ONCE = 50;
-    private static final int EXACT = 16; // sizes from here on are rounded up
+    private static final int EXACT = 16; // table sizes from here on are rounded up
 
     private final Body body;
     private final List<Prototype> inner = new ArrayList<>();
-    private @Nullable List<Integer> breaks; // jumps out of the loop
+    private @Nullable List<Integer> breaks; // jumps out of the current loop
 
     private Compiler(String source, Body body) {
         super(source);
@@ -31,11 +31,11 @@ public final class Compiler extends Emitter {
     }
 
     /**
-     * Compiles a text.
+     * Compiles source code.
      *
-     * @param source what messages call it by: a name with {@code =} or {@code @} in front, or the text itself
-     * @param watch is told of the work that it is
-     * @throws SyntaxError if it is no Lua
+     * @param source the chunk name for error messages: a name prefixed with {@code =} or {@code @}, or the code itself
+     * @param watch is notified of the work and memory that compiling takes
+     * @throws SyntaxError if the code is not valid Lua
      */
     public static Prototype compile(byte[] text, String source, Watch watch) throws SyntaxError {
         return new Compiler(source, Parser.parse(text, source, watch)).function();
@@ -45,7 +45,7 @@ public final class Compiler extends Emitter {
         for (Variable parameter : body.parameters) {
             parameter.register = register(body.line);
         }
-        if (body.takesMore && body.around != null) { // there is room for it in any case
+        if (body.isVararg && body.around != null) { // the arg register is reserved even if unused
             int rest = register(body.line);
             if (body.rest != null) {
                 body.rest.register = rest;
@@ -72,8 +72,8 @@ public final class Compiler extends Emitter {
                 inner.toArray(new Prototype[0]),
                 outer,
                 body.parameters.size(),
-                body.takesMore,
-                most);
+                body.isVararg,
+                maxRegisters);
     }
 
     // ---- statements
@@ -114,7 +114,7 @@ public final class Compiler extends Emitter {
             List<Integer> breaksAround = breaks;
             breaks = new ArrayList<>();
             loop(statement);
-            land(breaks);
+            patchJump(breaks);
             breaks = breaksAround;
         }
         top = before;
@@ -155,7 +155,7 @@ public final class Compiler extends Emitter {
         }
     }
 
-    /** Puts exactly so many values into the next registers. */
+    /** Evaluates the expressions into the next registers, adjusted to exactly {@code wanted} values. */
     private void spread(List<Expression> values, int wanted, int line) throws SyntaxError {
         int first = top;
         for (int i = 0; i < values.size(); i++) {
@@ -184,13 +184,13 @@ public final class Compiler extends Emitter {
         return expression instanceof Tree.Call || expression instanceof Tree.Dots;
     }
 
-    /** Puts so many values of an expression into the next registers. */
+    /** Puts {@code count} results of a call or of {@code ...} into the next registers. */
     private void several(Expression value, int count) throws SyntaxError {
         int first = top;
         if (value instanceof Tree.Call call) {
             call(call, register(call.line), count + 1, false);
         } else {
-            emit(value.line, Code.of(Code.REST, first, count, 0));
+            emit(value.line, Code.of(Code.VARARG, first, count, 0));
         }
         top = first;
         for (int i = 0; i < count; i++) {
@@ -204,8 +204,8 @@ public final class Compiler extends Emitter {
             assign(targets.get(0), assign.values().get(0), assign.line());
             return;
         }
-        int[][] places = new int[targets.size()][];
-        for (int i = 0; i < places.length; i++) {
+        int[][] exponent = new int[targets.size()][];
+        for (int i = 0; i < exponent.length; i++) {
             if (targets.get(i) instanceof Tree.Index index) {
                 int table = register(index.line);
                 load(index.table, table);
@@ -213,17 +213,17 @@ public final class Compiler extends Emitter {
                 if (!(index.key instanceof Tree.Constant)) {
                     load(index.key, key);
                 }
-                places[i] = new int[] {table, key};
+                exponent[i] = new int[] {table, key};
             } else {
-                places[i] = new int[0];
+                exponent[i] = new int[0];
             }
         }
         int first = top;
         spread(assign.values(), targets.size(), assign.line());
-        for (int i = places.length - 1; i >= 0; i--) {
+        for (int i = exponent.length - 1; i >= 0; i--) {
             Expression target = targets.get(i);
             if (target instanceof Tree.Index index) {
-                emit(assign.line(), Code.of(Code.SET, places[i][0], places[i][1], first + i), name(index.table));
+                emit(assign.line(), Code.of(Code.SET, exponent[i][0], exponent[i][1], first + i), name(index.table));
             } else {
                 store(target, first + i, assign.line());
             }
@@ -242,7 +242,7 @@ public final class Compiler extends Emitter {
         }
     }
 
-    /** Whether an expression reads all that it needs before it writes its result. */
+    /** Whether an expression reads all its inputs before it writes its result. */
     private static boolean writesLast(Expression value) {
         return value instanceof Tree.Constant
                 || value instanceof Tree.Local
@@ -265,11 +265,11 @@ public final class Compiler extends Emitter {
                 emit(line, Code.of(Code.MOVE, register, value, 0));
             }
         } else if (target instanceof Tree.FromOuter outer) {
-            emit(line, Code.of(Code.SET_OUTER, outer.number, value, 0));
+            emit(line, Code.of(Code.SET_UPVALUE, outer.number, value, 0));
         } else if (target instanceof Tree.Global global) {
             emit(line, Code.of(Code.SET_GLOBAL, 0, constant(global.name), value));
         } else {
-            throw new IllegalStateException("no place for a value");
+            throw new IllegalStateException("invalid assignment target");
         }
     }
 
@@ -282,12 +282,12 @@ public final class Compiler extends Emitter {
             if (i < choice.conditions().size() - 1 || choice.otherwise() != null) {
                 ends.add(emit(lastLine(), Code.to(Code.JUMP, 0, 0)));
             }
-            land(next);
+            patchJump(next);
         }
         if (choice.otherwise() != null) {
             block(choice.otherwise());
         }
-        land(ends);
+        patchJump(ends);
     }
 
     private void end(Tree.Return end) throws SyntaxError {
@@ -306,7 +306,7 @@ public final class Compiler extends Emitter {
         emit(end.line(), Code.of(Code.RETURN, first, count, 0));
     }
 
-    /** Puts values into the next registers; returns how many, and whether there are open ones. */
+    /** Evaluates the expressions into the next registers. Returns their count, with OPEN set if open values follow. */
     private int list(List<Expression> values, int line) throws SyntaxError {
         for (int i = 0; i < values.size(); i++) {
             Expression value = values.get(i);
@@ -324,7 +324,7 @@ public final class Compiler extends Emitter {
         if (value instanceof Tree.Call call) {
             call(call, register(call.line), 0, false);
         } else {
-            emit(value.line, Code.of(Code.REST, 0, Code.OPEN, 0));
+            emit(value.line, Code.of(Code.VARARG, 0, Code.OPEN, 0));
         }
         top = before;
     }
@@ -336,30 +336,30 @@ public final class Compiler extends Emitter {
             branch(loop.condition(), false, ends);
             block(loop.statements());
             emit(lastLine(), Code.to(Code.JUMP, 0, start));
-            land(ends);
+            patchJump(ends);
         } else if (statement instanceof Tree.Repeat loop) {
             int before = top;
             statements(loop.statements());
             branch(loop.until(), false, ends);
             top = before;
-            ends.forEach(jump -> land(jump, start));
+            ends.forEach(jump -> patchJump(jump, start));
         } else if (statement instanceof Tree.Count loop) {
             int first = register(loop.line());
             load(loop.from(), first);
             load(loop.to(), register(loop.line()));
             int step = register(loop.line());
             load(loop.step() == null ? new Tree.Constant(loop.line(), 1.0) : loop.step(), step);
-            int begin = emit(loop.line(), Code.to(Code.COUNT, first, 0));
+            int begin = emit(loop.line(), Code.to(Code.FOR_PREPARE, first, 0));
             int inside = size;
             loop.variable().register = register(loop.line());
             share(loop.variable(), loop.line());
             block(loop.statements());
-            land(begin);
-            emit(loop.line(), Code.to(Code.COUNT_ON, first, inside));
+            patchJump(begin);
+            emit(loop.line(), Code.to(Code.FOR_LOOP, first, inside));
         } else if (statement instanceof Tree.Iterate loop) {
             iterate(loop);
         } else {
-            throw new IllegalStateException("an unknown statement");
+            throw new IllegalStateException("unknown statement type");
         }
     }
 
@@ -379,23 +379,23 @@ public final class Compiler extends Emitter {
             share(variable, loop.line());
         }
         block(loop.statements());
-        land(begin);
+        patchJump(begin);
         emit(loop.line(), Code.of(Code.ITERATE, first, variables, 0));
         emit(loop.line(), Code.of(Code.CALL, first + 3, 2, variables + 1), ITERATOR);
         emit(loop.line(), Code.to(Code.ITERATE_ON, first, inside));
     }
 
-    /** What an iterator is called where it blames an argument, though nowhere else. */
+    /** The name of a for loop's iterator, used only in "bad argument" errors. */
     static final Prototype.Name ITERATOR = new Prototype.Name("local", "(for generator)");
 
     // ---- expressions
 
-    /** A register or constant that has the value. */
+    /** Returns a register or constant that holds the value of the expression. */
     private int operand(Expression expression) throws SyntaxError {
         if (expression instanceof Tree.Constant constant) {
-            int place = constant(constant.value);
-            if (place < Code.CONSTANT) {
-                return place | Code.CONSTANT;
+            int constantIndex = constant(constant.value);
+            if (constantIndex < Code.CONSTANT) {
+                return constantIndex | Code.CONSTANT;
             }
         }
         return inRegister(expression);
@@ -412,7 +412,7 @@ public final class Compiler extends Emitter {
         return target;
     }
 
-    /** Puts the value into a register, which is above all that are in use or written last. */
+    /** Evaluates an expression into a register, which must be above all live registers or be written last. */
     private void load(Expression expression, int target) throws SyntaxError {
         int before = top;
         int line = expression.line;
@@ -426,7 +426,7 @@ public final class Compiler extends Emitter {
                 emit(line, Code.of(Code.MOVE, target, register, 0));
             }
         } else if (expression instanceof Tree.FromOuter outer) {
-            emit(line, Code.of(Code.GET_OUTER, target, outer.number, 0));
+            emit(line, Code.of(Code.GET_UPVALUE, target, outer.number, 0));
         } else if (expression instanceof Tree.Global global) {
             emit(line, Code.of(Code.GET_GLOBAL, target, constant(global.name), 0));
         } else if (expression instanceof Tree.Index index) {
@@ -438,7 +438,7 @@ public final class Compiler extends Emitter {
                 emit(line, Code.of(Code.MOVE, target, first, 0));
             }
         } else if (expression instanceof Tree.Dots) {
-            emit(line, Code.of(Code.REST, target, 1, 0));
+            emit(line, Code.of(Code.VARARG, target, 1, 0));
         } else if (expression instanceof Tree.Single single) {
             load(single.of, target);
         } else if (expression instanceof Tree.Lambda lambda) {
@@ -448,7 +448,7 @@ public final class Compiler extends Emitter {
         } else if (expression instanceof Tree.Operation operation) {
             operate(operation, target);
         } else {
-            throw new IllegalStateException("an unknown expression");
+            throw new IllegalStateException("unknown expression type");
         }
         top = before;
     }
@@ -468,8 +468,11 @@ public final class Compiler extends Emitter {
         emit(lambda.line, Code.of(Code.CLOSURE, target, inner.size() - 1, 0));
     }
 
-    /** Calls with results from a register on, which is the last one in use; {@code results} is one more than are wanted, or 0 for all. */
-    private void call(Tree.Call call, int first, int results, boolean isLast) throws SyntaxError {
+    /**
+     * Compiles a call whose results start at {@code first}, the highest register in use. {@code results} is the wanted
+     * count plus one, or 0 for all.
+     */
+    private void call(Tree.Call call, int first, int results, boolean isTailCall) throws SyntaxError {
         LuaString method = call.method;
         Prototype.Name name;
         int count = 0;
@@ -486,7 +489,7 @@ public final class Compiler extends Emitter {
         }
         count += list(call.arguments, call.line);
         top = first + 1;
-        if (isLast) {
+        if (isTailCall) {
             emit(call.line, Code.of(Code.RETURN_CALL, first, count, 0), name);
         } else {
             emit(call.line, Code.of(Code.CALL, first, count, results), name);
@@ -539,15 +542,15 @@ public final class Compiler extends Emitter {
         }
     }
 
-    /** A size as Lua keeps it in five bits with a place. */
+    /** Rounds a size up to Lua's "floating point byte" representation. */
     private static int rounded(int size) {
         int kept = size;
-        int places = 0;
+        int exponent = 0;
         while (kept >= EXACT) {
             kept = (kept + 1) >> 1;
-            places++;
+            exponent++;
         }
-        return kept << places;
+        return kept << exponent;
     }
 
     static int arithmetic(int operator) {
@@ -579,7 +582,7 @@ public final class Compiler extends Emitter {
             int jump = operation.operator == Lexer.AND ? Code.JUMP_UNLESS : Code.JUMP_IF;
             int end = emit(operation.line, Code.to(jump, target, 0));
             load(right, target);
-            land(end);
+            patchJump(end);
         } else if (right == null) {
             emit(operation.line, Code.of(Code.NOT, target, inRegister(operation.left), 0));
         } else {
@@ -587,9 +590,9 @@ public final class Compiler extends Emitter {
             branch(operation, false, no);
             emit(operation.line, Code.to(Code.LOAD, target, constant(true)));
             int end = emit(operation.line, Code.to(Code.JUMP, 0, 0));
-            land(no);
+            patchJump(no);
             emit(operation.line, Code.to(Code.LOAD, target, constant(false)));
-            land(end);
+            patchJump(end);
         }
     }
 
@@ -599,7 +602,7 @@ public final class Compiler extends Emitter {
         return first == null && second == null ? null : new Object[] {first, second};
     }
 
-    /** The right one may be a call that changes the variable that the left one is. */
+    /** Evaluates both operands. The right one may be a call that changes the variable on the left. */
     private int[] operands(Expression left, Expression right) throws SyntaxError {
         if (left instanceof Tree.Local local && local.variable.isShared) {
             int last = operand(right);
@@ -623,7 +626,7 @@ public final class Compiler extends Emitter {
         emit(operation.line, Code.of(Code.CONCAT, target, first, parts.size()), parts.toArray());
     }
 
-    /** Jumps if the expression is as {@code when} says. */
+    /** Emits a jump that is taken if the truth value of the expression equals {@code when}. */
     private void branch(Expression expression, boolean when, List<Integer> jumps) throws SyntaxError {
         int before = top;
         if (expression instanceof Tree.Single single && !isOpen(single.of)) {
@@ -644,7 +647,7 @@ public final class Compiler extends Emitter {
                 List<Integer> past = new ArrayList<>();
                 branch(operation.left, !when, past);
                 branch(operation.right, when, jumps);
-                land(past);
+                patchJump(past);
             }
         } else if (expression instanceof Tree.Operation operation
                 && operation.right != null
@@ -671,9 +674,9 @@ public final class Compiler extends Emitter {
             return false;
         }
         int[] operands = operands(operation.left, right);
-        boolean isTurned = operator == '>' || operator == Lexer.AT_LEAST;
+        boolean isSwapped = operator == '>' || operator == Lexer.AT_LEAST;
         int jumpsWhen = when == (operator != Lexer.UNEQUAL) ? 1 : 0;
-        emit(operation.line, Code.of(instruction, jumpsWhen, operands[isTurned ? 1 : 0], operands[isTurned ? 0 : 1]));
+        emit(operation.line, Code.of(instruction, jumpsWhen, operands[isSwapped ? 1 : 0], operands[isSwapped ? 0 : 1]));
         jumps.add(emit(operation.line, 0));
         return true;
     }

@@ -6,10 +6,10 @@ import java.math.RoundingMode;
 import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
-/** Between numbers, strings and the names of types, as Lua's C functions do it on x86-64. */
+/** Conversions between numbers, strings and type names that match Lua's C implementation on x86-64. */
 final class Conversions {
     private static final int DIGITS = 14;
-    private static final double WHOLE = 1e14; // from here on, there are more digits than are written
+    private static final double WHOLE = 1e14; // from here on, integers have more digits than are printed
     private static final double TWO_TO_63 = 0x1p63;
     private static final MathContext ROUNDED = new MathContext(DIGITS, RoundingMode.HALF_EVEN);
     static final double MINUS_NAN = Double.longBitsToDouble(0xFFF8000000000000L);
@@ -43,7 +43,7 @@ final class Conversions {
         return "userdata";
     }
 
-    /** Some text for people. */
+    /** A human-readable description of a value. */
     static String describe(@Nullable Object value) {
         return value instanceof LuaString || value instanceof Double ? String.valueOf(string(value)) : type(value);
     }
@@ -52,7 +52,7 @@ final class Conversions {
         return value != null && !value.equals(false);
     }
 
-    /** The string that a value is or can be read as, or null. */
+    /** Coerces a string or number to a string; null for other values. */
     static @Nullable LuaString string(@Nullable Object value) {
         if (value instanceof LuaString string) {
             return string;
@@ -68,23 +68,23 @@ final class Conversions {
         return LuaString.latin(text(number));
     }
 
-    /** A number with fourteen digits at most. */
+    /** Formats a number with at most 14 significant digits. */
     static String text(double number) {
         if (number == (long) number && Math.abs(number) < WHOLE) {
             return number == 0 && 1 / number < 0 ? "-0" : Long.toString((long) number);
         } else if (!Double.isFinite(number)) {
-            return strange(number);
+            return nonFinite(number);
         }
         return general(new BigDecimal(number).round(ROUNDED), DIGITS, false);
     }
 
-    /** Infinity, or no number; with which sign that comes depends on the processor. */
-    static String strange(double number) {
+    /** Formats an infinity or NaN. The sign of a NaN depends on the CPU. */
+    static String nonFinite(double number) {
         String sign = Double.doubleToRawLongBits(number) < 0 ? "-" : "";
         return sign + (!Double.isNaN(number) ? "inf" : "nan");
     }
 
-    /** As C's %g writes it, after rounding. */
+    /** Formats an already rounded number like C's %g. */
     static String general(BigDecimal rounded, int precision, boolean keepsZeros) {
         String digits = rounded.unscaledValue().abs().toString();
         int exponent = rounded.signum() == 0 ? 0 : digits.length() - 1 - rounded.scale();
@@ -125,7 +125,7 @@ final class Conversions {
         return text.append(Math.abs(exponent) < 10 ? "0" : "").append(Math.abs(exponent));
     }
 
-    /** The number that a value is or can be read as, or null. */
+    /** Coerces a number or numeric string to a number; null for other values. */
     static @Nullable Double number(@Nullable Object value) {
         if (value instanceof Double number) {
             return number;
@@ -138,7 +138,7 @@ final class Conversions {
         int from = 0;
         int to = 0;
         while (to < bytes.length && bytes[to] != 0) {
-            to++; // C reads no further
+            to++; // a C string ends at the first zero byte
         }
         while (from < to && isSpace(bytes[from])) {
             from++;
@@ -171,7 +171,7 @@ final class Conversions {
         return true;
     }
 
-    /** As C's strtod reads all of it: with infinity, and in base 16 with an exponent. */
+    /** Parses the entire text like C's strtod, including infinities and hexadecimal floats. */
     private static @Nullable Double parse(String text) {
         int at = text.charAt(0) == '-' || text.charAt(0) == '+' ? 1 : 0;
         boolean isMinus = text.charAt(0) == '-';
@@ -194,7 +194,7 @@ final class Conversions {
         }
         char last = rest.charAt(rest.length() - 1);
         if (last != '.' && (last < '0' || last > '9')) {
-            return null; // Java would take a letter for the type
+            return null; // Java would accept a type suffix
         }
         try {
             return Double.valueOf(text);
@@ -217,16 +217,16 @@ final class Conversions {
         }
     }
 
-    static boolean isSpace(int letter) {
-        return letter == ' ' || letter >= '\t' && letter <= '\r';
+    static boolean isSpace(int ch) {
+        return ch == ' ' || ch >= '\t' && ch <= '\r';
     }
 
-    /** Cut to 64 bits: what does not fit becomes the least of all. */
+    /** Truncates to 64 bits. A number out of range becomes {@code Long.MIN_VALUE}. */
     static long integer(double number) {
         return number >= -TWO_TO_63 && number < TWO_TO_63 ? (long) number : Long.MIN_VALUE;
     }
 
-    /** The bits of a number that is taken for one without a sign. */
+    /** Converts a number to an unsigned 64-bit integer. */
     static long unsigned(double number) {
         return number >= TWO_TO_63 ? integer(number - TWO_TO_63) ^ Long.MIN_VALUE : integer(number);
     }

@@ -3,16 +3,16 @@ package io.cairn.server.lua;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A thread of Lua's: calls that can stand still.
+ * A Lua thread: a call stack that can be suspended.
  *
  * <p><i>Confined to the thread that runs the state.</i>
  */
 public final class Coroutine {
-    /** Where it stands. */
+    /** The status of a coroutine. */
     enum State {
         SUSPENDED("suspended"),
         RUNNING("running"),
-        /** Another one runs that it has resumed. */
+        /** It has resumed another coroutine, which is running. */
         NORMAL("normal"),
         DEAD("dead");
 
@@ -24,10 +24,10 @@ public final class Coroutine {
     }
 
     private final Closure function;
-    private @Nullable Frame frame; // innermost, while it is suspended
+    private @Nullable Frame frame; // the innermost frame, while suspended
     State state = State.SUSPENDED;
-    int nested; // calls from Java within it, over which it cannot be suspended
-    int mark; // of the last measuring that has met it
+    int nested; // active calls from Java, across which it cannot yield
+    int mark; // the last heap measurement that reached it
 
     Coroutine(Closure function) {
         this.function = function;

@@ -4,7 +4,7 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The library {@code coroutine}.
+ * The {@code coroutine} library.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -13,7 +13,7 @@ public final class CoroutineLibrary {
 
     private CoroutineLibrary() {}
 
-    /** Adds its functions to a table. */
+    /** Registers the library's functions in a table. */
     public static void addTo(LuaTable table) {
         StandardFunctions.add(table, "create", CoroutineLibrary::create);
         StandardFunctions.add(table, "resume", CoroutineLibrary::resume);

@@ -12,7 +12,7 @@ public final class DeprecatedFunctions {
 
     private DeprecatedFunctions() {}
 
-    /** Adds them to a table. */
+    /** Registers the functions in a table. */
     public static void addTo(LuaTable table) {
         StandardFunctions.add(table, "getfenv", DeprecatedFunctions::environment);
         StandardFunctions.add(table, "setfenv", DeprecatedFunctions::setEnvironment);
@@ -61,7 +61,7 @@ public final class DeprecatedFunctions {
         if (left < 0) {
             throw lua.error("no function environment for tail call at level " + level);
         }
-        if (at == null || at.function == null && at.depth <= 1) { // the host's own frames are no levels
+        if (at == null || at.function == null && at.depth <= 1) { // the host's frames do not count as levels
             throw lua.badArgument(1, "invalid level");
         }
         return at.function;

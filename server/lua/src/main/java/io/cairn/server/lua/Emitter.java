@@ -8,9 +8,9 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** The instructions of one function while they are made, with its constants and registers. */
+/** Accumulates the instructions, constants and registers of one function during compilation. */
 abstract class Emitter {
-    private static final int MOST_REGISTERS = 250;
+    private static final int MAX_REGISTERS = 250;
 
     final String source;
     final List<@Nullable Object> constants = new ArrayList<>();
@@ -22,8 +22,8 @@ abstract class Emitter {
     Object[] names = new Object[32];
 
     int size;
-    int top; // registers from here on are free
-    int most = 2;
+    int top; // the first free register
+    int maxRegisters = 2;
 
     Emitter(String source) {
         this.source = source;
@@ -45,38 +45,38 @@ abstract class Emitter {
         return size++;
     }
 
-    /** Has a jump, or the word behind a comparison, lead to here. */
-    void land(int jump) {
-        land(jump, size);
+    /** Patches a jump, or the target word of a comparison, to point to the next instruction. */
+    void patchJump(int jump) {
+        patchJump(jump, size);
     }
 
-    void land(int jump, int target) {
+    void patchJump(int jump, int target) {
         int operation = (int) code[jump] & 0xFF;
         code[jump] = Code.to(operation, Code.a(code[jump]), target);
     }
 
-    void land(List<Integer> jumps) {
-        jumps.forEach(this::land);
+    void patchJump(List<Integer> jumps) {
+        jumps.forEach(this::patchJump);
     }
 
     int register(int line) throws SyntaxError {
-        if (top >= MOST_REGISTERS) {
+        if (top >= MAX_REGISTERS) {
             throw new SyntaxError(Prototype.shortSource(source) + ":" + line + ": function or expression too complex");
         }
-        most = Math.max(most, top + 2);
+        maxRegisters = Math.max(maxRegisters, top + 2);
         return top++;
     }
 
     int constant(@Nullable Object value) {
         // Zero and minus zero are one constant in Lua 5.1, whichever comes first.
         Object key = value == null ? this : value instanceof Double number && number == 0 ? (Object) 0.0 : value;
-        Integer place = known.get(key);
-        if (place == null) {
-            place = constants.size();
-            known.put(key, place);
+        Integer constantIndex = known.get(key);
+        if (constantIndex == null) {
+            constantIndex = constants.size();
+            known.put(key, constantIndex);
             constants.add(value);
         }
-        return place;
+        return constantIndex;
     }
 
     static Prototype.@Nullable Name name(Expression expression) {

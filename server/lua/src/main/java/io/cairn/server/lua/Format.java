@@ -5,16 +5,16 @@ import java.math.MathContext;
 import java.math.RoundingMode;
 import org.jspecify.annotations.Nullable;
 
-/** {@code string.format}, with numbers as C's printf writes them. */
+/** {@code string.format}, which formats numbers like C's printf. */
 final class Format {
     private static final String FLAGS = "-+ #0";
-    private static final int MOST_FLAGS = 5;
-    private static final int WHOLE_FROM = 100; // bytes: strings that are longer are added as they are
-    private static final int EXACT_DIGITS = 1100; // more than any number has
+    private static final int MAX_FLAGS = 5;
+    private static final int WHOLE_FROM = 100; // strings of at least this many bytes are appended unchanged
+    private static final int EXACT_DIGITS = 1100; // more digits than any double has
 
     private final String flags;
     private final int width;
-    private final int precision; // -1: none was given
+    private final int precision; // -1 if not specified
     private final int kind;
 
     private Format(String flags, int width, int precision, int kind) {
@@ -30,12 +30,12 @@ final class Format {
         int argument = 1;
         int at = 0;
         while (at < form.length()) {
-            int letter = form.at(at++);
-            if (letter != '%') {
-                joined.add(letter);
+            int ch = form.at(at++);
+            if (ch != '%') {
+                joined.add(ch);
                 continue;
             } else if (at < form.length() && form.at(at) == '%') {
-                joined.add(letter);
+                joined.add(ch);
                 at++;
                 continue;
             }
@@ -47,7 +47,7 @@ final class Format {
             while (at < form.length() && FLAGS.indexOf(form.at(at)) >= 0) {
                 at++;
             }
-            if (at - flagged > MOST_FLAGS) {
+            if (at - flagged > MAX_FLAGS) {
                 throw lua.error("invalid format (repeated flags)");
             }
             String flags = form.part(flagged, at).latin();
@@ -71,11 +71,11 @@ final class Format {
         return joined.string();
     }
 
-    private static boolean isDigit(int letter) {
-        return letter >= '0' && letter <= '9';
+    private static boolean isDigit(int ch) {
+        return ch >= '0' && ch <= '9';
     }
 
-    /** Where the digits end, of which there are two at most. */
+    /** The index after at most two digits. */
     private static int digits(LuaString form, int from) {
         int at = from;
         while (at < form.length() && at < from + 2 && isDigit(form.at(at))) {
@@ -91,9 +91,9 @@ final class Format {
     private static void add(Lua lua, TableLibrary.Joined joined, Format format, @Nullable Object[] args, int argument) {
         switch (format.kind) {
             case 'c' -> {
-                int letter = Arguments.small(lua, args, argument) & 0xFF;
-                joined.add(cut(format.padded(
-                        "", LuaString.of(new byte[] {(byte) letter}).latin(), false)));
+                int ch = Arguments.small(lua, args, argument) & 0xFF;
+                joined.add(cut(
+                        format.padded("", LuaString.of(new byte[] {(byte) ch}).latin(), false)));
             }
             case 'd', 'i' -> {
                 long value = Conversions.integer(Arguments.number(lua, args, argument));
@@ -123,7 +123,7 @@ final class Format {
         }
     }
 
-    /** C's strings end at a zero. */
+    /** Truncates at the first zero byte, like a C string. */
     private static LuaString cut(LuaString text) {
         int zero = text.latin().indexOf(0);
         return zero < 0 ? text : text.part(0, zero);
@@ -132,15 +132,15 @@ final class Format {
     private static void quote(TableLibrary.Joined joined, LuaString text) {
         joined.add('"');
         for (int i = 0; i < text.length(); i++) {
-            int letter = text.at(i);
-            switch (letter) {
+            int ch = text.at(i);
+            switch (ch) {
                 case '"', '\\', '\n' -> {
                     joined.add('\\');
-                    joined.add(letter);
+                    joined.add(ch);
                 }
                 case '\r' -> joined.add(LuaString.latin("\\r"));
                 case 0 -> joined.add(LuaString.latin("\\000"));
-                default -> joined.add(letter);
+                default -> joined.add(ch);
             }
         }
         joined.add('"');
@@ -185,7 +185,7 @@ final class Format {
         return integer(sign, digits, value == 0 && !(has('#') && kind == 'o'));
     }
 
-    // ---- numbers with a fraction
+    // ---- floating-point numbers
 
     private LuaString real(double value) {
         boolean isNegative = Double.doubleToRawLongBits(value) < 0;

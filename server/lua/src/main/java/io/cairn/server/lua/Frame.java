@@ -2,16 +2,16 @@ package io.cairn.server.lua;
 
 import org.jspecify.annotations.Nullable;
 
-/** A call that has not ended: of a function of Lua's, or of one in Java that calls others. */
+/** The stack frame of an active call: of a Lua function, or of a Java function that calls other functions. */
 final class Frame {
     private static final @Nullable Object[] NONE = new Object[0];
 
-    final @Nullable Closure function; // null: one in Java
+    final @Nullable Closure function; // null for a Java function
 
     @Nullable
     Frame caller;
 
-    int depth; // how many calls there are below
+    int depth; // the number of frames below
 
     @Nullable
     Object[] registers;
@@ -19,13 +19,13 @@ final class Frame {
     @Nullable
     Object[] varargs = NONE;
 
-    /** Values whose number only running tells: results of a call, to be passed on. */
+    /** The open values: results of a call, whose number is only known at run time, waiting to be passed on. */
     @Nullable
     Object[] open = NONE;
 
-    int next; // instruction
-    int tailCalls; // whose frames this one has replaced
-    boolean isEntry; // the one that Java has called
+    int next; // index of the next instruction
+    int tailCalls; // the number of frames that tail calls have replaced
+    boolean isEntry; // called directly from Java
 
     Frame(@Nullable Closure function, @Nullable Frame caller) {
         this.function = function;
@@ -34,7 +34,7 @@ final class Frame {
         this.registers = function == null ? NONE : new Object[function.code.registers];
     }
 
-    /** Takes the place of its caller, which has nothing left to do. */
+    /** Replaces the frame of the caller in a tail call. */
     Frame insteadOf(Frame before) {
         caller = before.caller;
         isEntry = before.isEntry;
@@ -51,13 +51,13 @@ final class Frame {
         return function == null ? -1 : function.code.lines[Math.max(next - 1, 0)];
     }
 
-    /** Whether its last instruction is a call, and not an operation that a function stands for. */
+    /** Whether the last executed instruction is a call, as opposed to an operation that invoked a metamethod. */
     boolean isCalling() {
         int operation = function == null || next == 0 ? -1 : (int) function.code.code[next - 1] & 0xFF;
         return operation == Code.CALL || operation == Code.RETURN_CALL;
     }
 
-    /** The position as messages begin with it, or nothing. */
+    /** The source position that prefixes error messages, or an empty string. */
     String position() {
         return function == null ? "" : function.code.shortSource() + ":" + line() + ": ";
     }

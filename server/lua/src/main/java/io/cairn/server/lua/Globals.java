@@ -1,9 +1,10 @@
 package io.cairn.server.lua;
 
 /**
- * The global variables that functions of one origin see: a table, for which the host may give another one while they run.
+ * The environment of a chunk: its table of global variables, which the host may replace while the chunk runs.
  *
- * <p>All functions of a chunk inherit this object, so it is also where the code of a chunk that a script has compiled is counted.
+ * <p>All functions of a chunk inherit this object, so it also accounts for the code of a chunk that a script has
+ * compiled.
  *
  * <p><i>Confined to the thread that runs the state.</i>
  */
@@ -12,7 +13,7 @@ public final class Globals {
     final long codeBytes; // 0 for code that the host has compiled and accounts for
     int mark; // of the last measurement that reached it
 
-    /** Variables that are the fields of a table. */
+    /** Creates an environment backed by a table. */
     public Globals(LuaTable table) {
         this(table, 0);
     }
@@ -22,7 +23,7 @@ public final class Globals {
         this.codeBytes = codeBytes;
     }
 
-    /** Shows the fields of another table from now on. */
+    /** Replaces the table of global variables. */
     public void show(LuaTable next) {
         table = next;
     }

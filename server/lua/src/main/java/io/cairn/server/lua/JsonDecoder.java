@@ -7,15 +7,15 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** Reads a value from JSON, or says what is wrong where. Places are counted from 1 in messages. */
+/** Parses a value from JSON. Positions in error messages are counted from 1. */
 final class JsonDecoder {
-    private static final int MOST_SLOTS = 8000; // of the stack that a C function has, which bound the depth, too
-    private static final int MOST_NUMBER = 1000; // bytes that are looked at
-    private static final String LETTERS = "\"\\/bfnrt";
-    private static final String MEANT = "\"\\/\b\f\n\r\t";
+    private static final int MAX_SLOTS = 8000; // stack slots of a C function, which also limit the depth
+    private static final int MAX_NUMBER_BYTES = 1000; // bytes examined for one number
+    private static final String ESCAPE_CHARS = "\"\\/bfnrt";
+    private static final String UNESCAPED_CHARS = "\"\\/\b\f\n\r\t";
 
-    /** What is a number in C but not in JSON. */
-    private static final Pattern FOREIGN = Pattern.compile("\\+|-?0[xX\\d]|(?i:-?inf|-?nan)");
+    /** Matches the start of a number that is valid in C but not in JSON. */
+    private static final Pattern NON_JSON_NUMBER = Pattern.compile("\\+|-?0[xX\\d]|(?i:-?inf|-?nan)");
 
     private static final Pattern NUMBER =
             Pattern.compile("[+-]?(?:0[xX](?:\\p{XDigit}+\\.?\\p{XDigit}*|\\.\\p{XDigit}+)(?:[pP][+-]?\\d+)?"
@@ -27,7 +27,7 @@ final class JsonDecoder {
     private final int end;
     private int at;
 
-    /** A token that is none that a value begins with. */
+    /** The last token found that cannot start a value. */
     private String found = "";
 
     private int foundAt;
@@ -56,7 +56,7 @@ final class JsonDecoder {
         return value;
     }
 
-    private int letter() {
+    private int ch() {
         return at < end ? text[at] & 0xFF : 0;
     }
 
@@ -64,25 +64,25 @@ final class JsonDecoder {
         while (at < end && (text[at] == ' ' || text[at] == '\t' || text[at] == '\n' || text[at] == '\r')) {
             at++;
         }
-        return letter();
+        return ch();
     }
 
-    /** Something else should stand here. */
+    /** The error for an unexpected token at the current position. */
     private LuaError unexpected(String wanted) {
-        int place = at;
+        int position = at;
         Object value = scalar();
         if (value != null) {
             found = value instanceof LuaString
                     ? "T_STRING"
                     : value instanceof Double ? "T_NUMBER" : value instanceof Boolean ? "T_BOOLEAN" : "T_NULL";
-            foundAt = place;
+            foundAt = position;
         }
         return lua.error("Expected " + wanted + " but found " + found + " at character " + (foundAt + 1));
     }
 
-    private @Nullable Object fail(String what, int place) {
+    private @Nullable Object fail(String what, int position) {
         found = what;
-        foundAt = place;
+        foundAt = position;
         return null;
     }
 
@@ -94,17 +94,17 @@ final class JsonDecoder {
         } else if (first == '[') {
             return list(depth + 1, slots);
         }
-        int place = at;
+        int position = at;
         Object value = scalar();
         if (value == null) {
-            at = place;
+            at = position;
             throw unexpected("value");
         }
         return value;
     }
 
     private void checkDepth(int depth, int slots) {
-        if (depth > settings.decodeDepth || slots > MOST_SLOTS) {
+        if (depth > settings.decodeDepth || slots > MAX_SLOTS) {
             throw lua.error("Found too many nested data structures (" + depth + ") at character " + (at + 1));
         }
     }
@@ -124,11 +124,11 @@ final class JsonDecoder {
         }
         for (int i = 1; ; i++) {
             list.put(i, value(depth, slots + 1));
-            int letter = skip();
-            if (letter == ']') {
+            int ch = skip();
+            if (ch == ']') {
                 at++;
                 return list;
-            } else if (letter != ',') {
+            } else if (ch != ',') {
                 throw unexpected("comma or array end");
             }
             at++;
@@ -144,10 +144,10 @@ final class JsonDecoder {
             return object;
         }
         while (true) {
-            int place = at;
+            int position = at;
             Object key = skip() == '"' ? scalar() : null;
             if (key == null) {
-                at = place;
+                at = position;
                 skip();
                 throw unexpected("object key string");
             }
@@ -156,29 +156,29 @@ final class JsonDecoder {
             }
             at++;
             object.put(key, value(depth, slots + 2));
-            int letter = skip();
-            if (letter == '}') {
+            int ch = skip();
+            if (ch == '}') {
                 at++;
                 return object;
-            } else if (letter != ',') {
+            } else if (ch != ',') {
                 throw unexpected("comma or object end");
             }
             at++;
         }
     }
 
-    /** A value that is no table; null if there is none, but something that is {@link #found}. */
+    /** Parses a scalar. If there is none, returns null and records the token in {@link #found}. */
     private @Nullable Object scalar() {
-        int first = letter();
+        int first = ch();
         if (first == '"') {
             return string();
         } else if (first == '-' || first >= '0' && first <= '9') {
             return number();
-        } else if (first == 't' && takes("true")) {
+        } else if (first == 't' && accept("true")) {
             return true;
-        } else if (first == 'f' && takes("false")) {
+        } else if (first == 'f' && accept("false")) {
             return false;
-        } else if (first == 'n' && takes("null")) {
+        } else if (first == 'n' && accept("null")) {
             return LightData.NULL;
         }
         String token = switch (first) {
@@ -193,13 +193,14 @@ final class JsonDecoder {
         };
         if (token != null) {
             return fail(token, at);
-        } else if (settings.decodesInvalid == 1 && FOREIGN.matcher(ahead()).lookingAt()) {
+        } else if (settings.decodesInvalid == 1
+                && NON_JSON_NUMBER.matcher(ahead()).lookingAt()) {
             return number();
         }
         return fail("invalid token", at);
     }
 
-    private boolean takes(String word) {
+    private boolean accept(String word) {
         if (end - at < word.length()) {
             return false;
         }
@@ -213,7 +214,7 @@ final class JsonDecoder {
     }
 
     private String ahead() {
-        return new String(text, at, Math.min(end - at, MOST_NUMBER), StandardCharsets.ISO_8859_1);
+        return new String(text, at, Math.min(end - at, MAX_NUMBER_BYTES), StandardCharsets.ISO_8859_1);
     }
 
     private @Nullable Object number() {
@@ -229,7 +230,7 @@ final class JsonDecoder {
             return (double) whole;
         }
         String rest = ahead();
-        if (settings.decodesInvalid == 0 && FOREIGN.matcher(rest).lookingAt()) {
+        if (settings.decodesInvalid == 0 && NON_JSON_NUMBER.matcher(rest).lookingAt()) {
             return fail("invalid number", at);
         }
         Matcher number = NUMBER.matcher(rest);
@@ -257,35 +258,35 @@ final class JsonDecoder {
         }
         ByteArrayOutputStream all = new ByteArrayOutputStream();
         all.write(text, from, to - from);
-        int place = to;
-        while (place < end && text[place] != '"') {
-            if (text[place] != '\\') {
-                all.write(text[place++]);
+        int position = to;
+        while (position < end && text[position] != '"') {
+            if (text[position] != '\\') {
+                all.write(text[position++]);
                 continue;
             }
-            int kind = place + 1 < end ? text[place + 1] : 0;
-            int plain = kind == 0 ? -1 : LETTERS.indexOf(kind);
+            int kind = position + 1 < end ? text[position + 1] : 0;
+            int plain = kind == 0 ? -1 : ESCAPE_CHARS.indexOf(kind);
             if (plain >= 0) {
-                all.write(MEANT.charAt(plain));
-                place += 2;
+                all.write(UNESCAPED_CHARS.charAt(plain));
+                position += 2;
             } else if (kind == 'u') {
-                int used = unicode(place, all);
+                int used = unicode(position, all);
                 if (used == 0) {
-                    return fail("invalid unicode escape code", place);
+                    return fail("invalid unicode escape code", position);
                 }
-                place += used;
+                position += used;
             } else {
-                return fail("invalid escape code", place);
+                return fail("invalid escape code", position);
             }
         }
-        if (place >= end) {
+        if (position >= end) {
             return fail("unexpected end of string", end);
         }
-        at = place + 1;
+        at = position + 1;
         return lua.string(all.toByteArray());
     }
 
-    /** The number of four digits, or -1. */
+    /** Parses four hexadecimal digits, or returns -1. */
     private int digits(int from) {
         if (from + 4 > end) {
             return -1;
@@ -301,16 +302,16 @@ final class JsonDecoder {
         return value;
     }
 
-    /** Writes a character that is escaped by its number, or by a pair of them; returns how many bytes that took, or 0. */
-    private int unicode(int place, ByteArrayOutputStream out) {
-        int code = digits(place + 2);
+    /** Decodes a Unicode escape or surrogate pair to {@code out}. Returns the bytes consumed, or 0 if it is invalid. */
+    private int unicode(int position, ByteArrayOutputStream out) {
+        int code = digits(position + 2);
         if (code < 0) {
             return 0;
         }
         int used = 6;
         if (code >= 0xD800 && code <= 0xDFFF) {
-            boolean isPair = place + 7 < end && text[place + 6] == '\\' && text[place + 7] == 'u';
-            int low = isPair ? digits(place + 8) : -1;
+            boolean isPair = position + 7 < end && text[position + 6] == '\\' && text[position + 7] == 'u';
+            int low = isPair ? digits(position + 8) : -1;
             if (code >= 0xDC00 || low < 0xDC00 || low > 0xDFFF) {
                 return 0;
             }

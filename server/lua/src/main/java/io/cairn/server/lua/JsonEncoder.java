@@ -8,15 +8,15 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes a value as JSON.
+ * Encodes a value as JSON.
  *
- * <p>A table whose keys are integers from one on is an array, holes are null; any other, and an empty one, is an object,
- * unless its metatable marks it as an array. Strings are
- * bytes: nothing looks whether they are UTF-8.
+ * <p>A table whose keys are all positive integers becomes an array, with null for holes. Any other table, including an
+ * empty one, becomes an object unless its metatable marks it as an array. Strings are treated as bytes and are not
+ * validated as UTF-8.
  */
 final class JsonEncoder {
-    private static final int MOST_SLOTS = 8000; // of the stack that a C function has, which bound the depth, too
-    private static final int LOOK_BYTES = 4096;
+    private static final int MAX_SLOTS = 8000; // stack slots of a C function, which also limit the depth
+    private static final int CHECK_BYTES = 4096;
     private static final LuaString[] ESCAPES = new LuaString[256];
 
     static {
@@ -54,16 +54,16 @@ final class JsonEncoder {
             }
             out = Arrays.copyOf(out, Math.max(out.length * 2, size + more));
         }
-        if (size - counted > LOOK_BYTES) {
+        if (size - counted > CHECK_BYTES) {
             lua.copy(size - counted);
             lua.memory.take(size - counted);
             counted = size;
         }
     }
 
-    private void letter(char letter) {
+    private void ch(char ch) {
         reserve(1);
-        out[size++] = (byte) letter;
+        out[size++] = (byte) ch;
     }
 
     private void raw(LuaString text) {
@@ -74,19 +74,19 @@ final class JsonEncoder {
     }
 
     private void quoted(LuaString text) {
-        letter('"');
+        ch('"');
         byte[] bytes = text.bytes();
         reserve(bytes.length + 2);
-        for (byte letter : bytes) {
-            LuaString escape = ESCAPES[letter & 0xFF];
+        for (byte ch : bytes) {
+            LuaString escape = ESCAPES[ch & 0xFF];
             if (escape == null) {
                 reserve(1);
-                out[size++] = letter;
+                out[size++] = ch;
             } else {
                 raw(escape);
             }
         }
-        letter('"');
+        ch('"');
     }
 
     private LuaString number(double value) {
@@ -113,7 +113,7 @@ final class JsonEncoder {
         } else if (value instanceof Double number) {
             raw(number(number));
         } else if (value instanceof LuaTable table) {
-            if (depth + 1 > settings.encodeDepth || slots + 3 > MOST_SLOTS) {
+            if (depth + 1 > settings.encodeDepth || slots + 3 > MAX_SLOTS) {
                 throw lua.error("Cannot serialise, excessive nesting (" + (depth + 1) + ")");
             }
             boolean isMarked = isMarkedAsArray(table);
@@ -136,64 +136,67 @@ final class JsonEncoder {
                 && Conversions.isTrue(lua.inJava(() -> lua.index(metatable, JsonLibrary.IS_ARRAY, null)));
     }
 
-    /** The highest key if all are integers from one on, else -1. A key that is no int counts as the lowest int. */
+    /**
+     * The highest key if all keys are positive integers, or else -1. A key above the int range counts as the lowest
+     * int.
+     */
     private int listLength(LuaTable table) {
-        int most = 0;
+        int max = 0;
         int count = 0;
-        for (int place = table.following(0); place >= 0; place = table.following(place + 1)) {
+        for (int position = table.following(0); position >= 0; position = table.following(position + 1)) {
             lua.work(1);
-            if (!(table.keyAt(place) instanceof Double key) || key < 1 || Math.floor(key) != key) {
+            if (!(table.keyAt(position) instanceof Double key) || key < 1 || Math.floor(key) != key) {
                 return -1;
             }
-            if (key > most) {
-                most = key > Integer.MAX_VALUE ? Integer.MIN_VALUE : (int) (double) key;
+            if (key > max) {
+                max = key > Integer.MAX_VALUE ? Integer.MIN_VALUE : (int) (double) key;
             }
             count++;
         }
-        if (most > count
+        if (max > count
                 && settings.sparseRatio > 0
-                && most > (long) count * settings.sparseRatio
-                && most > settings.sparseSafe) {
+                && max > (long) count * settings.sparseRatio
+                && max > settings.sparseSafe) {
             if (settings.convertsSparse == 0) {
                 throw lua.error("Cannot serialise table: excessively sparse array");
             }
             return -1;
         }
-        return most;
+        return max;
     }
 
     private void list(LuaTable table, int length, int depth, int slots) {
-        letter('[');
+        ch('[');
         for (int i = 1; i <= length; i++) {
             if (i > 1) {
-                letter(',');
+                ch(',');
             }
             append(table.get(i), depth, slots + 1);
         }
-        letter(']');
+        ch(']');
     }
 
     private void object(LuaTable table, int depth, int slots) {
-        letter('{');
+        ch('{');
         boolean isFirst = true;
-        for (int place = table.following(0); place >= 0; place = table.following(place + 1)) {
+        for (int position = table.following(0); position >= 0; position = table.following(position + 1)) {
             if (!isFirst) {
-                letter(',');
+                ch(',');
             }
             isFirst = false;
-            Object key = table.keyAt(place);
+            Object key = table.keyAt(position);
             if (key instanceof LuaString name) {
                 quoted(name);
             } else if (key instanceof Double number) {
-                letter('"');
+                ch('"');
                 raw(number(number));
-                letter('"');
+                ch('"');
             } else {
                 throw lua.error("Cannot serialise " + Conversions.type(key) + ": table key must be a number or string");
             }
-            letter(':');
-            append(table.valueAt(place), depth, slots + 2);
+            ch(':');
+            append(table.valueAt(position), depth, slots + 2);
         }
-        letter('}');
+        ch('}');
     }
 }

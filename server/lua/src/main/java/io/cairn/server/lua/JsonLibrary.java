@@ -3,7 +3,7 @@ package io.cairn.server.lua;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The library {@code cjson}. Each that {@code new} gives has settings of its own.
+ * The {@code cjson} library. Each instance that {@code new} returns has its own settings.
  *
  * <p><i>Confined to the thread that runs the state.</i>
  */
@@ -14,7 +14,7 @@ public final class JsonLibrary {
     /** The metatable field that marks a table as an array, also when it is empty. */
     static final LuaString IS_ARRAY = LuaString.latin("__is_cjson_array");
 
-    /** What a script may change. */
+    /** The settings that a script may change. */
     static final class Settings {
         int convertsSparse;
         int sparseRatio = 2;
@@ -25,7 +25,7 @@ public final class JsonLibrary {
         int decodesInvalid = 1;
         int marksArrays;
         int precision = 14;
-        int keepsBuffer = 1; // changes nothing that can be seen
+        int keepsBuffer = 1; // has no observable effect
     }
 
     private interface Get {
@@ -38,7 +38,7 @@ public final class JsonLibrary {
 
     private JsonLibrary() {}
 
-    /** Adds its functions to a table. */
+    /** Registers the library's functions in a table. */
     public static void addTo(LuaTable table) {
         Settings settings = new Settings();
         table.put(LuaString.latin("_NAME"), LuaString.latin("cjson"));
@@ -62,9 +62,21 @@ public final class JsonLibrary {
             return new JsonDecoder(lua, settings, Arguments.string(lua, args, 1)).decode();
         });
         StandardFunctions.add(table, "encode_sparse_array", (lua, args) -> sparse(lua, args, settings));
-        dial(table, settings, "encode_max_depth", Integer.MAX_VALUE, s -> s.encodeDepth, (s, v) -> s.encodeDepth = v);
-        dial(table, settings, "decode_max_depth", Integer.MAX_VALUE, s -> s.decodeDepth, (s, v) -> s.decodeDepth = v);
-        dial(table, settings, "encode_number_precision", 14, s -> s.precision, (s, v) -> s.precision = v);
+        intSetting(
+                table,
+                settings,
+                "encode_max_depth",
+                Integer.MAX_VALUE,
+                s -> s.encodeDepth,
+                (s, v) -> s.encodeDepth = v);
+        intSetting(
+                table,
+                settings,
+                "decode_max_depth",
+                Integer.MAX_VALUE,
+                s -> s.decodeDepth,
+                (s, v) -> s.decodeDepth = v);
+        intSetting(table, settings, "encode_number_precision", 14, s -> s.precision, (s, v) -> s.precision = v);
         choice(table, settings, "encode_keep_buffer", OFF_ON, s -> s.keepsBuffer, (s, v) -> s.keepsBuffer = v);
         choice(
                 table,
@@ -83,27 +95,27 @@ public final class JsonLibrary {
         choice(table, settings, "decode_array_with_array_mt", OFF_ON, s -> s.marksArrays, (s, v) -> s.marksArrays = v);
     }
 
-    private static void atMost(Lua lua, @Nullable Object[] args, int most) {
-        if (args.length > most) {
-            throw lua.badArgument(most + 1, "found too many arguments");
+    private static void atMost(Lua lua, @Nullable Object[] args, int max) {
+        if (args.length > max) {
+            throw lua.badArgument(max + 1, "found too many arguments");
         }
     }
 
-    private static void dial(LuaTable table, Settings settings, String name, int most, Get get, Set set) {
+    private static void intSetting(LuaTable table, Settings settings, String name, int max, Get get, Set set) {
         StandardFunctions.add(table, name, (lua, args) -> {
             atMost(lua, args, 1);
             if (Arguments.optional(args, 1) != null) {
-                set.in(settings, within(lua, args, 1, 1, most));
+                set.in(settings, within(lua, args, 1, 1, max));
             }
             return (double) get.of(settings);
         });
     }
 
-    /** A number; if it is out of range the first argument is blamed, whichever it is. */
-    private static int within(Lua lua, @Nullable Object[] args, int number, int least, int most) {
+    /** An integer argument within a range. The error always names the first argument, regardless of its position. */
+    private static int within(Lua lua, @Nullable Object[] args, int number, int min, int max) {
         int value = Arguments.small(lua, args, number);
-        if (value < least || value > most) {
-            throw lua.badArgument(1, "expected integer between " + least + " and " + most);
+        if (value < min || value > max) {
+            throw lua.badArgument(1, "expected integer between " + min + " and " + max);
         }
         return value;
     }
@@ -133,8 +145,8 @@ public final class JsonLibrary {
     }
 
     /**
-     * Whether lists with too many holes become objects, how many holes an entry are too many, and up to which highest key it does not
-     * matter.
+     * {@code encode_sparse_array}: whether overly sparse arrays become objects, the ratio of highest key to entries
+     * above which an array is too sparse, and the highest key up to which the ratio is ignored.
      */
     private static Object sparse(Lua lua, @Nullable Object[] args, Settings settings) {
         atMost(lua, args, 3);

@@ -5,7 +5,7 @@ import java.util.HashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Reads a text as tokens. */
+/** Splits source code into tokens. */
 final class Lexer {
     static final int END = -1;
     static final int NAME = 256;
@@ -44,11 +44,11 @@ final class Lexer {
         "end", "false", "for", "function", "if", "in", "local", "nil", "not", "or", "repeat", "return", "then", "true",
         "until", "while"
     };
-    private static final Map<LuaString, Integer> WORDS = new HashMap<>();
+    private static final Map<LuaString, Integer> KEYWORDS = new HashMap<>();
 
     static {
         for (int word = AND; word <= WHILE; word++) {
-            WORDS.put(LuaString.latin(TEXTS[word - NAME]), word);
+            KEYWORDS.put(LuaString.latin(TEXTS[word - NAME]), word);
         }
     }
 
@@ -57,15 +57,15 @@ final class Lexer {
     private final Watch watch;
     private final Map<LuaString, LuaString> strings = new HashMap<>();
     private int at;
-    private int from; // where the last token begins that was read
+    private int from; // start of the most recently read token
     private int line = 1;
-    private int lookedAt;
+    private int checkedAt;
     private long tokens;
     private long reportAtBytes = FIRST_REPORT_BYTES;
 
-    int token; // the current one
+    int token; // the current token
     int tokenLine;
-    int lastLine = 1; // of the token before
+    int lastLine = 1; // line of the previous token
     LuaString string = LuaString.EMPTY;
     double number;
 
@@ -73,10 +73,10 @@ final class Lexer {
     private LuaString aheadString = LuaString.EMPTY;
     private double aheadNumber;
 
-    private static final int LOOK_BYTES = 4096;
-    private static final int COMPILED = 64; // bytes that can be copied while one is compiled
+    private static final int CHECK_BYTES = 4096;
+    private static final int COMPILED = 64; // compiling a byte takes as long as copying this many
 
-    private static final int TOKEN_BYTES = 64; // of heap, for its part of the syntax tree and the code
+    private static final int TOKEN_BYTES = 64; // heap per token for the syntax tree and the code
     private static final long FIRST_REPORT_BYTES = 1 << 20;
 
     Lexer(byte[] text, String source, Watch watch) {
@@ -101,7 +101,7 @@ final class Lexer {
         token = read();
     }
 
-    /** The token behind the current one. */
+    /** The token after the current one. */
     int peek() throws SyntaxError {
         LuaString keptString = string;
         double keptNumber = number;
@@ -113,18 +113,18 @@ final class Lexer {
         return ahead;
     }
 
-    private int letter() {
+    private int ch() {
         return at < text.length ? text[at] & 0xFF : END;
     }
 
-    private int letter(int distance) {
+    private int ch(int distance) {
         return at + distance < text.length ? text[at + distance] & 0xFF : END;
     }
 
     private int read() throws SyntaxError {
-        if (at - lookedAt > LOOK_BYTES) {
-            watch.lookAhead((long) (at - lookedAt) * COMPILED);
-            lookedAt = at;
+        if (at - checkedAt > CHECK_BYTES) {
+            watch.lookAhead((long) (at - checkedAt) * COMPILED);
+            checkedAt = at;
             if (tokens * TOKEN_BYTES > reportAtBytes) {
                 reportAtBytes = watch.holds(tokens * TOKEN_BYTES);
             }
@@ -132,15 +132,15 @@ final class Lexer {
         tokens++;
         while (true) {
             from = at;
-            int letter = letter();
-            switch (letter) {
+            int ch = ch();
+            switch (ch) {
                 case END -> {
                     return END;
                 }
                 case '\n', '\r' -> newLine();
                 case '-' -> {
                     at++;
-                    if (letter() != '-') {
+                    if (ch() != '-') {
                         return '-';
                     }
                     skipComment();
@@ -170,34 +170,34 @@ final class Lexer {
                     return either('=', UNEQUAL);
                 }
                 case '"', '\'' -> {
-                    string = quoted(letter);
+                    string = quoted(ch);
                     return STRING;
                 }
                 case '.' -> {
-                    if (isDigit(letter(1))) {
+                    if (isDigit(ch(1))) {
                         return number();
                     }
                     at++;
-                    if (letter() != '.') {
+                    if (ch() != '.') {
                         return '.';
                     }
                     at++;
-                    if (letter() != '.') {
+                    if (ch() != '.') {
                         return CONCAT;
                     }
                     at++;
                     return DOTS;
                 }
                 default -> {
-                    if (Conversions.isSpace(letter)) {
+                    if (Conversions.isSpace(ch)) {
                         at++;
-                    } else if (isDigit(letter)) {
+                    } else if (isDigit(ch)) {
                         return number();
-                    } else if (isLetter(letter)) {
+                    } else if (isLetter(ch)) {
                         return word();
                     } else {
                         at++;
-                        return letter;
+                        return ch;
                     }
                 }
             }
@@ -205,9 +205,9 @@ final class Lexer {
     }
 
     private int either(int second, int both) {
-        int first = letter();
+        int first = ch();
         at++;
-        if (letter() != second) {
+        if (ch() != second) {
             return first;
         }
         at++;
@@ -215,66 +215,68 @@ final class Lexer {
     }
 
     private void newLine() {
-        int first = letter();
+        int first = ch();
         at++;
-        if ((letter() == '\n' || letter() == '\r') && letter() != first) {
+        if ((ch() == '\n' || ch() == '\r') && ch() != first) {
             at++;
         }
         line++;
     }
 
-    private static boolean isDigit(int letter) {
-        return letter >= '0' && letter <= '9';
+    private static boolean isDigit(int ch) {
+        return ch >= '0' && ch <= '9';
     }
 
-    private static boolean isLetter(int letter) {
-        return letter >= 'a' && letter <= 'z' || letter >= 'A' && letter <= 'Z' || letter == '_';
+    private static boolean isLetter(int ch) {
+        return ch >= 'a' && ch <= 'z' || ch >= 'A' && ch <= 'Z' || ch == '_';
     }
 
-    /** The level of a long bracket that begins here; -1 if there is a single one, less if it is broken behind so many signs. */
+    /**
+     * The level of the long bracket that starts here. If it is not one, returns -1 minus the number of equals signs.
+     */
     private int bracket() {
         int level = 0;
-        while (letter(level + 1) == '=') {
+        while (ch(level + 1) == '=') {
             level++;
         }
-        return letter(level + 1) == '[' ? level : -level - 1;
+        return ch(level + 1) == '[' ? level : -level - 1;
     }
 
     private void skipComment() throws SyntaxError {
         at++;
-        if (letter() == '[') {
+        if (ch() == '[') {
             int level = bracket();
             if (level >= 0) {
                 longText(level, true);
                 return;
             }
         }
-        while (letter() != END && letter() != '\n' && letter() != '\r') {
+        while (ch() != END && ch() != '\n' && ch() != '\r') {
             at++;
         }
     }
 
     private LuaString longText(int level, boolean isComment) throws SyntaxError {
         at += level + 2;
-        if (letter() == '\n' || letter() == '\r') {
+        if (ch() == '\n' || ch() == '\r') {
             newLine();
         }
         ByteArrayOutputStream found = new ByteArrayOutputStream();
         while (true) {
-            int letter = letter();
-            if (letter == END) {
+            int ch = ch();
+            if (ch == END) {
                 throw error(isComment ? "unfinished long comment" : "unfinished long string", END);
-            } else if (letter == ']' && closes(level)) {
+            } else if (ch == ']' && closes(level)) {
                 at += level + 2;
                 return LuaString.of(found.toByteArray());
-            } else if (letter == '[' && level == 0 && letter(1) == '[') {
+            } else if (ch == '[' && level == 0 && ch(1) == '[') {
                 at += 2;
                 throw error("nesting of [[...]] is deprecated", (int) '[');
-            } else if (letter == '\n' || letter == '\r') {
+            } else if (ch == '\n' || ch == '\r') {
                 newLine();
                 found.write('\n');
             } else {
-                found.write(letter);
+                found.write(ch);
                 at++;
             }
         }
@@ -282,31 +284,31 @@ final class Lexer {
 
     private boolean closes(int level) {
         for (int i = 1; i <= level; i++) {
-            if (letter(i) != '=') {
+            if (ch(i) != '=') {
                 return false;
             }
         }
-        return letter(level + 1) == ']';
+        return ch(level + 1) == ']';
     }
 
     private LuaString quoted(int quote) throws SyntaxError {
         at++;
         int start = at;
-        while (letter() != quote && letter() != '\\' && letter() != END && letter() != '\n' && letter() != '\r') {
+        while (ch() != quote && ch() != '\\' && ch() != END && ch() != '\n' && ch() != '\r') {
             at++;
         }
         ByteArrayOutputStream found = new ByteArrayOutputStream();
         found.write(text, start, at - start);
-        while (letter() != quote) {
-            int letter = letter();
-            if (letter == END) {
+        while (ch() != quote) {
+            int ch = ch();
+            if (ch == END) {
                 throw error("unfinished string", END);
-            } else if (letter == '\n' || letter == '\r') {
+            } else if (ch == '\n' || ch == '\r') {
                 throw error("unfinished string", STRING);
-            } else if (letter == '\\') {
+            } else if (ch == '\\') {
                 escaped(found);
             } else {
-                found.write(letter);
+                found.write(ch);
                 at++;
             }
         }
@@ -316,20 +318,20 @@ final class Lexer {
 
     private void escaped(ByteArrayOutputStream found) throws SyntaxError {
         at++;
-        int letter = letter();
-        int plain = "abfnrtv".indexOf(letter);
-        if (letter == END) {
-            return; // the string has no end
+        int ch = ch();
+        int plain = "abfnrtv".indexOf(ch);
+        if (ch == END) {
+            return; // the caller reports the unfinished string
         } else if (plain >= 0) {
             found.write("\7\b\f\n\r\t\013".charAt(plain));
             at++;
-        } else if (letter == '\n' || letter == '\r') {
+        } else if (ch == '\n' || ch == '\r') {
             newLine();
             found.write('\n');
-        } else if (isDigit(letter)) {
+        } else if (isDigit(ch)) {
             int value = 0;
-            for (int i = 0; i < 3 && isDigit(letter()); i++) {
-                value = value * 10 + letter() - '0';
+            for (int i = 0; i < 3 && isDigit(ch()); i++) {
+                value = value * 10 + ch() - '0';
                 at++;
             }
             if (value > 255) {
@@ -337,22 +339,22 @@ final class Lexer {
             }
             found.write(value);
         } else {
-            found.write(letter);
+            found.write(ch);
             at++;
         }
     }
 
     private int number() throws SyntaxError {
-        while (isDigit(letter()) || letter() == '.') {
+        while (isDigit(ch()) || ch() == '.') {
             at++;
         }
-        if (letter() == 'e' || letter() == 'E') {
+        if (ch() == 'e' || ch() == 'E') {
             at++;
-            if (letter() == '+' || letter() == '-') {
+            if (ch() == '+' || ch() == '-') {
                 at++;
             }
         }
-        while (isDigit(letter()) || isLetter(letter())) {
+        while (isDigit(ch()) || isLetter(ch())) {
             at++;
         }
         Double value = Conversions.number(part());
@@ -364,11 +366,11 @@ final class Lexer {
     }
 
     private int word() {
-        while (isDigit(letter()) || isLetter(letter())) {
+        while (isDigit(ch()) || isLetter(ch())) {
             at++;
         }
         LuaString found = unique(part());
-        Integer word = WORDS.get(found);
+        Integer word = KEYWORDS.get(found);
         if (word != null) {
             return word;
         }
@@ -387,12 +389,12 @@ final class Lexer {
 
     // ---- errors
 
-    /** Blames the current token. */
+    /** A syntax error near the current token. */
     SyntaxError error(String message) {
         return error(message, token);
     }
 
-    /** Blames a token, or none if it is null. */
+    /** A syntax error near the given token, or without a token if it is null. */
     SyntaxError error(String message, @Nullable Integer blamed) {
         String near = "";
         if (blamed != null && blamed != 0) {

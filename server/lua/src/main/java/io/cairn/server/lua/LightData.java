@@ -1,12 +1,12 @@
 package io.cairn.server.lua;
 
 /**
- * A value that Lua can do nothing with but compare it.
+ * A light userdata: an opaque value that Lua code can only compare.
  *
  * <p><i>Immutable.</i>
  */
 public final class LightData {
-    /** What JSON's null is in Lua. */
+    /** The Lua representation of JSON null. */
     public static final LightData NULL = new LightData();
 
     private LightData() {}

@@ -6,33 +6,33 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A state of Lua: runs code.
+ * A Lua state, which executes compiled code.
  *
- * <p>Functions of Lua's that call each other take no room on Java's stack; those in Java that call such functions do, and are
- * counted. What a run takes is counted in steps, after some of which the {@link Watch} is asked.
+ * <p>Calls between Lua functions do not use the Java stack. Java functions that call Lua functions do, and their
+ * nesting is limited. Work is counted in steps, and the {@link Watch} is called at a fixed step interval.
  *
  * <p><i>Confined to one thread at a time.</i>
  */
 public final class Lua extends Operations {
-    private static final int MOST_CALLS = 16_384;
-    private static final int DEEP = 100; // calls: from here on they are counted as memory
-    private static final int MOST_NESTED = 200;
-    private static final int STEPS = 1000; // between two looks of the watch
-    private static final int STEP_BYTES = 16; // that are copied within a step
+    private static final int MAX_CALLS = 16_384;
+    private static final int DEEP = 100; // call depth from which frames count as memory
+    private static final int MAX_NESTED = 200;
+    private static final int STEPS = 1000; // steps between two calls of the watch
+    private static final int STEP_BYTES = 16; // bytes copied per step
     private static final int FRAME_BYTES = 100;
     private static final int VALUE_BYTES = 8;
-    private static final int MANY = 100; // values that are passed on at once
+    private static final int MANY = 100; // passing more values at once counts as work and memory
     private static final long LARGE_BYTES = 32 << 10;
-    private static final Object[] SUSPENDED = new Object[0]; // stands for the results of a call that has none yet
+    private static final Object[] SUSPENDED = new Object[0]; // marks the result of a call that has yielded
 
-    private final List<Object> held = new ArrayList<>(); // by the host
-    private @Nullable Globals globals; // of code that a script compiles
+    private final List<Object> held = new ArrayList<>(); // values that the host references
+    private @Nullable Globals globals; // the environment for code that a script compiles
     private @Nullable Coroutine running;
     private int nested;
     private int steps = STEPS;
     long random = MathLibrary.UNSEEDED; // the state of math.random
 
-    /** A state that has nothing, and asks {@code watch} whether to go on. */
+    /** Creates an empty state that is monitored by {@code watch}. */
     public Lua(Watch watch) {
         super(watch);
     }
@@ -45,14 +45,14 @@ public final class Lua extends Operations {
         counted.reach(frame);
     }
 
-    // ---- for the host
+    // ---- host API
 
-    /** The number that a value is or can be read as, or null. */
+    /** Coerces a number or numeric string to a number; null for other values. */
     public static @Nullable Double number(@Nullable Object value) {
         return Conversions.number(value);
     }
 
-    /** The string that a value is or can be written as, or null. */
+    /** Coerces a string or number to a string; null for other values. */
     public static @Nullable LuaString string(@Nullable Object value) {
         return Conversions.string(value);
     }
@@ -62,18 +62,18 @@ public final class Lua extends Operations {
         return new LuaTable(memory);
     }
 
-    /** A new table with room for so many fields: in its list, and others. */
+    /** A new table with the given capacities for its array part and its hash part. */
     public LuaTable table(int listed, int others) {
         return new LuaTable(memory, listed, others);
     }
 
-    /** A string of these bytes, which is counted. */
+    /** Wraps bytes in a string and accounts for its memory. */
     public LuaString string(byte[] bytes) {
         memory.addString(bytes.length);
         return LuaString.of(bytes);
     }
 
-    /** Says which global variables code gets from now on that a script compiles. */
+    /** Sets the environment for code that scripts compile from now on. */
     public void globals(Globals next) {
         globals = next;
     }
@@ -85,22 +85,22 @@ public final class Lua extends Operations {
         return globals;
     }
 
-    /** What all strings have as their metatable. */
+    /** Sets the metatable that all strings share. */
     public void stringMetatable(LuaTable next) {
         stringMetatable = next;
     }
 
-    /** The function that a text was compiled to, with these global variables. */
+    /** Creates a function from compiled code and an environment. */
     public Closure closure(Prototype code, Globals variables) {
         return new Closure(code, variables, new Cell[0]);
     }
 
-    /** Bytes of heap that its values take, about, garbage included. */
+    /** The approximate heap bytes of this state's values, including garbage. */
     public long bytes() {
         return memory.bytes();
     }
 
-    /** The same without garbage. */
+    /** Measures the heap bytes of the reachable values. */
     public long measure() {
         return memory.measure();
     }
@@ -115,12 +115,12 @@ public final class Lua extends Operations {
         memory.taken(0);
     }
 
-    /** Counts a value that the host holds from now on. */
+    /** Adds a value that the host references to the roots of memory accounting. */
     public void hold(Object value) {
         held.add(value);
     }
 
-    /** Counts a value no longer that the host has held. */
+    /** Removes a value that was added with {@link #hold}. */
     public void release(Object value) {
         held.removeIf(known -> known == value);
     }
@@ -151,10 +151,10 @@ public final class Lua extends Operations {
     // ---- calls
 
     /**
-     * Calls a function for one in Java, which is a level of its own.
+     * Calls a function from Java. The Java caller counts as one stack level.
      *
-     * @return its results
-     * @throws LuaError if it fails
+     * @return the results
+     * @throws LuaError if the function raises an error
      */
     public @Nullable Object[] call(@Nullable Object function, @Nullable Object... args) {
         Frame before = frame;
@@ -169,7 +169,7 @@ public final class Lua extends Operations {
     @Override
     @Nullable
     Object[] handle(@Nullable Object function, @Nullable Object... args) {
-        if (nested >= MOST_NESTED - 1) {
+        if (nested >= MAX_NESTED - 1) {
             throw error("C stack overflow", frame);
         }
         Frame before = frame;
@@ -218,7 +218,7 @@ public final class Lua extends Operations {
     }
 
     private Frame frameOf(Closure closure, Frame caller) {
-        if (caller.depth >= MOST_CALLS) {
+        if (caller.depth >= MAX_CALLS) {
             throw error("stack overflow", frame);
         }
         if (--steps < 0) {
@@ -234,15 +234,15 @@ public final class Lua extends Operations {
         Frame next = frameOf(closure, caller);
         int parameters = closure.code.parameters;
         System.arraycopy(args, 0, next.registers, 0, Math.min(parameters, args.length));
-        if (closure.code.takesMore && args.length > parameters) {
+        if (closure.code.isVararg && args.length > parameters) {
             next.varargs = Arrays.copyOfRange(args, parameters, args.length);
         }
         return next;
     }
 
-    /** As Lua's code calls: with values behind the function's register. */
+    /** Creates the frame for a call from Lua code, whose arguments are in the registers after the function. */
     private Frame enter(Closure closure, Frame caller, int from, int count) {
-        if ((count & Code.OPEN) != 0 || closure.code.takesMore) {
+        if ((count & Code.OPEN) != 0 || closure.code.isVararg) {
             return enter(closure, caller, arguments(caller, from, count));
         }
         Frame next = frameOf(closure, caller);
@@ -255,7 +255,7 @@ public final class Lua extends Operations {
         return next;
     }
 
-    /** The values in so many registers, and behind them what is open. */
+    /** The values in {@code count} registers, followed by the open values if the count has the OPEN flag. */
     private @Nullable Object[] arguments(Frame frame, int from, int count) {
         int fixed = count & ~Code.OPEN;
         if (fixed == count) {
@@ -276,7 +276,7 @@ public final class Lua extends Operations {
         return all;
     }
 
-    /** Gives results to the call that is the frame's last instruction. */
+    /** Stores the results of the call that is the frame's last executed instruction. */
     private static void deliver(Frame frame, long call, @Nullable Object result) {
         int wanted = ((int) call & 0xFF) == Code.CALL ? Code.c(call) - 1 : -1;
         if (wanted < 0) {
@@ -297,7 +297,10 @@ public final class Lua extends Operations {
         }
     }
 
-    /** Calls what is no function of Lua's; the frame of one that is in the end, or null if it is done. */
+    /**
+     * Calls a value that is not a Lua closure. Returns the frame of the closure that {@code __call} resolves to, the
+     * caller's frame if the call yielded, or null if it has completed.
+     */
     private @Nullable Frame callOther(Frame caller, long call) {
         Object function = caller.registers[Code.a(call)];
         @Nullable Object[] args = arguments(caller, Code.a(call) + 1, Code.b(call));
@@ -329,7 +332,7 @@ public final class Lua extends Operations {
         return running;
     }
 
-    /** Has the running coroutine stand still; what this returns must be returned by the function that calls it. */
+    /** Suspends the running coroutine. The calling built-in function must return the result of this method. */
     @Nullable
     Object suspend(@Nullable Object[] values) {
         Coroutine thread = running;
@@ -340,12 +343,12 @@ public final class Lua extends Operations {
         return SUSPENDED;
     }
 
-    private @Nullable Object @Nullable [] passed; // by a coroutine that stands still
+    private @Nullable Object @Nullable [] passed; // the values that a coroutine has yielded
 
-    /** Has a suspended coroutine go on until it stands still or ends. */
+    /** Resumes a suspended coroutine until it yields or returns. */
     @Nullable
     Object[] resume(Coroutine thread, @Nullable Object[] args) {
-        if (nested >= MOST_NESTED - 1) {
+        if (nested >= MAX_NESTED - 1) {
             throw new LuaError(LuaString.latin("C stack overflow"), frame);
         }
         Frame before = frame;
@@ -398,7 +401,7 @@ public final class Lua extends Operations {
         while (true) {
             Closure function = f.function;
             if (function == null) {
-                throw new IllegalStateException("no function of Lua's");
+                throw new IllegalStateException("frame has no Lua function");
             }
             frame = f;
             final long[] code = function.code.code;
@@ -416,8 +419,8 @@ public final class Lua extends Operations {
                     case Code.MOVE -> r[a] = r[b];
                     case Code.LOAD -> r[a] = k[(int) (word >>> 32)];
                     case Code.CLEAR -> Arrays.fill(r, a, a + b, null);
-                    case Code.GET_OUTER -> r[a] = function.outer[b].value;
-                    case Code.SET_OUTER -> function.outer[a].value = b >= Code.CONSTANT ? k[b - Code.CONSTANT] : r[b];
+                    case Code.GET_UPVALUE -> r[a] = function.outer[b].value;
+                    case Code.SET_UPVALUE -> function.outer[a].value = b >= Code.CONSTANT ? k[b - Code.CONSTANT] : r[b];
                     case Code.GET_CELL -> r[a] = ((Cell) r[b]).value;
                     case Code.SET_CELL -> ((Cell) r[a]).value = b >= Code.CONSTANT ? k[b - Code.CONSTANT] : r[b];
                     case Code.NEW_CELL -> r[a] = new Cell(r[a]);
@@ -484,7 +487,7 @@ public final class Lua extends Operations {
                     case Code.JUMP -> {
                         int target = (int) (word >>> 32);
                         if (target < next && --steps < 0) {
-                            r = renewed(f);
+                            r = checkAndCopyRegisters(f);
                         }
                         next = target;
                     }
@@ -497,7 +500,7 @@ public final class Lua extends Operations {
                         if (!Conversions.isTrue(r[a])) {
                             next = (int) (word >>> 32);
                             if (next <= f.next && --steps < 0) {
-                                r = renewed(f);
+                                r = checkAndCopyRegisters(f);
                             }
                         }
                     }
@@ -507,18 +510,18 @@ public final class Lua extends Operations {
                         if (compare((int) word & 0xFF, x, y) == (a != 0)) {
                             int target = (int) (code[next] >>> 32);
                             if (target < next && --steps < 0) {
-                                r = renewed(f);
+                                r = checkAndCopyRegisters(f);
                             }
                             next = target;
                         } else {
                             next++;
                         }
                     }
-                    case Code.COUNT -> {
+                    case Code.FOR_PREPARE -> {
                         prepareCount(f, a);
                         next = (int) (word >>> 32);
                     }
-                    case Code.COUNT_ON -> {
+                    case Code.FOR_LOOP -> {
                         double step = (Double) r[a + 2];
                         double index = (Double) r[a] + step;
                         double limit = (Double) r[a + 1];
@@ -528,7 +531,7 @@ public final class Lua extends Operations {
                             r[a + 3] = number;
                             next = (int) (word >>> 32);
                             if (--steps < 0) {
-                                r = renewed(f);
+                                r = checkAndCopyRegisters(f);
                             }
                         }
                     }
@@ -548,7 +551,7 @@ public final class Lua extends Operations {
                         }
                     }
                     case Code.CLOSURE -> r[a] = closure(f, function.code.inner[b]);
-                    case Code.REST -> {
+                    case Code.VARARG -> {
                         if ((b & Code.OPEN) != 0) {
                             f.open = f.varargs;
                         } else {
@@ -564,7 +567,7 @@ public final class Lua extends Operations {
                         } else {
                             other = callOther(f, word);
                             if (other == f) {
-                                return stand(f);
+                                return saveSuspended(f);
                             }
                         }
                     }
@@ -574,7 +577,7 @@ public final class Lua extends Operations {
                         } else {
                             other = callOther(f, word);
                             if (other == f) {
-                                return stand(f);
+                                return saveSuspended(f);
                             } else if (other != null) {
                                 other = other.insteadOf(f);
                             }
@@ -589,7 +592,7 @@ public final class Lua extends Operations {
                         deliver(caller, call, b == 1 ? r[a] : arguments(f, a, b));
                         other = caller;
                     }
-                    default -> throw new IllegalStateException("an unknown instruction");
+                    default -> throw new IllegalStateException("unknown opcode");
                 }
             }
             f = other;
@@ -597,16 +600,16 @@ public final class Lua extends Operations {
     }
 
     /**
-     * Looks, and moves a frame's values into new registers: to write into an object that has survived a collection takes Java several times
-     * as long, and code that runs for long does nothing else.
+     * Calls the watch and copies the frame's registers to a new array. Writing to an object that has survived a garbage
+     * collection is several times slower in Java, and long-running code does little else.
      */
-    private @Nullable Object[] renewed(Frame f) {
+    private @Nullable Object[] checkAndCopyRegisters(Frame f) {
         look();
         f.registers = f.registers.clone();
         return f.registers;
     }
 
-    private @Nullable Object[] stand(Frame f) {
+    private @Nullable Object[] saveSuspended(Frame f) {
         if (running != null) {
             running.frame(f);
         }
@@ -614,20 +617,20 @@ public final class Lua extends Operations {
     }
 
     private boolean iterate(LuaTable table, @Nullable Object[] r, int a, int variables) {
-        int place = table.after(r[a + 2]);
+        int position = table.after(r[a + 2]);
         if (--steps < 0) {
             look();
         }
-        if (place == -2) {
+        if (position == -2) {
             throw error("invalid key to 'next'", frame);
-        } else if (place == -1) {
+        } else if (position == -1) {
             return false;
         }
-        Object key = table.keyAt(place);
+        Object key = table.keyAt(position);
         r[a + 2] = key;
         r[a + 3] = key;
         if (variables > 1) {
-            r[a + 4] = table.valueAt(place);
+            r[a + 4] = table.valueAt(position);
             for (int i = 2; i < variables; i++) {
                 r[a + 3 + i] = null;
             }
@@ -641,7 +644,7 @@ public final class Lua extends Operations {
             int from = inner.outer[i];
             Object cell = from >= 0 ? f.registers[from] : f.function == null ? null : f.function.outer[~from];
             if (!(cell instanceof Cell known)) {
-                throw new IllegalStateException("a variable that functions share is in no cell");
+                throw new IllegalStateException("captured variable is not in a cell");
             }
             outer[i] = known;
         }
@@ -660,7 +663,7 @@ public final class Lua extends Operations {
 
     private void fill(Frame f, int a, int count, int done) {
         if (!(f.registers[a] instanceof LuaTable table)) {
-            throw new IllegalStateException("no table");
+            throw new IllegalStateException("register does not hold a table");
         }
         @Nullable Object[] values = arguments(f, a + 1, count);
         work(values.length);

@@ -3,7 +3,7 @@ package io.cairn.server.lua;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An error that Lua can catch.
+ * An error that Lua code can catch.
  *
  * <p><i>Immutable.</i>
  */
@@ -19,17 +19,17 @@ public final class LuaError extends RuntimeException {
         this.frame = frame;
     }
 
-    /** What the error is in Lua, mostly a string. */
+    /** The Lua error value, usually a string. */
     public @Nullable Object value() {
         return value;
     }
 
-    /** The text that was compiled, as its compiler was told to name it, if a function of its was to blame. */
+    /** The chunk name of the function that raised the error, or null if it is unknown. */
     public @Nullable String source() {
         return frame == null ? null : frame.source();
     }
 
-    /** The line there, or -1. */
+    /** The line of the error in that chunk, or -1. */
     public int line() {
         return frame == null ? -1 : frame.line();
     }

@@ -1,7 +1,7 @@
 package io.cairn.server.lua;
 
 /**
- * A function: one of Lua's, or one that is written in Java.
+ * A function, implemented either in Lua or in Java.
  *
  * <p><i>Confined to the thread that runs the state.</i>
  */

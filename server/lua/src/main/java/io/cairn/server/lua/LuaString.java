@@ -4,7 +4,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
 /**
- * A string of Lua: bytes, of any kind.
+ * A Lua string: a sequence of arbitrary bytes.
  *
  * <p><i>Immutable.</i>
  */
@@ -12,18 +12,18 @@ public final class LuaString implements Comparable<LuaString> {
     static final LuaString EMPTY = new LuaString(new byte[0]);
 
     private final byte[] bytes;
-    private int hash; // 0 until it is asked for
+    private int hash; // computed lazily; 0 until then
 
     private LuaString(byte[] bytes) {
         this.bytes = bytes;
     }
 
-    /** The string of these bytes, which must not change any more. */
+    /** Wraps the bytes, which must not be modified afterwards. */
     public static LuaString of(byte[] bytes) {
         return new LuaString(bytes);
     }
 
-    /** The string of a text in UTF-8. */
+    /** Encodes text as UTF-8. */
     public static LuaString of(String text) {
         return new LuaString(text.getBytes(StandardCharsets.UTF_8));
     }
@@ -32,12 +32,12 @@ public final class LuaString implements Comparable<LuaString> {
         return new LuaString(text.getBytes(StandardCharsets.ISO_8859_1));
     }
 
-    /** Its bytes, which must not be changed. */
+    /** The bytes, which must not be modified. */
     public byte[] bytes() {
         return bytes;
     }
 
-    /** How many bytes it has. */
+    /** The length in bytes. */
     public int length() {
         return bytes.length;
     }
@@ -51,7 +51,7 @@ public final class LuaString implements Comparable<LuaString> {
         return from >= to ? EMPTY : from == 0 && to == bytes.length ? this : of(Arrays.copyOfRange(bytes, from, to));
     }
 
-    /** Each byte as the letter of that number. */
+    /** Decodes the bytes as ISO 8859-1, one character per byte. */
     public String latin() {
         return new String(bytes, StandardCharsets.ISO_8859_1);
     }
@@ -61,7 +61,7 @@ public final class LuaString implements Comparable<LuaString> {
         return new String(bytes, StandardCharsets.UTF_8);
     }
 
-    /** As Redis's Lua makes it, since the order of a table's fields follows from it. */
+    /** The hash function of Redis's Lua, which determines the iteration order of tables. */
     @Override
     public int hashCode() {
         int known = hash;

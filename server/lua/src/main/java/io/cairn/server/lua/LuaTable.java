@@ -5,9 +5,11 @@ import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A table. Fields 1, 2 and so on stand in a list, as far as more than half of it is used; others are chained in slots by their hash.
+ * A Lua table. The keys 1, 2 and so on are stored in an array part as long as more than half of it is used. All other
+ * keys are in a hash part with chained slots.
  *
- * <p>Sizes, hashes and free slots are chosen as Lua 5.1 does, since the order in which a script sees fields follows from them.
+ * <p>Sizes, hashes and free slots are chosen as in Lua 5.1, because they determine the iteration order that scripts
+ * see.
  *
  * <p><i>Confined to the thread that runs the state.</i>
  */
@@ -15,7 +17,7 @@ public final class LuaTable {
     private static final @Nullable Object[] EMPTY = new Object[0];
     private static final @Nullable Object[] NO_SLOT = new Object[1];
     private static final int[] NO_LINK = {-1};
-    private static final int MOST_LIST_BITS = 26;
+    private static final int MAX_LIST_BITS = 26;
     private static final int OBJECT_BYTES = 56;
     private static final int LIST_BYTES = 16;
     private static final int SLOT_BYTES = 40;
@@ -24,12 +26,12 @@ public final class LuaTable {
     private @Nullable Object[] list = EMPTY;
     private @Nullable Object[] keys = NO_SLOT;
     private @Nullable Object[] values = NO_SLOT;
-    private int[] links = NO_LINK; // to the next slot of a chain, or -1
-    private int free; // slots from here on are taken
+    private int[] links = NO_LINK; // the next slot in the chain, or -1
+    private int free; // all slots from this index on are in use
 
     private @Nullable LuaTable metatable;
     private boolean isReadOnly;
-    int mark; // of the last measuring that has met it
+    int mark; // the last heap measurement that reached it
 
     LuaTable(Memory memory) {
         this.memory = memory;
@@ -64,22 +66,22 @@ public final class LuaTable {
         return values;
     }
 
-    /** Its metatable, or null. */
+    /** The metatable, or null. */
     public @Nullable LuaTable metatable() {
         return metatable;
     }
 
-    /** Gives it another metatable, or none. */
+    /** Sets or removes the metatable. */
     public void metatable(@Nullable LuaTable next) {
         metatable = next;
     }
 
-    /** Whether Lua must not change it. */
+    /** Whether Lua code is forbidden to modify the table. */
     public boolean isReadOnly() {
         return isReadOnly;
     }
 
-    /** Says whether Lua may change it. */
+    /** Sets whether the table is read-only for Lua code. */
     public LuaTable readOnly(boolean readOnly) {
         isReadOnly = readOnly;
         return this;
@@ -87,7 +89,7 @@ public final class LuaTable {
 
     // ---- reading
 
-    /** The value of a field, whatever the metatable says. */
+    /** Returns the value of a field, ignoring the metatable. */
     public @Nullable Object get(@Nullable Object key) {
         if (key instanceof LuaString string) {
             return get(string);
@@ -129,7 +131,7 @@ public final class LuaTable {
     }
 
     private int slot(double key) {
-        int slot = place(key);
+        int slot = position(key);
         do {
             if (keys[slot] instanceof Double number && number == key) {
                 return slot;
@@ -143,7 +145,7 @@ public final class LuaTable {
         if (key instanceof Double number) {
             return slot(number.doubleValue());
         }
-        int slot = place(key);
+        int slot = position(key);
         do {
             Object known = keys[slot];
             if (known != null && (known == key || known.equals(key))) {
@@ -154,20 +156,20 @@ public final class LuaTable {
         return -1;
     }
 
-    /** Where a key belongs. */
-    private int place(Object key) {
+    /** The main position of a key in the hash part. */
+    private int position(Object key) {
         int mask = keys.length - 1;
         if (key instanceof LuaString) {
             return key.hashCode() & mask;
         } else if (key instanceof Double number) {
-            return place(number.doubleValue());
+            return position(number.doubleValue());
         } else if (key instanceof Boolean truth) {
             return (truth ? 1 : 0) & mask;
         }
         return Integer.remainderUnsigned(System.identityHashCode(key), mask | 1);
     }
 
-    private int place(double key) {
+    private int position(double key) {
         if (key == 0) {
             return 0;
         }
@@ -175,7 +177,7 @@ public final class LuaTable {
         return Integer.remainderUnsigned((int) bits + (int) (bits >>> 32), keys.length - 1 | 1);
     }
 
-    /** An n such that there is a field n and none n + 1, or 0: what {@code #} says. */
+    /** The result of the {@code #} operator: an n such that field n exists and field n + 1 does not, or 0. */
     public int length() {
         int last = list.length;
         if (last > 0 && list[last - 1] == null) {
@@ -201,7 +203,7 @@ public final class LuaTable {
         while (get((double) to) != null) {
             from = to;
             to *= 2;
-            if (to > Integer.MAX_VALUE) { // somebody has made it so: look one by one
+            if (to > Integer.MAX_VALUE) { // pathological table: fall back to a linear search
                 int i = 1;
                 while (get(i) != null) {
                     i++;
@@ -221,80 +223,80 @@ public final class LuaTable {
     }
 
     /**
-     * Where the field stands that follows a key in the order of fields.
+     * Finds the field that follows a key in iteration order.
      *
-     * @return a place for {@link #keyAt} and {@link #valueAt}; -1 if there is none any more, -2 if there is no such key
+     * @return a position for {@link #keyAt} and {@link #valueAt}; -1 at the end, or -2 if the key does not exist
      */
     int after(@Nullable Object key) {
-        int place = 0;
+        int position = 0;
         if (key != null) {
             int index = key instanceof Double number && number == (int) (double) number ? (int) (double) number : 0;
             if (index > 0 && index <= list.length) {
-                place = index;
+                position = index;
             } else {
                 int slot = slot(key);
                 if (slot < 0) {
                     return -2;
                 }
-                place = list.length + slot + 1;
+                position = list.length + slot + 1;
             }
         }
-        return following(place);
+        return following(position);
     }
 
-    /** The first place that has a field, from that one on; -1 if there is none. */
+    /** The first occupied position at or after {@code from}, or -1. */
     int following(int from) {
-        int place = from;
-        for (; place < list.length; place++) {
-            if (list[place] != null) {
-                return place;
+        int position = from;
+        for (; position < list.length; position++) {
+            if (list[position] != null) {
+                return position;
             }
         }
-        for (; place - list.length < values.length; place++) {
-            if (values[place - list.length] != null) {
-                return place;
+        for (; position - list.length < values.length; position++) {
+            if (values[position - list.length] != null) {
+                return position;
             }
         }
         return -1;
     }
 
-    /** Whether it has no fields but 1, 2 and so on. */
+    /** Whether the table has no hash part, so that its only keys are 1, 2 and so on. */
     public boolean hasOnlyList() {
         return keys == NO_SLOT;
     }
 
-    /** Goes through the fields in their order; they must stay as they are meanwhile. */
+    /** Visits the fields in iteration order. The table must not be modified meanwhile. */
     public void forEach(BiConsumer<Object, Object> visitor) {
-        for (int place = following(0); place >= 0; place = following(place + 1)) {
-            Object value = valueAt(place);
+        for (int position = following(0); position >= 0; position = following(position + 1)) {
+            Object value = valueAt(position);
             if (value != null) {
-                visitor.accept(keyAt(place), value);
+                visitor.accept(keyAt(position), value);
             }
         }
     }
 
-    Object keyAt(int place) {
-        Object key = place < list.length ? (Object) (double) (place + 1) : keys[place - list.length];
+    Object keyAt(int position) {
+        Object key = position < list.length ? (Object) (double) (position + 1) : keys[position - list.length];
         if (key == null) {
-            throw new IllegalStateException("a value without a key");
+            throw new IllegalStateException("table slot has a value but no key");
         }
         return key;
     }
 
     @Nullable
-    Object valueAt(int place) {
-        return place < list.length ? list[place] : values[place - list.length];
+    Object valueAt(int position) {
+        return position < list.length ? list[position] : values[position - list.length];
     }
 
     // ---- writing
 
-    /** Sets a field, whatever the metatable says; the key is neither nil nor NaN. */
+    /** Sets a field, ignoring the metatable. The key must be neither nil nor NaN. */
     public void put(Object key, @Nullable Object value) {
         if (key instanceof Double number && number == (int) (double) number && number != 0) {
             put((int) (double) number, value);
             return;
         }
-        int slot = slot(key); // minus zero stays what it is
+        int slot = slot(key); // a key of -0 keeps its sign
         if (slot >= 0) {
             values[slot] = value;
         } else if (value != null) {
@@ -316,7 +318,7 @@ public final class LuaTable {
         }
     }
 
-    /** Sets a field that is there, if it is and has a value. */
+    /** Overwrites a field if it exists and is not nil. Returns whether it did. */
     boolean replace(LuaString key, @Nullable Object value) {
         @Nullable Object[] all = keys;
         int slot = key.hashCode() & all.length - 1;
@@ -334,40 +336,40 @@ public final class LuaTable {
         return false;
     }
 
-    /** A new key takes the slot where it belongs; another one there gives way if that is not its own place. */
+    /** Inserts a new key at its main position. A colliding key is moved if that is not its own main position. */
     private void add(Object key, Object value) {
-        int place = place(key);
-        if (keys == NO_SLOT || values[place] != null) {
+        int position = position(key);
+        if (keys == NO_SLOT || values[position] != null) {
             int other = freeSlot();
             if (other < 0) {
                 grow(key);
                 put(key, value);
                 return;
             }
-            int from = place(slotKey(place));
-            if (from == place) {
-                links[other] = links[place];
-                links[place] = other;
-                place = other;
+            int from = position(slotKey(position));
+            if (from == position) {
+                links[other] = links[position];
+                links[position] = other;
+                position = other;
             } else {
-                while (links[from] != place) {
+                while (links[from] != position) {
                     from = links[from];
                 }
                 links[from] = other;
-                keys[other] = keys[place];
-                values[other] = values[place];
-                links[other] = links[place];
-                links[place] = -1;
+                keys[other] = keys[position];
+                values[other] = values[position];
+                links[other] = links[position];
+                links[position] = -1;
             }
         }
-        keys[place] = key;
-        values[place] = value;
+        keys[position] = key;
+        values[position] = value;
     }
 
     private Object slotKey(int slot) {
         Object key = keys[slot];
         if (key == null) {
-            throw new IllegalStateException("a value without a key");
+            throw new IllegalStateException("table slot has a value but no key");
         }
         return key;
     }
@@ -386,16 +388,16 @@ public final class LuaTable {
 
     // ---- sizes
 
-    /** Makes room in the list for so many fields. */
+    /** Grows the array part to hold at least {@code listed} fields. */
     void reserve(int listed) {
         if (listed > list.length) {
             resize(listed, keys == NO_SLOT ? 0 : keys.length);
         }
     }
 
-    /** Finds room for one more key. */
+    /** Rehashes the table to fit one more key. */
     private void grow(Object more) {
-        int[] counts = new int[MOST_LIST_BITS + 1]; // of keys above 2^(i-1), up to 2^i
+        int[] counts = new int[MAX_LIST_BITS + 1]; // counts[i]: keys in (2^(i-1), 2^i]
         int listed = countListed(counts);
         int all = listed;
         for (int i = 0; i < keys.length; i++) {
@@ -409,7 +411,7 @@ public final class LuaTable {
         int size = 0;
         int within = 0;
         int sum = 0;
-        for (int i = 0, power = 1; i <= MOST_LIST_BITS && power / 2 < listed; i++, power *= 2) {
+        for (int i = 0, power = 1; i <= MAX_LIST_BITS && power / 2 < listed; i++, power *= 2) {
             if (counts[i] > 0) {
                 sum += counts[i];
                 if (sum > power / 2) {
@@ -427,7 +429,7 @@ public final class LuaTable {
     private int countListed(int[] counts) {
         int used = 0;
         int i = 1;
-        for (int bit = 0, limit = 1; bit <= MOST_LIST_BITS; bit++, limit *= 2) {
+        for (int bit = 0, limit = 1; bit <= MAX_LIST_BITS; bit++, limit *= 2) {
             int last = Math.min(limit, list.length);
             if (i > last) {
                 break;
@@ -447,7 +449,7 @@ public final class LuaTable {
     private static int count(Object key, int[] counts) {
         if (key instanceof Double number) {
             int index = (int) (double) number;
-            if (index == number && index > 0 && index <= 1 << MOST_LIST_BITS) {
+            if (index == number && index > 0 && index <= 1 << MAX_LIST_BITS) {
                 counts[32 - Integer.numberOfLeadingZeros(index - 1)]++;
                 return 1;
             }

@@ -3,25 +3,26 @@ package io.cairn.server.lua;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Matches one pattern with one text, as Lua 5.1 does: both ways and captures are the same, and a pattern ends at its first zero.
+ * Matches a pattern against a string as Lua 5.1 does, with the same backtracking and captures. A pattern ends at its
+ * first zero byte.
  *
- * <p>Each way that is tried counts as work, so a {@link Watch} can end a match that would take for ever.
+ * <p>Every attempt counts as work, so a {@link Watch} can abort a match that would run indefinitely.
  */
 final class Match {
-    private static final int COUNTED = 1024; // letters that are passed before they count as steps
+    private static final int COUNTED = 1024; // characters scanned before they are counted as steps
     private static final int LONG_SET = 64;
-    private static final int MOST_DEPTH = 5500; // levels of Java's stack: an item may take one
-    private static final int MOST_CAPTURES = 32;
+    private static final int MAX_DEPTH = 5500; // Java stack frames; each pattern item may take one
+    private static final int MAX_CAPTURES = 32;
     private static final int OPEN = -1;
-    private static final int PLACE = -2;
+    private static final int POSITION = -2;
     private static final int NONE = -1;
 
     private final Lua lua;
     private final byte[] text;
     private final byte[] pattern;
-    private final int end; // of the pattern
-    private final int[] starts = new int[MOST_CAPTURES];
-    private final int[] lengths = new int[MOST_CAPTURES];
+    private final int end; // the end of the pattern
+    private final int[] starts = new int[MAX_CAPTURES];
+    private final int[] lengths = new int[MAX_CAPTURES];
     private int captures;
     private int depth;
 
@@ -36,19 +37,19 @@ final class Match {
         end = zero;
     }
 
-    /** Where a match ends that begins at that place of the text, with the pattern from there on; -1 if there is none. */
+    /** Matches at position {@code at}, starting from {@code patternFrom}. Returns the end of the match, or -1. */
     int from(int at, int patternFrom) {
         captures = 0;
         depth = 0;
         return match(at, patternFrom);
     }
 
-    private int sign(int at) {
+    private int patternChar(int at) {
         return at < end ? pattern[at] & 0xFF : 0;
     }
 
     private int match(int start, int patternStart) {
-        if (++depth > MOST_DEPTH) {
+        if (++depth > MAX_DEPTH) {
             throw lua.error("pattern too complex");
         }
         int found = matched(start, patternStart);
@@ -64,15 +65,15 @@ final class Match {
             if (p >= end) {
                 return s;
             }
-            switch (sign(p)) {
+            switch (patternChar(p)) {
                 case '(' -> {
-                    return sign(p + 1) == ')' ? open(s, p + 2, PLACE) : open(s, p + 1, OPEN);
+                    return patternChar(p + 1) == ')' ? open(s, p + 2, POSITION) : open(s, p + 1, OPEN);
                 }
                 case ')' -> {
                     return close(s, p + 1);
                 }
                 case '%' -> {
-                    int kind = sign(p + 1);
+                    int kind = patternChar(p + 1);
                     if (kind == 'b') {
                         s = balanced(s, p + 2);
                         if (s == NONE) {
@@ -82,19 +83,19 @@ final class Match {
                         continue;
                     } else if (kind == 'f') {
                         p += 2;
-                        if (sign(p) != '[') {
+                        if (patternChar(p) != '[') {
                             throw lua.error("missing '[' after '%f' in pattern");
                         }
-                        int behind = itemEnd(p);
+                        int itemEnd = itemEnd(p);
                         int before = s == 0 ? 0 : text[s - 1] & 0xFF;
                         int here = s < text.length ? text[s] & 0xFF : 0;
-                        if (isInSet(before, p, behind - 1) || !isInSet(here, p, behind - 1)) {
+                        if (isInSet(before, p, itemEnd - 1) || !isInSet(here, p, itemEnd - 1)) {
                             return NONE;
                         }
-                        p = behind;
+                        p = itemEnd;
                         continue;
                     } else if (kind >= '0' && kind <= '9') {
-                        s = again(s, kind);
+                        s = backReference(s, kind);
                         if (s == NONE) {
                             return NONE;
                         }
@@ -109,41 +110,41 @@ final class Match {
                 }
                 default -> {}
             }
-            int behind = itemEnd(p);
-            boolean fits = s < text.length && isOne(text[s] & 0xFF, p, behind);
-            switch (sign(behind)) {
+            int itemEnd = itemEnd(p);
+            boolean fits = s < text.length && isOne(text[s] & 0xFF, p, itemEnd);
+            switch (patternChar(itemEnd)) {
                 case '?' -> {
                     if (fits) {
-                        int found = match(s + 1, behind + 1);
+                        int found = match(s + 1, itemEnd + 1);
                         if (found != NONE) {
                             return found;
                         }
                     }
-                    p = behind + 1;
+                    p = itemEnd + 1;
                 }
                 case '*' -> {
-                    return longest(s, p, behind);
+                    return longest(s, p, itemEnd);
                 }
                 case '+' -> {
-                    return fits ? longest(s + 1, p, behind) : NONE;
+                    return fits ? longest(s + 1, p, itemEnd) : NONE;
                 }
                 case '-' -> {
-                    return shortest(s, p, behind);
+                    return shortest(s, p, itemEnd);
                 }
                 default -> {
                     if (!fits) {
                         return NONE;
                     }
                     s++;
-                    p = behind;
+                    p = itemEnd;
                 }
             }
         }
     }
 
-    private int longest(int s, int p, int behind) {
+    private int longest(int s, int p, int itemEnd) {
         int count = 0;
-        while (s + count < text.length && isOne(text[s + count] & 0xFF, p, behind)) {
+        while (s + count < text.length && isOne(text[s + count] & 0xFF, p, itemEnd)) {
             count++;
             if (count % COUNTED == 0) {
                 lua.work(COUNTED >> 2);
@@ -151,7 +152,7 @@ final class Match {
         }
         lua.work(count % COUNTED >> 2);
         for (; count >= 0; count--) {
-            int found = match(s + count, behind + 1);
+            int found = match(s + count, itemEnd + 1);
             if (found != NONE) {
                 return found;
             }
@@ -159,13 +160,13 @@ final class Match {
         return NONE;
     }
 
-    private int shortest(int start, int p, int behind) {
+    private int shortest(int start, int p, int itemEnd) {
         int s = start;
         while (true) {
-            int found = match(s, behind + 1);
+            int found = match(s, itemEnd + 1);
             if (found != NONE) {
                 return found;
-            } else if (s < text.length && isOne(text[s] & 0xFF, p, behind)) {
+            } else if (s < text.length && isOne(text[s] & 0xFF, p, itemEnd)) {
                 s++;
             } else {
                 return NONE;
@@ -174,7 +175,7 @@ final class Match {
     }
 
     private int open(int s, int p, int kind) {
-        if (captures >= MOST_CAPTURES) {
+        if (captures >= MAX_CAPTURES) {
             throw lua.error("too many captures");
         }
         starts[captures] = s;
@@ -207,28 +208,28 @@ final class Match {
         if (p + 1 >= end) {
             throw lua.error("unbalanced pattern");
         }
-        if (s >= text.length || (text[s] & 0xFF) != sign(p)) {
+        if (s >= text.length || (text[s] & 0xFF) != patternChar(p)) {
             return NONE;
         }
         int depth = 1;
         for (int i = s + 1; i < text.length; i++) {
-            int letter = text[i] & 0xFF;
+            int ch = text[i] & 0xFF;
             if ((i & 0xFF) == 0) {
                 lua.work(64);
             }
-            if (letter == sign(p + 1)) {
+            if (ch == patternChar(p + 1)) {
                 if (--depth == 0) {
                     return i + 1;
                 }
-            } else if (letter == sign(p)) {
+            } else if (ch == patternChar(p)) {
                 depth++;
             }
         }
         return NONE;
     }
 
-    /** What a capture has matched, once more. */
-    private int again(int s, int digit) {
+    /** Matches a back-reference to a capture. */
+    private int backReference(int s, int digit) {
         int number = digit - '1';
         if (number < 0 || number >= captures || lengths[number] == OPEN) {
             throw lua.error("invalid capture index");
@@ -247,100 +248,100 @@ final class Match {
         return s + length;
     }
 
-    // ---- single letters
+    // ---- single characters
 
     private int itemEnd(int p) {
         int at = p + 1;
-        if (sign(p) == '%') {
+        if (patternChar(p) == '%') {
             if (at >= end) {
                 throw lua.error("malformed pattern (ends with '%')");
             }
             return at + 1;
-        } else if (sign(p) != '[') {
+        } else if (patternChar(p) != '[') {
             return at;
         }
-        if (sign(at) == '^') {
+        if (patternChar(at) == '^') {
             at++;
         }
         do {
             if (at >= end) {
                 throw lua.error("malformed pattern (missing ']')");
             }
-            if (sign(at++) == '%' && at < end) {
+            if (patternChar(at++) == '%' && at < end) {
                 at++;
             }
-        } while (sign(at) != ']');
+        } while (patternChar(at) != ']');
         return at + 1;
     }
 
-    private boolean isOne(int letter, int p, int behind) {
-        return switch (sign(p)) {
+    private boolean isOne(int ch, int p, int itemEnd) {
+        return switch (patternChar(p)) {
             case '.' -> true;
-            case '%' -> isOfClass(letter, sign(p + 1));
-            case '[' -> isInSet(letter, p, behind - 1);
-            default -> sign(p) == letter;
+            case '%' -> isOfClass(ch, patternChar(p + 1));
+            case '[' -> isInSet(ch, p, itemEnd - 1);
+            default -> patternChar(p) == ch;
         };
     }
 
-    private boolean isInSet(int letter, int opening, int closing) {
+    private boolean isInSet(int ch, int opening, int closing) {
         if (closing - opening > LONG_SET) {
             lua.work(closing - opening >> 2);
         }
         int p = opening;
         boolean found = true;
-        if (sign(p + 1) == '^') {
+        if (patternChar(p + 1) == '^') {
             found = false;
             p++;
         }
         while (++p < closing) {
-            if (sign(p) == '%') {
+            if (patternChar(p) == '%') {
                 p++;
-                if (isOfClass(letter, sign(p))) {
+                if (isOfClass(ch, patternChar(p))) {
                     return found;
                 }
-            } else if (sign(p + 1) == '-' && p + 2 < closing) {
+            } else if (patternChar(p + 1) == '-' && p + 2 < closing) {
                 p += 2;
-                if (sign(p - 2) <= letter && letter <= sign(p)) {
+                if (patternChar(p - 2) <= ch && ch <= patternChar(p)) {
                     return found;
                 }
-            } else if (sign(p) == letter) {
+            } else if (patternChar(p) == ch) {
                 return found;
             }
         }
         return !found;
     }
 
-    private static boolean isOfClass(int letter, int name) {
+    private static boolean isOfClass(int ch, int name) {
         boolean isUpper = name >= 'A' && name <= 'Z';
         boolean is;
         switch (name | 0x20) {
-            case 'a' -> is = isAlphabetic(letter);
-            case 'c' -> is = letter < 32 || letter == 127;
-            case 'd' -> is = letter >= '0' && letter <= '9';
-            case 'l' -> is = letter >= 'a' && letter <= 'z';
-            case 'p' -> is = letter > 32 && letter < 127 && !isAlphabetic(letter) && !(letter >= '0' && letter <= '9');
-            case 's' -> is = Conversions.isSpace(letter);
-            case 'u' -> is = letter >= 'A' && letter <= 'Z';
-            case 'w' -> is = isAlphabetic(letter) || letter >= '0' && letter <= '9';
-            case 'x' -> is = letter < 128 && Character.digit(letter, 16) >= 0;
-            case 'z' -> is = letter == 0;
+            case 'a' -> is = isAlphabetic(ch);
+            case 'c' -> is = ch < 32 || ch == 127;
+            case 'd' -> is = ch >= '0' && ch <= '9';
+            case 'l' -> is = ch >= 'a' && ch <= 'z';
+            case 'p' -> is = ch > 32 && ch < 127 && !isAlphabetic(ch) && !(ch >= '0' && ch <= '9');
+            case 's' -> is = Conversions.isSpace(ch);
+            case 'u' -> is = ch >= 'A' && ch <= 'Z';
+            case 'w' -> is = isAlphabetic(ch) || ch >= '0' && ch <= '9';
+            case 'x' -> is = ch < 128 && Character.digit(ch, 16) >= 0;
+            case 'z' -> is = ch == 0;
             default -> {
-                return name == letter;
+                return name == ch;
             }
         }
         if (name < 'A') {
-            return name == letter;
+            return name == ch;
         }
         return is != isUpper;
     }
 
-    private static boolean isAlphabetic(int letter) {
-        return letter >= 'a' && letter <= 'z' || letter >= 'A' && letter <= 'Z';
+    private static boolean isAlphabetic(int ch) {
+        return ch >= 'a' && ch <= 'z' || ch >= 'A' && ch <= 'Z';
     }
 
     // ---- captures
 
-    /** A capture, or all that was matched if there is none. */
+    /** A capture, or the entire match if the pattern has no captures. */
     Object capture(int number, int from, int to) {
         if (number >= captures) {
             if (number != 0) {
@@ -352,7 +353,9 @@ final class Match {
         if (length == OPEN) {
             throw lua.error("unfinished capture");
         }
-        return length == PLACE ? (Object) (double) (starts[number] + 1) : part(starts[number], starts[number] + length);
+        return length == POSITION
+                ? (Object) (double) (starts[number] + 1)
+                : part(starts[number], starts[number] + length);
     }
 
     LuaString whole(int from, int to) {
@@ -364,13 +367,13 @@ final class Match {
         return LuaString.of(java.util.Arrays.copyOfRange(text, from, to));
     }
 
-    /** All captures, behind so many places; all that was matched instead, if there are none and {@code orAll}. */
+    /** All captures, after {@code offset} empty slots. If there are none and {@code orAll} is set, the entire match. */
     @Nullable
-    Object[] captures(int places, int from, int to, boolean orAll) {
+    Object[] captures(int offset, int from, int to, boolean orAll) {
         int count = captures == 0 && orAll ? 1 : captures;
-        Object[] all = new Object[places + count];
+        Object[] all = new Object[offset + count];
         for (int i = 0; i < count; i++) {
-            all[places + i] = capture(i, from, to);
+            all[offset + i] = capture(i, from, to);
         }
         return all;
     }

@@ -6,10 +6,11 @@ import java.util.function.DoubleUnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The library {@code math}.
+ * The {@code math} library.
  *
- * <p>Random numbers come from lrand48, as in Redis. Each run starts from a random seed unless it calls {@code math.randomseed}. A seed does not
- * outlive its run: several states that were given the same one would repeat each other's numbers.
+ * <p>Random numbers come from lrand48, as in Redis. Each run starts from a random seed unless it calls
+ * {@code math.randomseed}. A seed does not outlive its run: several states that were given the same one would repeat
+ * each other's numbers.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -18,14 +19,14 @@ public final class MathLibrary {
     private static final long INCREMENT = 0xB;
     private static final long MASK = (1L << 48) - 1;
     private static final long SEED_END = 0x330E;
-    private static final double MOST_RANDOM = Integer.MAX_VALUE;
+    private static final double MAX_RANDOM = Integer.MAX_VALUE;
 
     /** The state of a generator that has no seed yet. */
     static final long UNSEEDED = -1;
 
     private MathLibrary() {}
 
-    /** Adds its functions to a table. */
+    /** Registers the library's functions in a table. */
     public static void addTo(LuaTable table) {
         add(table, "abs", Math::abs);
         add(table, "acos", x -> positive(Math.acos(x), x));
@@ -46,8 +47,8 @@ public final class MathLibrary {
         });
         add(table, "log10", x -> positive(Math.log10(x), x));
         add(table, "log", x -> x < 0 ? Conversions.MINUS_NAN : Math.log(x));
-        StandardFunctions.add(table, "max", (lua, args) -> outermost(lua, args, false));
-        StandardFunctions.add(table, "min", (lua, args) -> outermost(lua, args, true));
+        StandardFunctions.add(table, "max", (lua, args) -> extreme(lua, args, false));
+        StandardFunctions.add(table, "min", (lua, args) -> extreme(lua, args, true));
         StandardFunctions.add(table, "modf", MathLibrary::parts);
         add(table, "pow", Lua::power);
         add(table, "rad", x -> x * (Math.PI / 180));
@@ -63,7 +64,7 @@ public final class MathLibrary {
         add(table, "mod", MathLibrary::remainder);
     }
 
-    /** Java leaves the sign of a NaN open, but scripts can print it. */
+    /** Java leaves the sign of a NaN unspecified, but scripts can print it. */
     private static double remainder(double x, double y) {
         if (Double.isNaN(x) || Double.isNaN(y)) {
             return Double.isNaN(x) ? x : y;
@@ -71,12 +72,14 @@ public final class MathLibrary {
         return Double.isInfinite(x) || y == 0 ? Conversions.MINUS_NAN : x % y;
     }
 
-    /** What is no number has no sign, if it was one before. */
+    /** Clears the sign of a NaN result if the argument was not NaN. */
     private static double positive(double result, double of) {
         return Double.isNaN(result) && !Double.isNaN(of) ? Double.NaN : result;
     }
 
-    /** Arguments of C functions are taken from the last one on, which shows in errors. */
+    /**
+     * The C functions evaluate their arguments from last to first, which determines the argument that an error names.
+     */
     private static void add(LuaTable table, String name, DoubleBinaryOperator function) {
         StandardFunctions.add(table, name, (lua, args) -> {
             double second = Arguments.number(lua, args, 2);
@@ -88,7 +91,7 @@ public final class MathLibrary {
         StandardFunctions.add(table, name, (lua, args) -> function.applyAsDouble(Arguments.number(lua, args, 1)));
     }
 
-    private static Object outermost(Lua lua, @Nullable Object[] args, boolean isLeast) {
+    private static Object extreme(Lua lua, @Nullable Object[] args, boolean isLeast) {
         double found = Arguments.number(lua, args, 1);
         for (int i = 2; i <= args.length; i++) {
             double next = Arguments.number(lua, args, i);
@@ -119,7 +122,7 @@ public final class MathLibrary {
     private static Object random(Lua lua, @Nullable Object[] args) {
         long state = lua.random == UNSEEDED ? ThreadLocalRandom.current().nextLong() : lua.random;
         lua.random = (state * MULTIPLIER + INCREMENT) & MASK;
-        double part = (lua.random >>> 17) % (long) MOST_RANDOM / MOST_RANDOM;
+        double part = (lua.random >>> 17) % (long) MAX_RANDOM / MAX_RANDOM;
         long from = 1;
         long to;
         switch (args.length) {

@@ -6,23 +6,24 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Counts the heap that a state's values take.
+ * Accounts for the heap that the values of a state occupy.
  *
- * <p>What is made is added up. Now and then all that can still be reached is measured, and the {@link Watch} is told.
+ * <p>Allocations are added up. When the sum passes a threshold, the reachable values are measured and the {@link Watch}
+ * is notified.
  */
 final class Memory {
-    private static final long FIRST_LOOK_BYTES = 1 << 20;
+    private static final long FIRST_CHECK_BYTES = 1 << 20;
     private static final int STRING_BYTES = 40;
     private static final int FUNCTION_BYTES = 64;
     private static final int FRAME_BYTES = 96;
-    private static final int PLACE_BYTES = 8;
+    private static final int SLOT_BYTES = 8;
 
     private final Watch watch;
-    private final Consumer<Memory> roots; // calls reach for whatever a state holds
-    private final Deque<Object> met = new ArrayDeque<>();
+    private final Consumer<Memory> roots; // calls reach for every root of the state
+    private final Deque<Object> pending = new ArrayDeque<>();
     private long counted;
     private long taken;
-    private long next = FIRST_LOOK_BYTES;
+    private long next = FIRST_CHECK_BYTES;
     private int mark;
     private boolean isMeasuring;
 
@@ -31,7 +32,7 @@ final class Memory {
         this.roots = roots;
     }
 
-    /** What there is at most: garbage may be in it. */
+    /** An upper bound of the bytes in use, which may include garbage. */
     long bytes() {
         return counted;
     }
@@ -40,7 +41,7 @@ final class Memory {
         add(length + STRING_BYTES);
     }
 
-    /** Before so many bytes are taken. */
+    /** Must be called before allocating the given number of bytes. */
     void add(long bytes) {
         counted += bytes;
         if (counted > next) {
@@ -49,7 +50,7 @@ final class Memory {
         }
     }
 
-    /** As {@link #add}, for what a function in Java makes use of until it returns, where nothing else would find it. */
+    /** Like {@link #add}, for temporary memory of a built-in function, which a measurement cannot reach. */
     void take(long bytes) {
         add(bytes);
         taken += bytes;
@@ -59,12 +60,12 @@ final class Memory {
         return taken;
     }
 
-    /** Such a function has ended: as much is taken as before. */
+    /** Restores the amount of temporary memory after a built-in function has returned. */
     void taken(long before) {
         taken = before;
     }
 
-    /** Counts what can be reached. */
+    /** Measures the reachable values. */
     long measure() {
         if (isMeasuring) {
             return counted;
@@ -74,13 +75,13 @@ final class Memory {
             mark++;
             counted = taken;
             roots.accept(this);
-            for (Object value = met.poll(); value != null; value = met.poll()) {
+            for (Object value = pending.poll(); value != null; value = pending.poll()) {
                 follow(value);
             }
-            next = Math.max(FIRST_LOOK_BYTES, counted * 2);
+            next = Math.max(FIRST_CHECK_BYTES, counted * 2);
             return counted;
         } finally {
-            met.clear();
+            pending.clear();
             isMeasuring = false;
         }
     }
@@ -91,22 +92,22 @@ final class Memory {
         } else if (value instanceof LuaTable table) {
             if (table.mark != mark) {
                 table.mark = mark;
-                met.add(table);
+                pending.add(table);
             }
         } else if (value instanceof Closure function) {
             if (function.mark != mark) {
                 function.mark = mark;
-                met.add(function);
+                pending.add(function);
             }
         } else if (value instanceof Coroutine thread) {
             if (thread.mark != mark) {
                 thread.mark = mark;
-                met.add(thread);
+                pending.add(thread);
             }
         } else if (value instanceof Builtin function) {
             if (function.held != null && function.mark != mark) {
                 function.mark = mark;
-                met.add(function);
+                pending.add(function);
             }
         } else if (value instanceof Globals globals) {
             if (globals.mark != mark) {
@@ -131,7 +132,7 @@ final class Memory {
 
     void reach(@Nullable Frame innermost) {
         for (Frame frame = innermost; frame != null; frame = frame.caller) {
-            counted += FRAME_BYTES + (long) frame.registers.length * PLACE_BYTES;
+            counted += FRAME_BYTES + (long) frame.registers.length * SLOT_BYTES;
             reach(frame.function);
             reach(frame.registers);
             reach(frame.varargs);

@@ -6,22 +6,22 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The library {@code cmsgpack}: <a href="https://github.com/msgpack/msgpack/blob/master/spec.md">MessagePack</a>.
+ * The {@code cmsgpack} library: <a href="https://github.com/msgpack/msgpack/blob/master/spec.md">MessagePack</a>.
  *
- * <p>Packing takes the shortest form of each value: numbers without a fraction as integers, others as floats of four bytes where
- * that loses nothing; a table whose keys are exactly 1 .. n as an array. Of the format it is the older part: neither the separate type
- * for binary strings nor extensions are known.
+ * <p>Packing uses the shortest form of each value: integers for integral numbers, four-byte floats where that is
+ * lossless, and an array for a table whose keys are exactly 1 .. n. Only the old specification is supported, without
+ * the binary and extension types.
  *
  * <p><i>Thread-safe.</i>
  */
 public final class MessagePackLibrary {
-    private static final int MOST_LEVELS = 16; // tables within more are packed as nil
-    private static final int MOST_SLOTS = 8000; // of the stack that a C function has: they bound results and depth
-    private static final int LOOK_BYTES = 4096;
+    private static final int MAX_LEVELS = 16; // more deeply nested tables are packed as nil
+    private static final int MAX_SLOTS = 8000; // stack slots of a C function; limits results and depth
+    private static final int CHECK_BYTES = 4096;
 
     private MessagePackLibrary() {}
 
-    /** Adds its functions to a table. */
+    /** Registers the library's functions in a table. */
     public static void addTo(LuaTable table) {
         table.put(LuaString.latin("_NAME"), LuaString.latin("cmsgpack"));
         table.put(LuaString.latin("_VERSION"), LuaString.latin("lua-cmsgpack 0.4.0"));
@@ -50,7 +50,7 @@ public final class MessagePackLibrary {
         });
     }
 
-    /** As many values as wanted from an offset on, behind the offset where it goes on; -1 at the end. */
+    /** Unpacks up to {@code limit} values at an offset. The first result is the next offset, or -1 at the end. */
     private static Object part(Lua lua, LuaString text, long limit, long offset) {
         if (offset < 0 || limit < 0) {
             throw lua.error("Invalid request to unpack with offset of " + (int) offset + " and limit of "
@@ -62,7 +62,7 @@ public final class MessagePackLibrary {
         boolean isAll = limit == 0 && offset == 0;
         List<@Nullable Object> values = unpacker.values(isAll ? Long.MAX_VALUE : limit, (int) offset, 1);
         if (!isAll) {
-            if (values.size() + 2 > MOST_SLOTS) {
+            if (values.size() + 2 > MAX_SLOTS) {
                 throw lua.error("stack overflow (in function mp_unpack_full)");
             }
             values.add(0, (double) (unpacker.at >= text.length() ? -1 : unpacker.at));
@@ -70,7 +70,7 @@ public final class MessagePackLibrary {
         return values.toArray();
     }
 
-    /** Packs values one behind the other. */
+    /** Packs consecutive values. */
     private static final class Packer {
         private final Lua lua;
         private final ByteArrayOutputStream out = new ByteArrayOutputStream();
@@ -94,9 +94,12 @@ public final class MessagePackLibrary {
             }
         }
 
-        /** A length in the form that is short enough: in the first byte itself, or in one, two or four behind one of these; 0: no such. */
-        private void length(int length, int first, int most, int one, int two, int four) {
-            if (length <= most) {
+        /**
+         * Writes a length in its shortest form: within the type byte, or as one, two or four bytes after the type byte
+         * given for that size. A type byte of 0 means that the form does not exist.
+         */
+        private void length(int length, int first, int max, int one, int two, int four) {
+            if (length <= max) {
                 out.write(first + length);
             } else if (length < 256 && one > 0) {
                 number(one, length, 1);
@@ -109,7 +112,7 @@ public final class MessagePackLibrary {
 
         private void append(@Nullable Object value, int level) {
             lua.work(1);
-            if (out.size() - counted > LOOK_BYTES) {
+            if (out.size() - counted > CHECK_BYTES) {
                 lua.memory.take(out.size() - counted);
                 counted = out.size();
             }
@@ -122,7 +125,7 @@ public final class MessagePackLibrary {
                 append(number);
             } else if (value instanceof Boolean truth) {
                 out.write(truth ? 0xC3 : 0xC2);
-            } else if (value instanceof LuaTable table && level < MOST_LEVELS) {
+            } else if (value instanceof LuaTable table && level < MAX_LEVELS) {
                 append(table, level);
             } else {
                 out.write(0xC0);
@@ -168,18 +171,18 @@ public final class MessagePackLibrary {
 
         private void append(LuaTable table, int level) {
             int count = 0;
-            double most = 0;
+            double max = 0;
             boolean isList = true;
-            for (int place = table.following(0); place >= 0; place = table.following(place + 1)) {
+            for (int position = table.following(0); position >= 0; position = table.following(position + 1)) {
                 lua.work(1);
                 count++;
-                if (isList && table.keyAt(place) instanceof Double key && key > 0 && key % 1 == 0) {
-                    most = Math.max(most, key);
+                if (isList && table.keyAt(position) instanceof Double key && key > 0 && key % 1 == 0) {
+                    max = Math.max(max, key);
                 } else {
                     isList = false;
                 }
             }
-            if (isList && most == count) {
+            if (isList && max == count) {
                 length(count, 0x90, 15, 0, 0xDC, 0xDD);
                 for (int i = 1; i <= count; i++) {
                     append(table.get(i), level + 1);
@@ -187,14 +190,14 @@ public final class MessagePackLibrary {
                 return;
             }
             length(count, 0x80, 15, 0, 0xDE, 0xDF);
-            for (int place = table.following(0); place >= 0; place = table.following(place + 1)) {
-                append(table.keyAt(place), level + 1);
-                append(table.valueAt(place), level + 1);
+            for (int position = table.following(0); position >= 0; position = table.following(position + 1)) {
+                append(table.keyAt(position), level + 1);
+                append(table.valueAt(position), level + 1);
             }
         }
     }
 
-    /** Reads values one behind the other. */
+    /** Unpacks consecutive values. */
     private static final class Unpacker {
         private final Lua lua;
         private final LuaString text;
@@ -205,7 +208,7 @@ public final class MessagePackLibrary {
             this.text = text;
         }
 
-        /** At most so many values from an offset on, with so many slots in use. */
+        /** Unpacks up to {@code limit} values at an offset, given that {@code slots} stack slots are in use. */
         List<@Nullable Object> values(long limit, int offset, int slots) {
             at = offset;
             List<@Nullable Object> values = new ArrayList<>();
@@ -233,7 +236,7 @@ public final class MessagePackLibrary {
         private @Nullable Object value(int slots) {
             lua.work(1);
             need(1);
-            if (slots + 1 > MOST_SLOTS) {
+            if (slots + 1 > MAX_SLOTS) {
                 throw lua.error(
                         "stack overflow (too many return values at once; use unpack_one or unpack_limit instead.)");
             }
@@ -280,7 +283,7 @@ public final class MessagePackLibrary {
         }
 
         private LuaTable list(long count, int slots) {
-            if (slots + 2 > MOST_SLOTS) {
+            if (slots + 2 > MAX_SLOTS) {
                 throw lua.error("stack overflow (in function mp_decode_to_lua_array)");
             }
             LuaTable list = lua.table();

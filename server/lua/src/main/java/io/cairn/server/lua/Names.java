@@ -1,6 +1,6 @@
 package io.cairn.server.lua;
 
-/** Names that Lua itself knows. */
+/** Metamethod names and other strings that the interpreter uses. */
 final class Names {
     static final String READ_ONLY = "Attempt to modify a readonly table";
 

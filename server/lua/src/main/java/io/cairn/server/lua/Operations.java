@@ -3,17 +3,17 @@ package io.cairn.server.lua;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What code does with values: fields, arithmetic, comparisons, and the errors that come of it.
+ * The semantics of operations on values: indexing, arithmetic, comparison and the errors that they raise.
  *
  * <p><i>Confined to one thread at a time.</i>
  */
 abstract class Operations {
-    private static final int MOST_INDIRECT = 100;
+    private static final int MAX_INDIRECT = 100;
 
     final Watch watch;
     final Memory memory;
     final Frame bottom = new Frame(null, null);
-    Frame frame = bottom; // the innermost call, but for functions in Java that call nothing
+    Frame frame = bottom; // the innermost frame; leaf Java functions have none
 
     @Nullable
     LuaTable stringMetatable;
@@ -25,13 +25,13 @@ abstract class Operations {
         this.memory = new Memory(watch, this::reach);
     }
 
-    /** Counts all that can be reached. */
+    /** Passes all roots to a heap measurement. */
     abstract void reach(Memory counted);
 
-    /** Before so many bytes are gone through or made. */
+    /** Must be called before scanning or producing the given number of bytes. */
     abstract void copy(long bytes);
 
-    /** Calls a function that an operation stands for. */
+    /** Calls a metamethod. */
     abstract @Nullable Object[] handle(@Nullable Object function, @Nullable Object... args);
 
     @Nullable
@@ -57,11 +57,11 @@ abstract class Operations {
         return value instanceof LuaString ? stringMetatable : null;
     }
 
-    /** A field, as code gets it. */
+    /** Reads a field, honoring {@code __index}. */
     @Nullable
     Object index(@Nullable Object of, @Nullable Object key, @Nullable Frame named) {
         Object object = of;
-        for (int i = 0; i < MOST_INDIRECT; i++) {
+        for (int i = 0; i < MAX_INDIRECT; i++) {
             Object handler;
             if (object instanceof LuaTable table) {
                 Object value = table.get(key);
@@ -87,10 +87,10 @@ abstract class Operations {
         throw error("loop in gettable", frame);
     }
 
-    /** Sets a field, as code does. */
+    /** Sets a field, honoring {@code __newindex}. */
     void put(@Nullable Object of, @Nullable Object key, @Nullable Object value, @Nullable Frame named) {
         Object object = of;
-        for (int i = 0; i < MOST_INDIRECT; i++) {
+        for (int i = 0; i < MAX_INDIRECT; i++) {
             Object handler;
             if (object instanceof LuaTable table) {
                 if (table.isReadOnly()) {
@@ -117,7 +117,7 @@ abstract class Operations {
         throw error("loop in settable", frame);
     }
 
-    /** A key that a field may have. */
+    /** Returns the key, or raises an error if it is nil or NaN. */
     Object checked(@Nullable Object key) {
         if (key == null) {
             throw error("table index is nil", frame);
@@ -159,11 +159,11 @@ abstract class Operations {
             case Code.REMAINDER -> m - Math.floor(m / n) * n;
             case Code.POWER -> n == 2 ? m * m : power(m, n);
             case Code.NEGATE -> -m;
-            default -> throw new IllegalStateException("no arithmetic");
+            default -> throw new IllegalStateException("not an arithmetic opcode");
         };
     }
 
-    /** As C has it, where one to any power is one, and so is minus one to an infinite one. */
+    /** C's pow: 1 to any power is 1, and so is -1 to an infinite power. */
     static double power(double m, double n) {
         if (Double.isNaN(m) && n != 0) {
             return Math.abs(n % 2) == 1 ? Double.NaN : m; // glibc drops the sign for an odd exponent
@@ -189,7 +189,7 @@ abstract class Operations {
     Object concatenate(Frame f, int from, int count) {
         @Nullable Object[] r = f.registers;
         Object right = r[from + count - 1];
-        int last = from + count - 1; // what is right stands for the parts from here on
+        int last = from + count - 1; // right is the result for the operands from here on
         while (last > from) {
             int first = last - 1;
             LuaString end = Conversions.string(right);
@@ -212,7 +212,7 @@ abstract class Operations {
     }
 
     LuaString joined(@Nullable Object[] r, int from, int to, LuaString end, long length) {
-        byte[] joined = room(length);
+        byte[] joined = allocateString(length);
         int at = 0;
         for (int i = from; i < to; i++) {
             if (r[i] instanceof LuaString part) {
@@ -224,8 +224,8 @@ abstract class Operations {
         return LuaString.of(joined);
     }
 
-    /** Bytes for a string, if there may be so many. */
-    byte[] room(long length) {
+    /** Allocates the bytes for a string, subject to the length and memory limits. */
+    byte[] allocateString(long length) {
         copy(length);
         memory.addString(length);
         if (length > Integer.MAX_VALUE - 16) {
@@ -235,7 +235,7 @@ abstract class Operations {
     }
 
     @Nullable
-    Object concatenateOther(Frame f, @Nullable Object x, @Nullable Object y, int place) {
+    Object concatenateOther(Frame f, @Nullable Object x, @Nullable Object y, int operand) {
         Object handler = metamethod(x, Names.CONCAT);
         if (handler == null) {
             handler = metamethod(y, Names.CONCAT);
@@ -245,7 +245,7 @@ abstract class Operations {
         }
         boolean isSecond = x instanceof LuaString || x instanceof Double;
         Object names = nameAt(f);
-        Object name = names instanceof Object[] each ? each[isSecond ? place + 1 : place] : null;
+        Object name = names instanceof Object[] each ? each[isSecond ? operand + 1 : operand] : null;
         throw wrongType(isSecond ? y : x, "concatenate", name);
     }
 
@@ -323,7 +323,7 @@ abstract class Operations {
 
     // ---- errors
 
-    /** The error that a script handles at the moment, or null. */
+    /** The error that the script is currently handling, or null. */
     public @Nullable LuaError handled() {
         return handled;
     }
@@ -332,7 +332,7 @@ abstract class Operations {
         handled = error;
     }
 
-    /** For an operation that a function in Java does, not the code that has called it. */
+    /** Runs an operation on behalf of a built-in function, so that errors are not attributed to the calling code. */
     <T> T inJava(java.util.function.Supplier<T> operation) {
         Frame before = frame;
         frame = new Frame(null, before);
@@ -354,23 +354,25 @@ abstract class Operations {
         return error("attempt to " + action + " " + what, frame);
     }
 
-    /** An error of code itself. */
+    /** An error raised by an instruction. */
     static LuaError error(String message, Frame at) {
         Frame blamed = at.function == null && at.caller != null ? at.caller : at;
         return new LuaError(LuaString.latin(at.position() + message), blamed);
     }
 
-    /** An error of a function in Java, at the line that has called it. Each letter of the message is a byte. */
+    /**
+     * An error raised by a built-in function, at the line that called it. Each character of the message is one byte.
+     */
     public LuaError error(String message) {
         return new LuaError(LuaString.latin(where(1) + message), frame);
     }
 
-    /** An error that is this value. */
+    /** An error with the given error value. */
     public LuaError raise(@Nullable Object value) {
         return new LuaError(value, frame);
     }
 
-    /** The position of the function at a level of calls, as messages begin with it: 1 has called the running function in Java. */
+    /** The error message prefix for a stack level. Level 1 is the caller of the running built-in function. */
     String where(int level) {
         Frame at = frame;
         int left = level - 1;
@@ -381,7 +383,7 @@ abstract class Operations {
         return left < 0 || at == null ? "" : at.position();
     }
 
-    /** The error that an argument, from 1 on, is wrong. */
+    /** The "bad argument" error. Arguments are numbered from 1. */
     public LuaError badArgument(int number, String reason) {
         Object name = frame.isCalling() ? nameAt(frame) : null;
         int index = number;

@@ -8,19 +8,19 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Understands a text, or says what is wrong in the words of Lua's own compiler. */
+/** Parses source code into a syntax tree, with the same error messages as the Lua compiler. */
 final class Parser {
-    private static final int MOST_LEVELS = 200;
-    private static final int MOST_LOCALS = 200;
-    private static final int MOST_OUTER = 60;
-    private static final int MOST_DEPTH = 4000; // of operations, which the stack has to hold
+    private static final int MAX_LEVELS = 200;
+    private static final int MAX_LOCALS = 200;
+    private static final int MAX_UPVALUES = 60;
+    private static final int MAX_DEPTH = 4000; // expression depth, which the Java stack must hold
     private static final int UNARY = 8;
 
     private final Lexer lexer;
     private Scope scope;
     private int levels;
 
-    /** A function that is being read. */
+    /** A function that is being parsed. */
     private static final class Scope {
         final @Nullable Scope around;
         final Body body;
@@ -37,7 +37,7 @@ final class Parser {
     private Parser(Lexer lexer) {
         this.lexer = lexer;
         Body body = new Body(null, 0, List.of());
-        body.takesMore = true;
+        body.isVararg = true;
         scope = new Scope(null, body);
     }
 
@@ -72,7 +72,7 @@ final class Parser {
         }
     }
 
-    /** What ends something that has begun with another token in that line. */
+    /** Expects the token that closes a construct opened by {@code opening} at the given line. */
     private void close(int token, int opening, int line) throws SyntaxError {
         if (lexer.token != token && line != lexer.line()) {
             throw lexer.error("'" + Lexer.text(token) + "' expected (to close '" + Lexer.text(opening) + "' at line "
@@ -91,13 +91,13 @@ final class Parser {
     }
 
     private void enter() throws SyntaxError {
-        if (++levels > MOST_LEVELS) {
+        if (++levels > MAX_LEVELS) {
             throw lexer.error("chunk has too many syntax levels", null);
         }
     }
 
     private <E extends Expression> E bounded(E expression) throws SyntaxError {
-        if (expression.depth > MOST_DEPTH) {
+        if (expression.depth > MAX_DEPTH) {
             throw lexer.error("chunk has too many syntax levels", null);
         }
         return expression;
@@ -106,15 +106,15 @@ final class Parser {
     // ---- variables
 
     private void declare(Variable variable) throws SyntaxError {
-        if (scope.visible.size() >= MOST_LOCALS) {
-            throw limit(scope.body, MOST_LOCALS, "local variables");
+        if (scope.visible.size() >= MAX_LOCALS) {
+            throw limit(scope.body, MAX_LOCALS, "local variables");
         }
         scope.visible.add(variable);
     }
 
-    private SyntaxError limit(Body body, int most, String what) {
+    private SyntaxError limit(Body body, int max, String what) {
         String where = body.line == 0 ? "main function" : "function at line " + body.line;
-        return lexer.error(where + " has more than " + most + " " + what, null);
+        return lexer.error(where + " has more than " + max + " " + what, null);
     }
 
     private Expression variable(LuaString name) throws SyntaxError {
@@ -155,8 +155,8 @@ final class Parser {
                 return i;
             }
         }
-        if (known.size() >= MOST_OUTER) {
-            throw limit(in.body, MOST_OUTER, "upvalues");
+        if (known.size() >= MAX_UPVALUES) {
+            throw limit(in.body, MAX_UPVALUES, "upvalues");
         }
         known.add(new Tree.Outer(name, local, number));
         return known.size() - 1;
@@ -172,7 +172,7 @@ final class Parser {
                 || token == Lexer.UNTIL;
     }
 
-    /** Statements, whose variables end with them. */
+    /** Parses a block. Its local variables go out of scope at its end. */
     private List<Statement> block() throws SyntaxError {
         int before = scope.visible.size();
         List<Statement> statements = statements();
@@ -318,7 +318,7 @@ final class Parser {
         return loop;
     }
 
-    /** Loops have variables of their own, which count. */
+    /** Declares the hidden control variables of a loop, which count towards the limit on locals. */
     private void hidden(int count) throws SyntaxError {
         for (int i = 0; i < count; i++) {
             declare(new Variable(LuaString.latin("(for)")));
@@ -352,8 +352,8 @@ final class Parser {
         List<Variable> variables = new ArrayList<>();
         do {
             variables.add(new Variable(name()));
-            if (scope.visible.size() + variables.size() > MOST_LOCALS) {
-                throw limit(scope.body, MOST_LOCALS, "local variables");
+            if (scope.visible.size() + variables.size() > MAX_LOCALS) {
+                throw limit(scope.body, MAX_LOCALS, "local variables");
             }
         } while (take(','));
         List<Expression> values = take('=') ? expressions() : List.of();
@@ -383,8 +383,8 @@ final class Parser {
                 || expression instanceof Tree.Constant) {
             throw lexer.error("syntax error");
         }
-        if (targets.size() + levels >= MOST_LEVELS) {
-            throw limit(scope.body, MOST_LEVELS - levels, "variables in assignment");
+        if (targets.size() + levels >= MAX_LEVELS) {
+            throw limit(scope.body, MAX_LEVELS - levels, "variables in assignment");
         }
         targets.add(expression);
     }
@@ -416,7 +416,7 @@ final class Parser {
         };
     }
 
-    /** An expression of operators that bind more than that. */
+    /** Parses an expression whose operators have a priority above {@code limit}. */
     private Expression expression(int limit) throws SyntaxError {
         enter();
         Expression left;
@@ -431,7 +431,7 @@ final class Parser {
             int operator = token();
             lexer.next();
             Expression right = expression(priority(operator, true));
-            Double result = calculated(operator, left, right);
+            Double result = fold(operator, left, right);
             left = result == null
                     ? bounded(new Tree.Operation(lexer.lastLine, operator, left, right))
                     : new Tree.Constant(lexer.lastLine, result);
@@ -440,8 +440,8 @@ final class Parser {
         return left;
     }
 
-    /** What is known of two numbers before the code runs. */
-    private static @Nullable Double calculated(int operator, Expression left, Expression right) {
+    /** Constant folding: the result of arithmetic on two numeric constants, or null. */
+    private static @Nullable Double fold(int operator, Expression left, Expression right) {
         int instruction = Compiler.arithmetic(operator);
         if (instruction < 0
                 || !(left instanceof Tree.Constant first && first.value instanceof Double m)
@@ -469,7 +469,7 @@ final class Parser {
             case Lexer.TRUE -> constant = true;
             case Lexer.FALSE -> constant = false;
             case Lexer.DOTS -> {
-                if (!scope.body.takesMore) {
+                if (!scope.body.isVararg) {
                     throw lexer.error("cannot use '...' outside a vararg function");
                 }
                 scope.body.rest = null;
@@ -586,27 +586,27 @@ final class Parser {
         if (isMethod) {
             parameters.add(new Variable(LuaString.latin("self")));
         }
-        boolean takesMore = false;
+        boolean isVararg = false;
         expect('(');
-        while (token() != ')' && !takesMore) {
+        while (token() != ')' && !isVararg) {
             if (take(Lexer.DOTS)) {
-                takesMore = true;
+                isVararg = true;
             } else if (token() == Lexer.NAME) {
                 parameters.add(new Variable(name()));
             } else {
                 throw lexer.error("<name> or '...' expected");
             }
-            if (!takesMore && !take(',')) {
+            if (!isVararg && !take(',')) {
                 break;
-            } else if (!takesMore && token() == ')') {
+            } else if (!isVararg && token() == ')') {
                 throw lexer.error("<name> or '...' expected");
             }
         }
         Body body = new Body(scope.body, line, parameters);
-        body.takesMore = takesMore;
-        body.rest = takesMore ? new Variable(LuaString.latin("arg")) : null;
-        if (parameters.size() > MOST_LOCALS) {
-            throw limit(body, MOST_LOCALS, "local variables");
+        body.isVararg = isVararg;
+        body.rest = isVararg ? new Variable(LuaString.latin("arg")) : null;
+        if (parameters.size() > MAX_LOCALS) {
+            throw limit(body, MAX_LOCALS, "local variables");
         }
         expect(')');
         scope = new Scope(scope, body);

@@ -4,30 +4,30 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A function that was compiled: what all closures of it share.
+ * A compiled function, which all of its closures share.
  *
  * <p><i>Immutable.</i>
  */
 public final class Prototype {
-    private static final int MOST_PLAIN = 79; // letters of a source in messages
-    private static final int MOST_NAME = 72;
-    private static final int MOST_TEXT = 63;
+    private static final int MAX_PLAIN = 79; // characters of a chunk name in messages
+    private static final int MAX_NAME = 72;
+    private static final int MAX_TEXT = 63;
 
     private static final int OWN_BYTES = 160;
     private static final int INSTRUCTION_BYTES = 16;
     private static final long OBJECT_BYTES = 56; // a constant or a name, without its text
 
-    final String source; // as the compiler was told to name it
+    final String source; // the chunk name passed to the compiler
     final long[] code; // see Code
-    final int[] lines; // of each instruction
-    /** What each instruction works on is called in the text: a {@link Name} or several, or null. */
+    final int[] lines; // the source line of each instruction
+    /** For each instruction, the source names of its operands: one {@link Name}, an array of them, or null. */
     final @Nullable Object[] names;
 
     final @Nullable Object[] constants;
     final Prototype[] inner;
-    final int[] outer; // variables that it takes from around it: a register, or ~ the number of one of those there
+    final int[] outer; // per upvalue: a register of the enclosing function, or ~index of one of its upvalues
     final int parameters;
-    final boolean takesMore;
+    final boolean isVararg;
     final int registers;
 
     Prototype(
@@ -39,7 +39,7 @@ public final class Prototype {
             Prototype[] inner,
             int[] outer,
             int parameters,
-            boolean takesMore,
+            boolean isVararg,
             int registers) {
         this.source = source;
         this.code = code;
@@ -49,14 +49,14 @@ public final class Prototype {
         this.inner = inner;
         this.outer = outer;
         this.parameters = parameters;
-        this.takesMore = takesMore;
+        this.isVararg = isVararg;
         this.registers = registers;
     }
 
-    /** What a value is called where it is used: the kind, as "local", and the name. */
+    /** How a value is named in the source: its kind, such as "local", and its name. */
     record Name(String kind, String text) {}
 
-    /** An estimate of the heap that it takes, with the functions that it contains. */
+    /** The estimated heap bytes, including nested functions. */
     public long bytes() {
         long bytes = OWN_BYTES + (long) code.length * INSTRUCTION_BYTES + bytes(names) + bytes(constants);
         for (Prototype function : inner) {
@@ -80,21 +80,21 @@ public final class Prototype {
         return shortSource(source);
     }
 
-    /** A source as messages name it: one with a sign in front is a name, others are the text itself. */
+    /** Formats a chunk name for messages. With a leading = or @ it is a name, and otherwise the source code itself. */
     static String shortSource(String given) {
         int zero = given.indexOf(0);
         String source = zero < 0 ? given : given.substring(0, zero);
         if (source.startsWith("=")) {
-            return source.substring(1, Math.min(source.length(), MOST_PLAIN + 1));
+            return source.substring(1, Math.min(source.length(), MAX_PLAIN + 1));
         } else if (source.startsWith("@")) {
             String name = source.substring(1);
-            return name.length() > MOST_NAME ? "..." + name.substring(name.length() - MOST_NAME) : name;
+            return name.length() > MAX_NAME ? "..." + name.substring(name.length() - MAX_NAME) : name;
         }
         int end = 0;
         while (end < source.length() && source.charAt(end) != '\n' && source.charAt(end) != '\r') {
             end++;
         }
-        end = Math.min(end, MOST_TEXT);
+        end = Math.min(end, MAX_TEXT);
         return "[string \"" + source.substring(0, end) + (end < source.length() ? "..." : "") + "\"]";
     }
 }

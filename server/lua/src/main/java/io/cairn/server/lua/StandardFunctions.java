@@ -8,7 +8,7 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The functions that have no library's name, but for those that lead out of a script.
+ * The Lua base library, without the functions that could escape the sandbox.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -16,15 +16,15 @@ public final class StandardFunctions {
     static final Builtin NEXT = new Builtin(StandardFunctions::next);
 
     private static final Builtin LIST_ITEM = new Builtin(StandardFunctions::listItem);
-    private static final int MOST_VALUES = 8000; // that a function returns or takes
-    private static final int MOST_HANDLED = 20; // errors of a handler itself
+    private static final int MAX_VALUES = 8000; // arguments or results of one call
+    private static final int MAX_HANDLED = 20; // errors raised by an error handler itself
     private static final byte COMPILED = 27;
     private static final LuaString ERR = LuaString.latin("err");
     private static final LuaString ERROR_IN_ERROR = LuaString.latin("error in error handling");
 
     private StandardFunctions() {}
 
-    /** Adds them to a table. */
+    /** Registers the functions in a table. */
     public static void addTo(LuaTable table) {
         table.put(LuaString.latin("_VERSION"), LuaString.latin("Lua 5.1"));
         table.put(LuaString.latin("next"), NEXT);
@@ -59,11 +59,11 @@ public final class StandardFunctions {
 
     private static @Nullable Object next(Lua lua, @Nullable Object[] args) {
         LuaTable table = Arguments.table(lua, args, 1);
-        int place = table.after(Arguments.optional(args, 2));
-        if (place == -2) {
+        int position = table.after(Arguments.optional(args, 2));
+        if (position == -2) {
             throw lua.raise(LuaString.latin("invalid key to 'next'"));
         }
-        return place < 0 ? null : new Object[] {table.keyAt(place), table.valueAt(place)};
+        return position < 0 ? null : new Object[] {table.keyAt(position), table.valueAt(position)};
     }
 
     private static @Nullable Object listItem(Lua lua, @Nullable Object[] args) {
@@ -72,7 +72,7 @@ public final class StandardFunctions {
         return value == null ? Builtin.NOTHING : new Object[] {(double) index, value};
     }
 
-    /** Refuses a table that must not be changed. */
+    /** Returns the table, or raises an error if it is read-only. */
     static LuaTable changeable(Lua lua, LuaTable table) {
         if (table.isReadOnly()) {
             throw lua.raise(LuaString.latin(Names.READ_ONLY));
@@ -116,7 +116,7 @@ public final class StandardFunctions {
             return Builtin.NOTHING;
         }
         long count = (long) to - from + 1;
-        if (count + args.length > MOST_VALUES) {
+        if (count + args.length > MAX_VALUES) {
             throw lua.error("too many results to unpack");
         }
         Object[] values = new Object[(int) count];
@@ -142,14 +142,14 @@ public final class StandardFunctions {
 
     // ---- conversions
 
-    /** What tostring makes of a value. */
+    /** Implements {@code tostring}. */
     private static @Nullable Object toText(Lua lua, @Nullable Object[] args) {
         Object value = Arguments.any(lua, args, 1);
         Object handler = lua.metamethod(value, Names.TO_STRING);
         return handler == null ? text(lua, value) : lua.first(lua.call(handler, value));
     }
 
-    /** The same, whatever a metatable says. */
+    /** Converts a value to a string, ignoring {@code __tostring}. */
     public static LuaString text(Lua lua, @Nullable Object value) {
         LuaString string = Conversions.string(value);
         if (string != null) {
@@ -182,8 +182,7 @@ public final class StandardFunctions {
         if (base == 16 && (digits.startsWith("0x") || digits.startsWith("0X")) && digits.length() > 2) {
             digits = digits.substring(2);
         }
-        if (digits.isEmpty()
-                || !digits.chars().allMatch(letter -> letter < 128 && Character.digit(letter, base) >= 0)) {
+        if (digits.isEmpty() || !digits.chars().allMatch(ch -> ch < 128 && Character.digit(ch, base) >= 0)) {
             return null;
         }
         BigInteger value = new BigInteger(digits, base);
@@ -218,7 +217,7 @@ public final class StandardFunctions {
         throw lua.raise(LuaString.latin(lua.where(level) + text.latin()));
     }
 
-    /** As Redis has it: of an error that is a table with a text, that text. */
+    /** Implements {@code pcall}. As in Redis, an error table with an {@code err} field yields that field. */
     private static Object callSafely(Lua lua, @Nullable Object[] args) {
         if (args.length == 0) {
             return true;
@@ -250,12 +249,12 @@ public final class StandardFunctions {
             return with(true, lua.call(args[0]));
         } catch (LuaError e) {
             LuaError reason = e;
-            for (int i = 0; i < MOST_HANDLED && handler instanceof LuaFunction; i++) {
+            for (int i = 0; i < MAX_HANDLED && handler instanceof LuaFunction; i++) {
                 lua.handled(reason);
                 try {
                     return new Object[] {false, lua.first(lua.call(handler, reason.value()))};
                 } catch (LuaError next) {
-                    reason = next; // which the handler gets, too
+                    reason = next; // passed to the handler again
                 } finally {
                     lua.handled(null);
                 }
@@ -264,7 +263,7 @@ public final class StandardFunctions {
         }
     }
 
-    // ---- code
+    // ---- loading code
 
     private static @Nullable Object loadString(Lua lua, @Nullable Object[] args) {
         LuaString text = Arguments.string(lua, args, 1);

@@ -4,17 +4,17 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The library {@code string}.
+ * The {@code string} library.
  *
  * <p><i>Thread-safe.</i>
  */
 public final class StringLibrary {
-    private static final int MOST_VALUES = 8000;
+    private static final int MAX_VALUES = 8000;
     private static final String SPECIAL = "^$*+?.([%-";
 
     private StringLibrary() {}
 
-    /** Adds its functions to a table. */
+    /** Registers the library's functions in a table. */
     public static void addTo(LuaTable table) {
         StandardFunctions.add(table, "byte", StringLibrary::bytes);
         StandardFunctions.add(table, "char", StringLibrary::letters);
@@ -34,15 +34,15 @@ public final class StringLibrary {
         StandardFunctions.add(table, "upper", (lua, args) -> cased(lua, args, 'a'));
     }
 
-    /** A place that may be counted from the end, from 1 on. */
-    private static long place(long given, int length) {
+    /** Resolves a one-based position. A negative one counts from the end. */
+    private static long position(long given, int length) {
         return Math.max(given < 0 ? given + length + 1 : given, 0);
     }
 
     private static Object part(Lua lua, @Nullable Object[] args) {
         LuaString text = Arguments.string(lua, args, 1);
-        long from = Math.max(place(Arguments.integer(lua, args, 2), text.length()), 1);
-        long to = Math.min(place(Arguments.integer(lua, args, 3, -1), text.length()), text.length());
+        long from = Math.max(position(Arguments.integer(lua, args, 2), text.length()), 1);
+        long to = Math.min(position(Arguments.integer(lua, args, 3, -1), text.length()), text.length());
         if (from > to) {
             return LuaString.EMPTY;
         }
@@ -53,12 +53,12 @@ public final class StringLibrary {
 
     private static Object bytes(Lua lua, @Nullable Object[] args) {
         LuaString text = Arguments.string(lua, args, 1);
-        long from = place(Arguments.integer(lua, args, 2, 1), text.length());
-        long to = Math.min(place(Arguments.integer(lua, args, 3, from), text.length()), text.length());
+        long from = position(Arguments.integer(lua, args, 2, 1), text.length());
+        long to = Math.min(position(Arguments.integer(lua, args, 3, from), text.length()), text.length());
         from = Math.max(from, 1);
         if (from > to) {
             return Builtin.NOTHING;
-        } else if (to - from + 1 + args.length > MOST_VALUES) {
+        } else if (to - from + 1 + args.length > MAX_VALUES) {
             throw lua.error("stack overflow (string slice too long)");
         }
         Object[] all = new Object[(int) (to - from + 1)];
@@ -80,7 +80,7 @@ public final class StringLibrary {
         return lua.string(all);
     }
 
-    /** Compiled code runs nowhere, so there is none: only what it would begin with. */
+    /** Binary chunks can never be loaded, so this returns only their signature. */
     private static Object dump(Lua lua, @Nullable Object[] args) {
         if (Arguments.function(lua, args, 1) instanceof Closure) {
             return LuaString.latin("\33LuaQ");
@@ -90,17 +90,17 @@ public final class StringLibrary {
 
     private static Object cased(Lua lua, @Nullable Object[] args, int first) {
         byte[] bytes = Arguments.string(lua, args, 1).bytes();
-        byte[] all = lua.room(bytes.length);
+        byte[] all = lua.allocateString(bytes.length);
         for (int i = 0; i < all.length; i++) {
-            byte letter = bytes[i];
-            all[i] = letter >= first && letter < first + 26 ? (byte) (letter ^ 0x20) : letter;
+            byte ch = bytes[i];
+            all[i] = ch >= first && ch < first + 26 ? (byte) (ch ^ 0x20) : ch;
         }
         return LuaString.of(all);
     }
 
     private static Object reverse(Lua lua, @Nullable Object[] args) {
         byte[] bytes = Arguments.string(lua, args, 1).bytes();
-        byte[] all = lua.room(bytes.length);
+        byte[] all = lua.allocateString(bytes.length);
         for (int i = 0; i < all.length; i++) {
             all[i] = bytes[all.length - 1 - i];
         }
@@ -113,7 +113,7 @@ public final class StringLibrary {
         if (count <= 0 || bytes.length == 0) {
             return LuaString.EMPTY;
         }
-        byte[] all = lua.room((long) bytes.length * count);
+        byte[] all = lua.allocateString((long) bytes.length * count);
         System.arraycopy(bytes, 0, all, 0, bytes.length);
         for (int done = bytes.length; done < all.length; done *= 2) {
             System.arraycopy(all, 0, all, done, Math.min(done, all.length - done));
@@ -141,7 +141,7 @@ public final class StringLibrary {
         LuaString text = Arguments.string(lua, args, 1);
         LuaString pattern = Arguments.string(lua, args, 2);
         int from = (int) Math.min(
-                Math.max(place(Arguments.integer(lua, args, 3, 1), text.length()) - 1, 0), text.length());
+                Math.max(position(Arguments.integer(lua, args, 3, 1), text.length()) - 1, 0), text.length());
         if (isFind && (Conversions.isTrue(Arguments.optional(args, 4)) || isPlain(pattern))) {
             int at = find(lua, text.bytes(), pattern.bytes(), from);
             return at < 0 ? null : new Object[] {(double) (at + 1), (double) (at + pattern.length())};
@@ -208,7 +208,7 @@ public final class StringLibrary {
         LuaString text = Arguments.string(lua, args, 1);
         LuaString pattern = Arguments.string(lua, args, 2);
         Object with = Arguments.optional(args, 3);
-        int most = Arguments.small(lua, args, 4, text.length() + 1);
+        int max = Arguments.small(lua, args, 4, text.length() + 1);
         if (!(with instanceof LuaString
                 || with instanceof Double
                 || with instanceof LuaTable
@@ -220,8 +220,8 @@ public final class StringLibrary {
         TableLibrary.Joined joined = new TableLibrary.Joined(lua);
         int count = 0;
         int at = 0;
-        int copied = 0; // what is before has been added
-        while (count < most) {
+        int copied = 0; // the text before this index has been appended
+        while (count < max) {
             int end = match.from(at, isAnchored ? 1 : 0);
             if (end >= 0) {
                 count++;
@@ -273,9 +273,9 @@ public final class StringLibrary {
         lua.work(length >> 4);
         int i = 0;
         while (with != null && i < length) {
-            int letter = with.at(i++);
-            if (letter != '%') {
-                joined.add(letter);
+            int ch = with.at(i++);
+            if (ch != '%') {
+                joined.add(ch);
                 continue;
             }
             int sign = i < length ? with.at(i) : 0;

@@ -7,33 +7,34 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The library {@code struct}: values to and from the bytes of C structures.
+ * The {@code struct} library, which converts values to and from C structures.
  *
- * <p>A format is a row of options: b B h H l L T iN IN (integers, small letters signed), f d (floating point), x (a zero), s (a string
- * with a zero behind it), cN (a string of N bytes; c0: all of it, or as many as the number read before says), &lt; &gt; (least byte
- * first or last), !N (alignment to N at most), and blanks, which mean nothing.
+ * <p>A format is a sequence of options: b B h H l L T iN IN (integers, signed in lower case), f d (floating point), x
+ * (a zero byte), s (a zero-terminated string), cN (a string of N bytes; c0 is the entire string when packing, and takes
+ * the previous number as its length when unpacking), &lt; &gt; (little or big endian), !N (maximum alignment), and
+ * spaces, which are ignored.
  *
  * <p><i>Thread-safe.</i>
  */
 public final class StructLibrary {
-    private static final int MOST_INTEGER_BYTES = 32;
-    private static final int MOST_ALIGNMENT = 8;
-    private static final int MOST_VALUES = 8000;
+    private static final int MAX_INTEGER_BYTES = 32;
+    private static final int MAX_ALIGNMENT = 8;
+    private static final int MAX_VALUES = 8000;
 
     private final Lua lua;
     private final LuaString format;
-    private int at; // in the format
-    private boolean isBig;
+    private int at; // index in the format
+    private boolean isBigEndian;
     private int alignment = 1;
     private int option;
-    private long size; // of the value that the option stands for
+    private long size; // bytes of the current option's value
 
     private StructLibrary(Lua lua, LuaString format) {
         this.lua = lua;
         this.format = format;
     }
 
-    /** Adds its functions to a table. */
+    /** Registers the library's functions in a table. */
     public static void addTo(LuaTable table) {
         StandardFunctions.add(
                 table, "pack", (lua, args) -> new StructLibrary(lua, Arguments.string(lua, args, 1)).pack(args));
@@ -45,7 +46,7 @@ public final class StructLibrary {
 
     // ---- formats
 
-    /** Goes to the next option; false at the end, which is the first zero. */
+    /** Advances to the next option. Returns false at the end of the format or at a zero byte. */
     private boolean next() {
         lua.work(4);
         if (at >= format.length() || format.at(at) == 0) {
@@ -60,8 +61,8 @@ public final class StructLibrary {
             case 'c' -> size = count(1);
             case 'i', 'I' -> {
                 size = count(4);
-                if (size > MOST_INTEGER_BYTES) {
-                    throw lua.error("integral size " + size + " is larger than limit of " + MOST_INTEGER_BYTES);
+                if (size > MAX_INTEGER_BYTES) {
+                    throw lua.error("integral size " + size + " is larger than limit of " + MAX_INTEGER_BYTES);
                 }
             }
             default -> size = 0;
@@ -87,7 +88,7 @@ public final class StructLibrary {
         return "bBhHlLTiI".indexOf(option) >= 0;
     }
 
-    /** How many bytes are left out at a position before a value. */
+    /** The number of padding bytes before a value at the given position. */
     private long padding(long position) {
         if (alignment == 1 || size == 0 || option == 'c') {
             return 0;
@@ -96,14 +97,14 @@ public final class StructLibrary {
         return step - (position & step - 1) & step - 1;
     }
 
-    /** An option that is no value. */
+    /** Applies an option that does not represent a value. */
     private void control() {
         switch (option) {
-            case '>' -> isBig = true;
-            case '<' -> isBig = false;
+            case '>' -> isBigEndian = true;
+            case '<' -> isBigEndian = false;
             case ' ' -> {}
             case '!' -> {
-                long next = count(MOST_ALIGNMENT);
+                long next = count(MAX_ALIGNMENT);
                 if (next == 0 || (next & next - 1) != 0) {
                     throw lua.error("alignment " + next + " is not a power of 2");
                 }
@@ -133,7 +134,7 @@ public final class StructLibrary {
 
     // ---- packing
 
-    /** Where an argument is missing, C finds something that is nil. */
+    /** The C implementation sees a missing argument as nil. */
     private @Nullable Object[] given(@Nullable Object[] args, int number) {
         return number > args.length ? Arrays.copyOf(args, number) : args;
     }
@@ -180,8 +181,8 @@ public final class StructLibrary {
 
     private void write(ByteArrayOutputStream out, long value, int bytes) {
         for (int i = 0; i < bytes; i++) {
-            int place = isBig ? bytes - 1 - i : i;
-            out.write(place < 8 ? (int) (value >>> 8 * place) : 0);
+            int byteIndex = isBigEndian ? bytes - 1 - i : i;
+            out.write(byteIndex < 8 ? (int) (value >>> 8 * byteIndex) : 0);
         }
     }
 
@@ -198,7 +199,7 @@ public final class StructLibrary {
         while (next()) {
             position += padding(position);
             need(data, position, size);
-            if (args.length + values.size() + 2 > MOST_VALUES) {
+            if (args.length + values.size() + 2 > MAX_VALUES) {
                 throw lua.error("stack overflow (too many results)");
             }
             if (isInteger()) {
@@ -248,11 +249,11 @@ public final class StructLibrary {
         }
     }
 
-    /** The least eight bytes of an integer. */
+    /** Reads the low eight bytes of an integer. */
     private long read(LuaString data, int from, int bytes) {
         long value = 0;
         for (int i = 0; i < Math.min(bytes, 8); i++) {
-            value |= (long) data.at(isBig ? from + bytes - 1 - i : from + i) << 8 * i;
+            value |= (long) data.at(isBigEndian ? from + bytes - 1 - i : from + i) << 8 * i;
         }
         return value;
     }
@@ -262,7 +263,7 @@ public final class StructLibrary {
         if ("bhli".indexOf(option) < 0) {
             return value >= 0 ? value : (double) (value >>> 1 | value & 1) * 2;
         }
-        long sign = 1L << bytes * 8 - 1; // Java counts to 64 only, as the processor does
+        long sign = 1L << bytes * 8 - 1; // the shift count is modulo 64, as on the CPU
         return (value & -1L << bytes * 8 - 1) == 0 ? value : value | -sign;
     }
 }

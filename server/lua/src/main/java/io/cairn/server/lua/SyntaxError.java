@@ -1,7 +1,7 @@
 package io.cairn.server.lua;
 
 /**
- * A text is no Lua.
+ * The source code is not valid Lua.
  *
  * <p><i>Immutable.</i>
  */
@@ -12,7 +12,7 @@ public final class SyntaxError extends Exception {
         super(message, null, false, false);
     }
 
-    /** What is wrong where, each byte as the letter of that number. */
+    /** The position and description of the error, with one character per byte. */
     @Override
     public String getMessage() {
         return String.valueOf(super.getMessage());

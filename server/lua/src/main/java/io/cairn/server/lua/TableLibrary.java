@@ -4,14 +4,14 @@ import java.io.ByteArrayOutputStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The library {@code table}.
+ * The {@code table} library.
  *
  * <p><i>Thread-safe.</i>
  */
 public final class TableLibrary {
     private TableLibrary() {}
 
-    /** Adds its functions to a table. */
+    /** Registers the library's functions in a table. */
     public static void addTo(LuaTable table) {
         StandardFunctions.add(table, "concat", TableLibrary::concat);
         StandardFunctions.add(table, "foreach", TableLibrary::forEach);
@@ -54,9 +54,9 @@ public final class TableLibrary {
         LuaTable table = Arguments.table(lua, args, 1);
         LuaFunction function = Arguments.function(lua, args, 2);
         Object key = null;
-        for (int place = table.after(null); place >= 0; place = table.after(key)) {
-            key = table.keyAt(place);
-            Object result = lua.first(lua.call(function, key, table.valueAt(place)));
+        for (int position = table.after(null); position >= 0; position = table.after(key)) {
+            key = table.keyAt(position);
+            Object result = lua.first(lua.call(function, key, table.valueAt(position)));
             if (result != null) {
                 return result;
             }
@@ -116,9 +116,9 @@ public final class TableLibrary {
         LuaTable table = Arguments.table(lua, args, 1);
         double highest = 0;
         Object key = null;
-        for (int place = table.after(null); place >= 0; place = table.after(key)) {
+        for (int position = table.after(null); position >= 0; position = table.after(key)) {
             lua.work(1);
-            key = table.keyAt(place);
+            key = table.keyAt(position);
             if (key instanceof Double number) {
                 highest = Math.max(highest, number);
             }
@@ -136,7 +136,9 @@ public final class TableLibrary {
         return Builtin.NOTHING;
     }
 
-    /** Compares and swaps in the same order as Lua does, since a script sees it: equal elements stay in no order of their own. */
+    /**
+     * An unstable quicksort that compares and swaps in the same order as Lua, because scripts can observe that order.
+     */
     private record Sorting(
             Lua lua, LuaTable table, @Nullable LuaFunction before) {
         private boolean isLess(@Nullable Object a, @Nullable Object b) {
@@ -175,16 +177,16 @@ public final class TableLibrary {
                 }
                 int middle = (from + to) >>> 1;
                 Object value = table.get(middle);
-                Object least = table.get(from);
-                if (isLess(value, least)) {
-                    put(middle, least, from, value);
+                Object low = table.get(from);
+                if (isLess(value, low)) {
+                    put(middle, low, from, value);
                 } else {
                     order(middle, to);
                 }
                 if (to - from == 2) {
                     return;
                 }
-                int end = divided(from, to, middle);
+                int end = partition(from, to, middle);
                 if (end - from < to - end) {
                     sort(from, end - 1);
                     from = end + 1;
@@ -195,8 +197,8 @@ public final class TableLibrary {
             }
         }
 
-        /** Moves what is less than the middle element before it, all else behind; returns where that stands then. */
-        private int divided(int from, int to, int middle) {
+        /** Partitions the range around the middle element and returns the final index of that pivot. */
+        private int partition(int from, int to, int middle) {
             Object pivot = table.get(middle);
             put(middle, table.get(to - 1), to - 1, pivot);
             int i = from;
@@ -225,9 +227,9 @@ public final class TableLibrary {
         }
     }
 
-    /** A string that is made of others. */
+    /** A string builder that accounts for its work and memory. */
     static final class Joined {
-        private static final int PIECE = 4096;
+        private static final int CHECK_BYTES = 4096;
 
         private final Lua lua;
         private final ByteArrayOutputStream bytes = new ByteArrayOutputStream();
@@ -242,7 +244,7 @@ public final class TableLibrary {
         }
 
         void add(byte[] from, int start, int end) {
-            if (end - start > PIECE || bytes.size() - counted > PIECE) {
+            if (end - start > CHECK_BYTES || bytes.size() - counted > CHECK_BYTES) {
                 long more = (long) bytes.size() + end - start - counted;
                 lua.copy(more);
                 lua.memory.take(more);
@@ -251,8 +253,8 @@ public final class TableLibrary {
             bytes.write(from, start, end - start);
         }
 
-        void add(int letter) {
-            bytes.write(letter);
+        void add(int ch) {
+            bytes.write(ch);
         }
 
         LuaString string() {

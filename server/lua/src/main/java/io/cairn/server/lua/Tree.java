@@ -4,14 +4,14 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** A text as its parser has understood it. */
+/** The nodes of the abstract syntax tree. */
 final class Tree {
     private Tree() {}
 
     /** A local variable. */
     static final class Variable {
         final LuaString name;
-        boolean isShared; // inner functions use it, too
+        boolean isShared; // captured by a nested function
         int register;
 
         Variable(LuaString name) {
@@ -19,14 +19,14 @@ final class Tree {
         }
     }
 
-    /** A function, or all of the text. */
+    /** A function body or the main chunk. */
     static final class Body {
         final @Nullable Body around;
         final int line;
         final List<Variable> parameters;
         final List<Outer> outer = new ArrayList<>();
-        boolean takesMore;
-        /** The table of arguments without a name, which there is if a function takes such and never says {@code ...}. */
+        boolean isVararg;
+        /** The implicit {@code arg} table, which exists if a vararg function never uses {@code ...}. */
         @Nullable
         Variable rest;
 
@@ -39,14 +39,14 @@ final class Tree {
         }
     }
 
-    /** A variable of a function around: a local one of the next, or one that it has from further out, by its number there. */
+    /** An upvalue: either a local variable of the enclosing function or, by index, one of that function's upvalues. */
     record Outer(LuaString name, @Nullable Variable local, int number) {}
 
     // ---- expressions
 
-    /** What has values. */
+    /** An expression, which yields one or more values. */
     abstract static class Expression {
-        final int line; // of its last token, as messages name it
+        final int line; // line of its last token, for error messages
         final int depth;
 
         Expression(int line, int depth) {
@@ -64,7 +64,7 @@ final class Tree {
         }
     }
 
-    /** All arguments that have no name. */
+    /** The vararg expression {@code ...}. */
     static final class Dots extends Expression {
         Dots(int line) {
             super(line, 1);
@@ -89,7 +89,7 @@ final class Tree {
         }
     }
 
-    /** A variable of a function around. */
+    /** A reference to an upvalue. */
     static final class FromOuter extends Expression {
         final LuaString name;
         final int number;
@@ -121,7 +121,7 @@ final class Tree {
         }
     }
 
-    /** A call of a function, or of a method if it has a name. */
+    /** A function call, or a method call if {@code method} is set. */
     static final class Call extends Expression {
         final Expression function;
         final @Nullable LuaString method;
@@ -135,7 +135,7 @@ final class Tree {
         }
     }
 
-    /** Exactly one value of an expression. */
+    /** A parenthesized expression, which yields exactly one value. */
     static final class Single extends Expression {
         final Expression of;
 
@@ -145,7 +145,7 @@ final class Tree {
         }
     }
 
-    /** An operation on one value or two, by its instruction, or by the token of {@code and} and {@code or}. */
+    /** A unary or binary operation, identified by its operator token. */
     static final class Operation extends Expression {
         final int operator;
         final Expression left;
@@ -159,7 +159,7 @@ final class Tree {
         }
     }
 
-    /** A new table: items without a key are numbered. */
+    /** A table constructor. Fields without a key are numbered consecutively. */
     static final class Table extends Expression {
         final List<Field> fields;
 
@@ -188,7 +188,7 @@ final class Tree {
 
     // ---- statements
 
-    /** What is done. */
+    /** A statement. */
     interface Statement {}
 
     record Declare(List<Variable> variables, List<Expression> values, int line) implements Statement {}

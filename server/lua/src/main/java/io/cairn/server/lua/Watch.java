@@ -1,30 +1,30 @@
 package io.cairn.server.lua;
 
 /**
- * What keeps an eye on code that runs.
+ * Monitors running code and can abort it.
  *
  * <p><i>Confined to the thread that runs the state.</i>
  */
 public interface Watch {
     /**
-     * Called again and again, the sooner the more is done.
+     * Called periodically, at intervals proportional to the work done.
      *
-     * @throws RuntimeException other than {@link LuaError}, to end the code: it cannot be caught in Lua
+     * @throws RuntimeException other than {@link LuaError} to abort the code; Lua code cannot catch it
      */
     void look();
 
     /**
-     * Called before so much is done at once as takes about as long as to copy so many bytes.
+     * Called before a single operation that takes about as long as copying the given number of bytes.
      *
      * @throws RuntimeException as {@link #look}
      */
     void lookAhead(long bytes);
 
     /**
-     * Called when what Lua holds has grown much.
+     * Called when the memory in use has passed the last threshold.
      *
-     * @param bytes what it holds, or is about to
-     * @return from how many on this is called again
+     * @param bytes the bytes in use, including a pending allocation
+     * @return the threshold for the next call
      * @throws RuntimeException as {@link #look}
      */
     long holds(long bytes);

@@ -1,12 +1,15 @@
 /**
- * Lua 5.1 as scripts for Redis know it: the language and its standard functions. Knows neither commands nor the server.
+ * An interpreter for Lua 5.1 as Redis embeds it: the language and its standard libraries. It does not depend on
+ * commands or on the server.
  *
- * <p>{@link io.cairn.server.lua.Compiler} makes a {@link io.cairn.server.lua.Prototype} of a text, which {@link io.cairn.server.lua.Lua} runs: one
- * state, in which one thread at a time runs code. A {@link io.cairn.server.lua.Watch} that it is given is asked again and again whether to go on.
+ * <p>{@link io.cairn.server.lua.Compiler} compiles source code to a {@link io.cairn.server.lua.Prototype}, which
+ * {@link io.cairn.server.lua.Lua} executes. A Lua state runs code on one thread at a time, and periodically calls its
+ * {@link io.cairn.server.lua.Watch}, which can abort the run.
  *
- * <p>Values are Java's: null is nil, numbers are {@link java.lang.Double}, truths {@link java.lang.Boolean}; besides there are {@link
- * io.cairn.server.lua.LuaString}, {@link io.cairn.server.lua.LuaTable}, {@link io.cairn.server.lua.LuaFunction}, {@link
- * io.cairn.server.lua.Coroutine} and {@link io.cairn.server.lua.LightData}.
+ * <p>Lua values are Java objects: nil is null, numbers are {@link java.lang.Double} and booleans are
+ * {@link java.lang.Boolean}. The other types are {@link io.cairn.server.lua.LuaString},
+ * {@link io.cairn.server.lua.LuaTable}, {@link io.cairn.server.lua.LuaFunction}, {@link io.cairn.server.lua.Coroutine}
+ * and {@link io.cairn.server.lua.LightData}.
  */
 @NullMarked
 package io.cairn.server.lua;

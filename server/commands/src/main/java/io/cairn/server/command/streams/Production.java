@@ -133,7 +133,8 @@ record Production(byte[] producer, byte @Nullable [] message) {
         ProducerState before = stream.producers();
         StreamProducers producers = new StreamProducers(stream, call.batch().nowMillis());
         if (producers.configure(
-                seconds == NOT_GIVEN ? before.durationSeconds() : seconds, maxSize == NOT_GIVEN ? before.most() : maxSize)) {
+                seconds == NOT_GIVEN ? before.durationSeconds() : seconds,
+                maxSize == NOT_GIVEN ? before.most() : maxSize)) {
             stream.store(call.db(), call.arg(1));
             call.changed();
         }
