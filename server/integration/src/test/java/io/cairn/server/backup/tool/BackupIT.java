@@ -146,9 +146,10 @@ final class BackupIT {
     /** Expired keys are counted, and kept on request; a single key is exported to a running server. */
     @Test
     void keepsExpiredKeysOnRequest() throws Exception {
-        long due = System.currentTimeMillis() + 3000;
         try (RunningServer server = start("--archive-dir", archive.toString());
                 RespClient client = new RespClient(server.port())) {
+            awaitArchived(client); // The first base backup must precede the expiration.
+            long due = System.currentTimeMillis() + 3000;
             client.succeed("SET", "cart:7", "apples", "PXAT", due);
             client.succeed("HSET", "hash", "field", "1", "lasting", "2");
             client.succeed("HPEXPIREAT", "hash", due, "FIELDS", 1, "field");
