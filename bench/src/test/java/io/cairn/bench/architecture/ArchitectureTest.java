@@ -213,12 +213,6 @@ class ArchitectureTest {
                     "DirectStream",
                     "LinkStream",
                     "LoggedStream"),
-            new Together(
-                    "the server, what it tells of itself, and commands on it",
-                    "server",
-                    "FileCommands",
-                    "Server",
-                    "ServerSection"),
             new Together("all of them and one of them", "server.blocking", "Waiter", "Waiters"),
             new Together("a node and the connections to it", "server.cluster.node", "Link", "Member"),
             new Together("a call may wait, and goes on as a call", "server.command", "BlockRequest", "Call"),

@@ -165,4 +165,10 @@ final class Addresses {
             throw new ConfigException("unixsocketperm must be octal, not '" + octal + "'");
         }
     }
+
+    /** The plaintext port if there is one, otherwise the TLS port. */
+    static int port(Configuration configuration) {
+        long plain = configuration.number(Directives.PORT);
+        return (int) (plain > 0 ? plain : configuration.number(TlsDirectives.PORT));
+    }
 }

@@ -54,7 +54,7 @@ final class ServerSection {
                     .add("process_id", ProcessHandle.current().pid())
                     .add("process_supervised", configuration.text(Directives.SUPERVISED))
                     .add("run_id", runId)
-                    .add("tcp_port", Server.port(configuration));
+                    .add("tcp_port", Addresses.port(configuration));
             List<String> listeners = listeners();
             for (int i = 0; i < listeners.size(); i++) {
                 fields.add("listener" + i, listeners.get(i));

@@ -1,0 +1,52 @@
+package io.cairn.server;
+
+import io.cairn.engine.Engine;
+import io.cairn.engine.rows.KeyUsage;
+import io.cairn.server.config.Configuration;
+import io.cairn.server.config.Directives;
+import io.cairn.server.heap.HeapBudget;
+
+/**
+ * Sizes the heap budget of clients ({@code maxmemory-clients}).
+ *
+ * <p><i>Immutable.</i>
+ */
+final class ClientHeap {
+    private static final long SERVER_HEAP_BYTES = 16 << 20;
+
+    private ClientHeap() {}
+
+    /**
+     * Creates the budget and shares it with the engine. By default, large requests, replies and uncommitted changes get
+     * half of the heap that the server does not need for itself. The rest is for everything else, including garbage.
+     */
+    static HeapBudget budget(Configuration configuration, Engine engine) {
+        long heap = Runtime.getRuntime().maxMemory();
+        long defaultBytes = Math.max(SERVER_HEAP_BYTES, heap - SERVER_HEAP_BYTES) / 2;
+        HeapBudget all = new HeapBudget(defaultBytes, new HeapBudget.Rows() {
+            @Override
+            public long passingBytes() {
+                return engine.keyspace().store().passingBytes();
+            }
+
+            @Override
+            public long stayingBytes() {
+                return Math.max(0, datasetBytes(engine) - heap / 4); // a quarter of the heap is reserved for it
+            }
+        });
+        engine.handle().sharedHeap(all);
+        configuration.follow(Directives.MAXMEMORY_CLIENTS, value -> {
+            long configured = configuration.share(Directives.MAXMEMORY_CLIENTS, heap);
+            long bytes = configured > 0 ? configured : defaultBytes;
+            all.resize(bytes);
+            engine.handle().heapBytesMost(bytes);
+        });
+        return all;
+    }
+
+    /** The heap that the dataset uses; 0 if the data is on disk. */
+    static long datasetBytes(Engine engine) {
+        KeyUsage usage = engine.keyspace().store().usage();
+        return usage == null ? 0 : usage.bytes();
+    }
+}

@@ -1,0 +1,137 @@
+package io.cairn.server;
+
+import io.cairn.engine.Engine;
+import io.cairn.server.cluster.BusLink;
+import io.cairn.server.cluster.service.ClusterService;
+import io.cairn.server.config.ClusterDirectives;
+import io.cairn.server.config.Configuration;
+import io.cairn.server.config.Directives;
+import io.cairn.server.config.EngineSettings;
+import io.cairn.server.info.InfoSection;
+import io.cairn.server.info.MemoryShares;
+import io.cairn.server.info.ProcessFigures;
+import io.cairn.server.info.ServerFigures;
+import io.cairn.server.session.Topic;
+import java.util.List;
+import java.util.function.LongSupplier;
+
+/**
+ * Assembles the sections of INFO from the parts of a server. A new section is registered here.
+ *
+ * <p><i>Thread-safe.</i>
+ */
+final class InfoSections {
+    private final Components parts;
+    private final Configuration configuration;
+    private final Engine engine;
+    private final LongSupplier waitingForThread;
+    private final LongSupplier eventLoopSilentMillis;
+
+    /** The scheduler and the network are created after the INFO command, so their metrics are passed as suppliers. */
+    InfoSections(Components parts, LongSupplier waitingForThread, LongSupplier eventLoopSilentMillis) {
+        this.parts = parts;
+        this.configuration = parts.configuration();
+        this.engine = parts.engine();
+        this.waitingForThread = waitingForThread;
+        this.eventLoopSilentMillis = eventLoopSilentMillis;
+    }
+
+    /** Creates the sections, in the order in which INFO shows them. */
+    List<InfoSection> all() {
+        ServerFigures figures = new ServerFigures(
+                parts.sessions(),
+                parts.counters(),
+                parts.rates(),
+                engine.handle(),
+                parts.table(),
+                () -> configuration.number(Directives.MAXCLIENTS));
+        ServerSection own = new ServerSection(configuration, engine);
+        return List.of(
+                own.server(),
+                figures.clients(fields -> fields.add(
+                                "cluster_connections", busLinks().size())
+                        .add("total_blocking_keys", parts.waiters().keys().size())
+                        .add("total_blocking_keys_on_nokey", parts.waiters().keysNoticingLoss())),
+                memory(),
+                own.persistence(parts.loading(), parts.backups().figuresBehind(parts.saves()::figures)),
+                figures.threads(),
+                figures.stats(stats()),
+                parts.replication().section(),
+                ProcessFigures.cpu(),
+                figures.hotKeys(),
+                new InfoSection("Modules", true, fields -> {}),
+                figures.commandStats(),
+                figures.errorStats(),
+                figures.refusals(),
+                figures.latencyStats(() -> configuration.isYes(Directives.LATENCY_TRACKING)
+                        ? configuration.text(Directives.LATENCY_PERCENTILES)
+                        : ""),
+                new InfoSection(
+                        "Cluster",
+                        true,
+                        fields ->
+                                fields.add("cluster_enabled", configuration.isYes(ClusterDirectives.ENABLED) ? 1 : 0)),
+                figures.keyspace(engine.janitor()::averageTimeToLive, engine.janitor()::expiringHashes),
+                figures.rows());
+    }
+
+    private InfoSection memory() {
+        return ProcessFigures.memory(
+                () -> ClientHeap.datasetBytes(engine),
+                () -> parts.heapBudget().takenBytes() + parts.heapBudget().heldBytes(),
+                () -> configuration.number(Directives.MAXMEMORY),
+                () -> configuration.text(Directives.MAXMEMORY_POLICY),
+                parts.scripts(),
+                fields -> fields.add(
+                                "lazyfree_pending_objects", engine.janitor().uncollected())
+                        .total("lazyfreed_objects", engine.janitor().collected())
+                        .add(
+                                "mem_cluster_links",
+                                busLinks().stream()
+                                        .mapToLong(BusLink::sendBufferAllocatedBytes)
+                                        .sum()),
+                new MemoryShares(
+                        new EngineSettings(configuration).budget(),
+                        () -> engine.keyspace().store().stats()));
+    }
+
+    /** The groups of fields that other components add to the Stats section. */
+    private List<InfoSection> stats() {
+        InfoSection expiry = new InfoSection(
+                "Expiry",
+                false,
+                fields -> fields.total("expired_keys", engine.janitor().expiredKeys())
+                        .total("expired_keys_active", engine.janitor().activelyExpiredKeys())
+                        .total("expired_subkeys", engine.janitor().expiredFields())
+                        .total("expired_subkeys_active", engine.janitor().expiredFields())
+                        .add("migrate_cached_sockets", parts.migrate().idleConnections()));
+        InfoSection pubsub = new InfoSection(
+                "Pubsub",
+                false,
+                fields -> fields.total("evicted_keys", engine.evictor().evicted())
+                        .total("total_eviction_exceeded_time", engine.evictor().totalExceededMillis())
+                        .add("current_eviction_exceeded_time", engine.evictor().currentExceededMillis())
+                        .add("pubsub_channels", parts.broker().count(Topic.Kind.CHANNEL))
+                        .add("pubsub_patterns", parts.broker().count(Topic.Kind.PATTERN))
+                        .add("pubsubshard_channels", parts.broker().count(Topic.Kind.SHARD)));
+        InfoSection scriptCache = new InfoSection(
+                "Scripts",
+                false,
+                fields -> fields.total("evicted_scripts", parts.scripts().evicted()));
+        InfoSection large = new InfoSection(
+                "Large",
+                false,
+                fields -> fields.add("clients_heap", parts.heapBudget().takenBytes())
+                        .add("clients_heap_held", parts.heapBudget().heldBytes())
+                        .add("clients_heap_max", parts.heapBudget().mostBytes())
+                        .add("clients_waiting_for_heap", parts.heapBudget().waiting())
+                        .add("clients_waiting_for_thread", waitingForThread.getAsLong())
+                        .add("eventloop_silent_millis", eventLoopSilentMillis.getAsLong()));
+        return List.of(expiry, pubsub, large, scriptCache, parts.replication().counters());
+    }
+
+    private List<BusLink> busLinks() {
+        ClusterService cluster = parts.cluster();
+        return cluster == null ? List.of() : cluster.control().links();
+    }
+}
