@@ -3,16 +3,17 @@ package io.cairn.server.acl;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A user that clients hold as long as they are logged in as it: what changes its rights counts for their next command.
+ * The mutable reference to a user that authenticated clients hold. A change of permissions applies to their next
+ * command.
  *
- * <p>Where it may do everything, as {@code default} does as long as nobody changes that, a command pays for one look at a field.
+ * <p>For an unrestricted user, such as the unmodified {@code default}, the check costs one field read per command.
  *
  * <p><i>Thread-safe.</i>
  */
 public final class Account {
     private final String name;
-    private volatile @Nullable User user; // null: as unlimited() says
-    private volatile @Nullable Rights limits; // null: there are none
+    private volatile @Nullable User user; // null for an account from unlimited()
+    private volatile @Nullable Rights limits; // null if unrestricted
 
     private Account(String name) {
         this.name = name;
@@ -23,34 +24,34 @@ public final class Account {
         become(user);
     }
 
-    /** One that may do everything, without a password. */
+    /** Creates an unrestricted account without a password. */
     public static Account unlimited(String name) {
         return new Account(name);
     }
 
-    /** Its name. */
+    /** The user name. */
     public String name() {
         return name;
     }
 
-    /** What may be refused, or null if that is nothing. */
+    /** The permissions to check, or null if the user is unrestricted. */
     public @Nullable Rights limits() {
         return limits;
     }
 
-    /** Whether a client is this user without having logged in. */
+    /** Whether a client can act as this user without authenticating. */
     public boolean isOpen() {
         User now = user;
         return now == null || now.isOn() && now.isOpen();
     }
 
-    /** Whether it may be subscribed to a channel, or to a pattern of channels. */
+    /** Whether the user may subscribe to a channel or a channel pattern. */
     public boolean mayHear(byte[] channel, boolean isPattern) {
         User now = user;
         return limits == null || now == null || now.mayHear(channel, isPattern);
     }
 
-    /** What it is now; null if rules have never made anything of it. */
+    /** The current definition, or null if no rules have ever been applied. */
     public @Nullable User user() {
         return user;
     }

@@ -1,7 +1,7 @@
 package io.cairn.server.acl;
 
 /**
- * A rule is none, or cannot be followed. The message is Redis's, without a code.
+ * An ACL rule is invalid or cannot be applied. The message is the one Redis uses, without the error prefix.
  *
  * <p><i>Immutable.</i>
  */
@@ -20,7 +20,7 @@ public final class AclException extends RuntimeException {
         return new AclException("Unknown command or category name in ACL");
     }
 
-    /** What is wrong. */
+    /** The error message. */
     public String reason() {
         return String.valueOf(getMessage());
     }

@@ -16,15 +16,15 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * The file that {@code aclfile} names: a line for each user, its name and the rules that make it.
+ * Reads and writes the {@code aclfile}, which has one line per user with its name and rules.
  *
  * <pre>
  *   file := line*
  *   line := blank* ( '#' any* | 'user' name rule* )? LF
  * </pre>
  *
- * <p>It is read as people save it: in any encoding that a byte order mark names, with any line ends, {@code user} in any letter case, words
- * in quotes or without. All of it counts or nothing.
+ * <p>The parser accepts any encoding identified by a byte order mark, any line ending, {@code user} in any letter case,
+ * and quoted or unquoted arguments. A file is loaded completely or not at all.
  *
  * <p><i>Confined to the calling thread.</i>
  */
@@ -43,9 +43,9 @@ final class AclFile {
     }
 
     /**
-     * The users of a file by their names.
+     * Reads the users of a file, by name.
      *
-     * @throws AclException if something is wrong: it names file and lines
+     * @throws AclException if the file has errors; the message names the file and the lines
      */
     static Map<String, User> read(Path path, KnownCommands known, boolean allChannels) {
         AclFile file = new AclFile(known, allChannels);
@@ -88,7 +88,7 @@ final class AclFile {
         }
     }
 
-    /** Words as they stand; quotes mean something only around a word, since names and patterns may have some within. */
+    /** Splits a line. Quotes are special only around an argument, because names and patterns may contain them. */
     private static List<String> words(byte[] line) {
         String text = new String(line, StandardCharsets.ISO_8859_1);
         List<String> words = List.of(text.strip().split("[ \t]+"));
@@ -109,7 +109,7 @@ final class AclFile {
         return words;
     }
 
-    /** Writes a line for each user, in place of what the file had. */
+    /** Replaces the file with one line per user. */
     static void write(Path path, Collection<byte[]> lines) throws IOException {
         ByteArrayOutputStream text = new ByteArrayOutputStream();
         for (byte[] line : lines) {

@@ -11,8 +11,8 @@ import java.util.Locale;
 import java.util.Map;
 
 /**
- * Which commands may be run. Each rule changes what those before it have left; they are kept to be shown, but for those that a later
- * one about the same command or category makes void.
+ * The commands that a selector allows. Rules apply in order. They are kept for display, except those superseded by a
+ * later rule for the same command or category.
  *
  * <pre>
  *   +get  -get          a command, with its subcommands if it has any
@@ -29,8 +29,8 @@ final class CommandRules {
     private final KnownCommands known;
     private final boolean beginsWithAll;
     private final List<String> rules;
-    private final BitSet allowed; // by the numbers of commands
-    private final Map<Integer, List<String>> firstArguments; // of those that are allowed with these only
+    private final BitSet allowed; // by command index
+    private final Map<Integer, List<String>> firstArguments; // for commands allowed only with these first arguments
 
     private CommandRules(
             KnownCommands known,
@@ -45,7 +45,7 @@ final class CommandRules {
         this.firstArguments = firstArguments;
     }
 
-    /** All commands, or none. */
+    /** Returns rules that allow all commands or none. */
     static CommandRules of(KnownCommands known, boolean all) {
         BitSet allowed = new BitSet(known.count());
         allowed.set(0, known.count(), all);
@@ -60,7 +60,7 @@ final class CommandRules {
         return allowed.cardinality() == known.count();
     }
 
-    /** Whether a call may run, as far as its name and first argument tell. */
+    /** Whether the command name and the first argument are allowed. */
     boolean allows(CommandTable.Entry entry, byte[][] args) {
         if (allowed.get(entry.index()) || entry.is(Flag.NO_AUTH)) {
             return true;
@@ -72,7 +72,7 @@ final class CommandRules {
         return first.contains(new String(args[1], StandardCharsets.ISO_8859_1).toLowerCase(Locale.ROOT));
     }
 
-    /** These and one more, which begins with a plus or a minus. */
+    /** Returns a copy with an additional rule, which starts with a plus or minus sign. */
     CommandRules with(String rule) {
         boolean adds = rule.startsWith("+");
         String name = rule.substring(1).toLowerCase(Locale.ROOT);
@@ -134,7 +134,7 @@ final class CommandRules {
         firstArguments.put(entry.index(), arguments);
     }
 
-    /** The rules that make these. */
+    /** Formats the rules in ACL syntax. */
     @Override
     public String toString() {
         String begin = (beginsWithAll ? '+' : '-') + ALL;

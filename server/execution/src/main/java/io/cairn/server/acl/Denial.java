@@ -3,7 +3,7 @@ package io.cairn.server.acl;
 import java.nio.charset.StandardCharsets;
 
 /**
- * What a user lacks for a call.
+ * The permission that a user lacks for a call.
  *
  * <p><i>Immutable.</i>
  *
@@ -11,7 +11,7 @@ import java.nio.charset.StandardCharsets;
  * @param argument index of the key or channel among the arguments
  */
 public record Denial(Reason reason, byte[] object, int argument) {
-    /** Which right is missing; a later one means that more of the call was allowed. */
+    /** The kind of missing permission, in the order of the checks. */
     public enum Reason {
         COMMAND("no permission to execute the command or subcommand"),
         KEY("no permission to touch the specified keys"),
@@ -28,13 +28,13 @@ public record Denial(Reason reason, byte[] object, int argument) {
         return new String(object, StandardCharsets.UTF_8);
     }
 
-    /** Whether more of the call was allowed than where that is missing. */
+    /** Whether this denial occurred later in the checks than {@code other}. */
     boolean isBehind(Denial other) {
         int order = reason.compareTo(other.reason);
         return order > 0 || order == 0 && argument > other.argument;
     }
 
-    /** For the client itself: which key or channel it was is not repeated. */
+    /** The error for the denied client, which does not reveal the key or channel. */
     public String message(String user) {
         return switch (reason) {
             case COMMAND -> "User " + user + " has no permissions to run the '" + text() + "' command";
@@ -43,7 +43,7 @@ public record Denial(Reason reason, byte[] object, int argument) {
         };
     }
 
-    /** For whoever asks what a user may do. */
+    /** The detailed message for ACL DRYRUN. */
     public String explanation(String user) {
         return reason == Reason.COMMAND
                 ? message(user)
@@ -51,7 +51,7 @@ public record Denial(Reason reason, byte[] object, int argument) {
                         + (reason == Reason.KEY ? "key" : "channel");
     }
 
-    /** The reply to a command that was allowed when its transaction took it in. */
+    /** The reply to a command that was allowed when it was queued but is denied at EXEC. */
     public String lostMeanwhile() {
         return "NOPERM ACLs rules changed between the moment the transaction was accumulated and the EXEC call. This"
                 + " command is no longer allowed for the following reason: " + reason.inTransaction;

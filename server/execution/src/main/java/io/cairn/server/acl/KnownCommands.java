@@ -14,12 +14,12 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The commands that rules name, by their own names whatever clients call them, and what is done to the key of each.
+ * The commands that ACL rules can name, by their original names even if renamed, and how each accesses its keys.
  *
  * <p><i>Immutable.</i>
  */
 final class KnownCommands {
-    /** Bits of a use of a key. */
+    /** Access bits of a key. */
     static final int READS = 1;
 
     static final int WRITES = 2;
@@ -30,7 +30,7 @@ final class KnownCommands {
     private final Map<String, CommandTable.Entry> byName = new HashMap<>();
     private final Map<String, List<CommandTable.Entry>> subcommands = new HashMap<>();
     private final Set<String> categories = new TreeSet<>();
-    private final int[] uses; // of the key that stands alone, by the numbers of commands
+    private final int[] uses; // access to the only key, by command index
 
     KnownCommands(CommandTable table) {
         uses = new int[table.all().size()];
@@ -56,7 +56,7 @@ final class KnownCommands {
         return access.contains(KeySpec.Access.NOT_KEY) ? NO_KEY : use(access);
     }
 
-    /** What a right is needed for: only for what tells of a value or changes it. */
+    /** A permission is required only to return or modify a value. */
     static int use(Set<KeySpec.Access> access) {
         boolean writes = access.contains(KeySpec.Access.INSERT)
                 || access.contains(KeySpec.Access.DELETE)
@@ -72,7 +72,7 @@ final class KnownCommands {
         return byName.values();
     }
 
-    /** The command or subcommand ({@code config|get}) of a name in lower case, or null. */
+    /** Returns the command or subcommand ({@code config|get}) with the given lowercase name, or null. */
     CommandTable.@Nullable Entry find(String name) {
         return byName.get(name);
     }
@@ -85,13 +85,13 @@ final class KnownCommands {
         return categories.contains(name);
     }
 
-    /** Takes a look at a key of a call. */
+    /** Checks one key of a call. */
     interface KeyTest {
-        /** Whether the call may use the argument so. */
+        /** Whether the given access to the key is allowed. */
         boolean may(byte[] key, int use);
     }
 
-    /** Index of the first key that does not stand the test; 0 if all do. */
+    /** Returns the index of the first denied key, or 0 if all are allowed. */
     int firstDenied(CommandTable.Entry entry, byte[][] args, KeyTest test) {
         int use = uses[entry.index()];
         if (use == NO_KEY || entry.onlyKey() == 0) {
@@ -100,7 +100,7 @@ final class KnownCommands {
         int only = entry.onlyKey();
         if (only > 0) {
             if (only >= args.length) {
-                return 0; // the handler refuses it
+                return 0; // the handler rejects the call
             }
             KeyUse varies = entry.command().keyUse();
             return test.may(args[only], varies == null ? use : use(varies.by(args))) ? 0 : only;
@@ -108,7 +108,7 @@ final class KnownCommands {
         return firstOfSeveral(entry.command(), args, test);
     }
 
-    /** Looks at whatever the call might take for a key: where a word like STORE is repeated, all of them. */
+    /** Checks every argument that might be used as a key, including all occurrences of a repeated option like STORE. */
     private static int firstOfSeveral(Command command, byte[][] args, KeyTest test) {
         for (KeySpec spec : command.keys()) {
             if (spec.access().contains(KeySpec.Access.NOT_KEY) || !spec.isCountRight(args)) {
@@ -138,7 +138,9 @@ final class KnownCommands {
         });
     }
 
-    /** The key behind SORT's STORE; what else no specification names are the same keys in other databases. */
+    /**
+     * Checks the STORE key of SORT. All other keys without a key specification are the same names in other databases.
+     */
     private static int storedElsewhere(Command command, byte[][] args, KeyTest test) {
         if (command.otherKeys() == null || !command.is(Flag.MOVABLEKEYS)) {
             return 0;

@@ -6,7 +6,8 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keys that may be read, written, or both; or channels. Most patterns are names that end with a star, and are compared as such.
+ * A key pattern with read or write permission, or a channel pattern. Most patterns are a prefix followed by an
+ * asterisk, and are matched without the glob matcher.
  *
  * <p><i>Immutable.</i>
  */
@@ -17,7 +18,7 @@ final class NamePattern {
     private final int uses;
     private final byte[] begin;
     private final boolean isOpen;
-    private final @Nullable Glob glob; // null if the beginning says it all
+    private final @Nullable Glob glob; // null for a literal name or a prefix
 
     NamePattern(String text, int uses) {
         this.text = text;
@@ -33,22 +34,22 @@ final class NamePattern {
         return text;
     }
 
-    /** The same pattern for more uses. */
+    /** Returns the same pattern with additional permissions. */
     NamePattern and(int more) {
         return new NamePattern(text, uses | more);
     }
 
-    /** Whether it allows that use of the key. */
+    /** Whether the pattern allows the given access to the key. */
     boolean allows(byte[] key, int use) {
         return (uses & use) == use && matches(key);
     }
 
-    /** Whether it allows that use of any key. */
+    /** Whether the pattern allows the given access to all keys. */
     boolean allowsAll(int use) {
         return (uses & use) == use && text.equals("*");
     }
 
-    /** Whether the name is one of those. */
+    /** Whether the name matches the pattern. */
     boolean matches(byte[] key) {
         if (glob != null) {
             return glob.matches(key);
@@ -57,11 +58,11 @@ final class NamePattern {
         if (isOpen ? key.length < length || key.length == 0 : key.length != length) {
             return false;
         }
-        // Patterns of one user often begin alike, so the end tells them apart first.
+        // A user's patterns often share a prefix, so compare the last byte first.
         return length == 0 || key[length - 1] == begin[length - 1] && Arrays.equals(key, 0, length, begin, 0, length);
     }
 
-    /** The rule that makes it, for keys. */
+    /** Formats the pattern as a key rule. */
     @Override
     public String toString() {
         return (uses == BOTH ? "~" : uses == KnownCommands.READS ? "%R~" : "%W~") + text;

@@ -7,7 +7,7 @@ import java.util.HexFormat;
 import java.util.regex.Pattern;
 
 /**
- * Passwords as users keep and show them.
+ * SHA-256 password hashes in the hexadecimal form in which they are stored and displayed.
  *
  * <p><i>Immutable.</i>
  */
@@ -24,11 +24,11 @@ final class PasswordHash {
         try {
             return HexFormat.of().formatHex(MessageDigest.getInstance("SHA-256").digest(password));
         } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("every Java has SHA-256", e);
+            throw new IllegalStateException("SHA-256 is not available", e);
         }
     }
 
-    /** The same hash, if it is one. */
+    /** Validates a hash and returns it. */
     static String checked(String hash) {
         if (!HASH.matcher(hash).matches()) {
             throw new AclException("The password hash must be exactly 64 characters and contain only lowercase"

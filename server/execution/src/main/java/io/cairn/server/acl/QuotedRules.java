@@ -6,7 +6,7 @@ import java.util.Locale;
 import java.util.stream.Collectors;
 
 /**
- * A user as a line of the configuration file says it: words that would mean something else there stand in quotes.
+ * Formats a user for the configuration file, quoting the arguments that contain special characters.
  *
  * <p><i>Immutable.</i>
  */

@@ -4,15 +4,15 @@ import io.cairn.server.command.CommandTable;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a user may do, as the way of a command asks.
+ * The permission checks used during command execution.
  *
  * <p><i>Immutable.</i>
  */
 public interface Rights {
-    /** What the user lacks for a call, or null if nothing. */
+    /** Returns the permission that the user lacks for a call, or null if it is allowed. */
     @Nullable
     Denial denies(CommandTable.Entry entry, byte[][] args);
 
-    /** Whether it may read every key in a call of that command ({@code sort}), and not only those that the call names. */
+    /** Whether the user may read all keys in a call of the command ({@code sort}), and not only the declared ones. */
     boolean readsAllKeys(String command, byte[][] args);
 }

@@ -9,11 +9,12 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Commands, and the keys and channels that they may be run with. A call is allowed if one selector allows all of it.
+ * A set of commands with the keys and channels that they may access. A call is allowed if one selector allows all of
+ * it.
  *
  * <p><i>Immutable.</i>
  *
- * @param allKeys whether {@code keys} does not matter; {@code allChannels} likewise
+ * @param allKeys whether all keys are allowed regardless of {@code keys}; likewise {@code allChannels}
  */
 record Selector(
         CommandRules commands,
@@ -24,12 +25,12 @@ record Selector(
     private static final String USELESS =
             " flag) is not valid and does not have any effect. Try '%s' to start with an empty list of %s";
 
-    /** One that allows nothing, or only channels. */
+    /** Returns a selector that allows no commands and no keys, and optionally all channels. */
     static Selector empty(KnownCommands known, boolean allChannels) {
         return new Selector(CommandRules.of(known, false), false, List.of(), allChannels, List.of());
     }
 
-    /** One that allows everything. */
+    /** Returns a selector that allows everything. */
     static Selector full(KnownCommands known) {
         return new Selector(CommandRules.of(known, true), true, List.of(), true, List.of());
     }
@@ -38,7 +39,7 @@ record Selector(
         return allKeys && allChannels && commands.isEverything();
     }
 
-    // ---- asked for each call
+    // ---- permission checks
 
     @Nullable
     Denial denies(CommandTable.Entry entry, byte[][] args) {
@@ -73,7 +74,7 @@ record Selector(
         return 0;
     }
 
-    /** Whether it allows a channel; a pattern of channels must be one of those that were given. */
+    /** Whether a channel is allowed. A channel pattern must literally equal one of the allowed patterns. */
     boolean mayHear(byte[] channel, boolean isPattern) {
         if (allChannels) {
             return true;
@@ -87,7 +88,7 @@ record Selector(
         return patterns.stream().anyMatch(pattern -> pattern.text().equals(text));
     }
 
-    /** Whether it allows a call, and that any key is read. */
+    /** Whether the selector allows the call and read access to all keys. */
     boolean readsAllKeys(String command, byte[][] args) {
         CommandTable.Entry entry = commands.known().find(command);
         return entry != null
@@ -95,9 +96,9 @@ record Selector(
                 && (allKeys || keys.stream().anyMatch(pattern -> pattern.allowsAll(KnownCommands.READS)));
     }
 
-    // ---- changed by rules
+    // ---- applying rules
 
-    /** What a rule makes of it. */
+    /** Returns a copy with the rule applied. */
     Selector with(String rule) {
         return switch (rule.toLowerCase(Locale.ROOT)) {
             case "allkeys", "~*" -> new Selector(commands, true, List.of(), allChannels, channels);
@@ -119,9 +120,9 @@ record Selector(
         if (rule.isEmpty()) {
             throw AclException.syntax();
         }
-        if (rule.startsWith("db=")) { // of Valkey 9.1
+        if (rule.startsWith("db=")) { // a Valkey 9.1 rule
             throw new AclException(
-                    "There are no rights to databases: +select|0 -move -copy -@dangerous keeps a user in the first");
+                    "Database permissions are not supported: +select|0 -move -copy -@dangerous allows only db 0");
         }
         return switch (rule.charAt(0)) {
             case '+', '-' -> with(commands.with(rule));
@@ -170,7 +171,7 @@ record Selector(
         return new Selector(commands, allKeys, keys, false, List.copyOf(next));
     }
 
-    /** A pattern that can be written into a line of rules. */
+    /** Rejects a pattern that cannot be written in a line of rules. */
     private static String named(String pattern) {
         if (pattern.chars().anyMatch(c -> c == 0 || c == ' ' || c >= '\t' && c <= '\r')) {
             throw AclException.syntax();
@@ -178,7 +179,7 @@ record Selector(
         return pattern;
     }
 
-    // ---- shown
+    // ---- formatting
 
     String keyRules() {
         return allKeys
@@ -194,7 +195,7 @@ record Selector(
                         channels.stream().map(pattern -> "&" + pattern.text()).toList());
     }
 
-    /** The rules that make it, in one line. */
+    /** Formats the selector as one line of rules. */
     @Override
     public String toString() {
         List<String> rules = new ArrayList<>();

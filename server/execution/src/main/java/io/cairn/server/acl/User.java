@@ -8,15 +8,15 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What rules have made of a user.
+ * The definition of an ACL user.
  *
  * <p><i>Immutable.</i>
  *
- * @param isOn whether anybody may log in as it
- * @param isOpen whether any password will do
- * @param payload what was said of RESTORE's payloads, which are always checked here: a rule, or empty
- * @param hashes of its passwords
- * @param root what it may do; {@code more} are further selectors, of which one must allow what the root does not
+ * @param isOn whether the user is enabled
+ * @param isOpen whether any password is accepted
+ * @param payload the rule for sanitizing RESTORE payloads, which are always validated here
+ * @param hashes the password hashes
+ * @param root the root selector; a call that it denies must be allowed by one of the selectors in {@code more}
  */
 public record User(
         boolean isOn, boolean isOpen, String payload, List<String> hashes, Selector root, List<Selector> more)
@@ -24,19 +24,19 @@ public record User(
     /** The default of {@code payload}. It is only displayed: RESTORE validates every payload. */
     static final String SANITIZE_PAYLOAD = "sanitize-payload";
 
-    /** The rules of a selector, those of a kind in one text of bytes. */
+    /** The rules of a selector, as one byte string per kind. */
     public record Rules(String commands, String keys, String channels) {
         private static Rules of(Selector selector) {
             return new Rules(selector.commands().toString(), selector.keyRules(), selector.channelRules());
         }
     }
 
-    /** Whether it may do everything. */
+    /** Whether the user is unrestricted. */
     boolean isEverything() {
         return root.isEverything();
     }
 
-    /** Whether one can log in with the password; takes as long for each, so that nobody learns how much of a guess was right. */
+    /** Whether the password authenticates the user. The comparison takes constant time to prevent timing attacks. */
     boolean takes(byte[] password) {
         byte[] given = PasswordHash.of(password).getBytes(StandardCharsets.US_ASCII);
         boolean isKnown = isOpen;
@@ -62,13 +62,13 @@ public record User(
                 || more.stream().anyMatch(selector -> selector.readsAllKeys(command, args));
     }
 
-    /** Whether it may be subscribed to a channel, or to a pattern of channels. */
+    /** Whether the user may subscribe to a channel or a channel pattern. */
     boolean mayHear(byte[] channel, boolean isPattern) {
         return root.mayHear(channel, isPattern)
                 || more.stream().anyMatch(selector -> selector.mayHear(channel, isPattern));
     }
 
-    /** Its state and how payloads are treated, each a rule of its own. */
+    /** The user's flags, each in the form of a rule. */
     public List<String> flags() {
         List<String> flags = new ArrayList<>(List.of(isOn ? "on" : "off"));
         if (isOpen) {
@@ -78,14 +78,14 @@ public record User(
         return flags;
     }
 
-    /** What it may do: the root first, then further selectors. */
+    /** The rules of the root selector, followed by those of the other selectors. */
     public List<Rules> rules() {
         List<Rules> rules = new ArrayList<>(List.of(Rules.of(root)));
         more.forEach(selector -> rules.add(Rules.of(selector)));
         return rules;
     }
 
-    /** The rules that make it, in one line. */
+    /** Formats the user as one line of rules. */
     @Override
     public String toString() {
         List<String> rules = new ArrayList<>(flags());

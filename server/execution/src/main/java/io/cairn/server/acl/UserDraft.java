@@ -10,7 +10,7 @@ import java.util.Set;
 import java.util.function.UnaryOperator;
 
 /**
- * A user that rules are being applied to, one after another.
+ * A mutable user definition to which rules are applied in order.
  *
  * <pre>
  *   rule      := 'on' | 'off' | 'reset' | password | payload | selector | selecting
@@ -45,12 +45,12 @@ final class UserDraft {
         this.root = from.root();
     }
 
-    /** Begins with what a user is now; selectors begin with all channels if {@code allChannels}. */
+    /** Starts from an existing user. New selectors allow all channels if {@code allChannels} is set. */
     static UserDraft of(User user, boolean allChannels) {
         return new UserDraft(user.root().commands().known(), allChannels, user);
     }
 
-    /** Begins with one that may do nothing. */
+    /** Starts from a user without permissions. */
     static UserDraft of(KnownCommands known, boolean allChannels) {
         Selector nothing = Selector.empty(known, allChannels);
         return new UserDraft(
@@ -64,7 +64,7 @@ final class UserDraft {
     /**
      * Applies a rule.
      *
-     * @throws AclException if it is none
+     * @throws AclException if the rule is invalid
      */
     void apply(String rule) {
         switch (rule.toLowerCase(Locale.ROOT)) {
@@ -90,9 +90,10 @@ final class UserDraft {
     }
 
     /**
-     * Applies rules up to the first that is wrong.
+     * Applies rules up to the first invalid one.
      *
-     * @throws AclException which begins with {@code error} and names that one, as {@code shown} has it
+     * @throws AclException with a message that starts with {@code error} and names the rule as formatted by
+     *     {@code shown}
      */
     void apply(List<String> words, String error, UnaryOperator<String> shown) {
         for (String rule : rules(words)) {
@@ -104,20 +105,22 @@ final class UserDraft {
         }
     }
 
-    /** A word of rules for people. */
+    /** Decodes a rule as UTF-8 for display. */
     static String text(String word) {
         return new String(word.getBytes(StandardCharsets.ISO_8859_1), StandardCharsets.UTF_8);
     }
 
-    /** A word of a file's rules for the log: not if it is a password, or may be one that lacks its sign. */
+    /**
+     * Formats a rule for the server log, redacting passwords and anything that may be a password without its prefix.
+     */
     static String withoutPassword(String word) {
         return !word.isEmpty() && "+-~%&(".indexOf(word.charAt(0)) >= 0 ? text(word) : Secrets.REDACTED;
     }
 
     /**
-     * The name that bytes say.
+     * Decodes a user name.
      *
-     * @throws AclException if no user can be called so
+     * @throws AclException if the name is invalid
      */
     static String name(byte[] bytes) {
         String name = new String(bytes, StandardCharsets.UTF_8);
@@ -162,9 +165,9 @@ final class UserDraft {
     }
 
     /**
-     * Words as they came, those of a selector in brackets put together as one.
+     * Joins the arguments of each parenthesized selector into one rule.
      *
-     * @throws AclException if a bracket is not closed
+     * @throws AclException if a parenthesis is not closed
      */
     private static List<String> rules(List<String> words) {
         List<String> rules = new ArrayList<>();

@@ -22,31 +22,33 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All users. {@code default} is always there: whoever has not logged in is that one, if it needs no password.
+ * The registry of ACL users. {@code default} always exists, and unauthenticated clients act as that user if it needs no
+ * password.
  *
- * <p>{@code requirepass} is the password of {@code default}. As long as it names one, a line or file that leaves {@code default} without any
- * does not open the server; ACL SETUSER does, and takes it out of {@code requirepass}.
+ * <p>{@code requirepass} is the password of {@code default}. While it is set, a configuration line or ACL file that
+ * leaves {@code default} without a password does not open the server. ACL SETUSER does, and also clears
+ * {@code requirepass}.
  *
- * <p>Life cycle: {@link #begin} reads what the configuration says; then clients may log in.
+ * <p>{@link #begin} must load the configured users before clients authenticate.
  *
  * <p><i>Thread-safe.</i>
  */
 public final class Users {
-    /** Told when somebody has other rights. */
+    /** Receives changes to accounts. */
     public interface Listener {
-        /** The account has changed. */
+        /** Called when the account has changed. */
         void changed(Account account);
 
-        /** The account is gone; who is logged in as it may do nothing more. */
+        /** Called when the account has been deleted; its clients have no permissions left. */
         void gone(Account account);
     }
 
-    /** The user that clients are before they log in. */
+    /** The name of the user that new clients start as. */
     public static final String DEFAULT = "default";
 
     private static final String BOTH =
             "Configuring Redis with users defined in redis.conf and at the same setting an ACL"
-                    + " file path is invalid: define them either in the file that aclfile names or in lines that begin with user";
+                    + " file path is invalid: define users either in the aclfile or with user directives";
 
     /** The heap up to which ACL SETUSER lets users grow. Users from files are loaded in any case. */
     private static final long MAX_BYTES = Runtime.getRuntime().maxMemory() / 8;
@@ -61,25 +63,28 @@ public final class Users {
     private final List<Listener> listeners = new ArrayList<>();
     private final Object saving = new Object();
     private final Map<String, Long> bytesByName = new HashMap<>(); // guarded by this
-    private long bytes; // their sum; guarded by this
+    private long bytes; // sum of bytesByName; guarded by this
     private @Nullable KnownCommands commands;
 
-    /** The user default, who may do everything; rules will speak of the commands that {@code table} gives, once it is made. */
+    /**
+     * Creates a registry with an unrestricted {@code default} user. {@code table} is a supplier because the command
+     * table is built later.
+     */
     public Users(Configuration configuration, Supplier<CommandTable> table) {
         this.configuration = configuration;
         this.table = table;
         accounts.put(DEFAULT, first);
     }
 
-    /** Has somebody told of changes; before {@link #begin}. */
+    /** Adds a listener; must be called before {@link #begin}. */
     public void follow(Listener listener) {
         listeners.add(listener);
     }
 
     /**
-     * Makes the users that the configuration names.
+     * Creates the configured users.
      *
-     * @throws ConfigException if a rule is wrong: it says which, and where it stands
+     * @throws ConfigException if a rule is invalid; the message names the rule and its location
      */
     public synchronized void begin() {
         commands = new KnownCommands(table.get());
@@ -101,7 +106,7 @@ public final class Users {
     }
 
     private KnownCommands known() {
-        return Objects.requireNonNull(commands, "users are asked for before they begin");
+        return Objects.requireNonNull(commands, "users accessed before begin()");
     }
 
     private static User everything(KnownCommands known) {
@@ -116,7 +121,10 @@ public final class Users {
         return configuration.path(Directives.ACLFILE);
     }
 
-    /** Makes the user of a line. One of another file gives way: CONFIG REWRITE writes all users behind what the file includes. */
+    /**
+     * Creates the user of a configuration line. It replaces a definition from another file, because CONFIG REWRITE
+     * writes all users after the includes.
+     */
     private void add(UserLine line, Map<String, String> sources) {
         try {
             String name = UserDraft.name(line.name().getBytes(StandardCharsets.ISO_8859_1));
@@ -154,14 +162,14 @@ public final class Users {
         }
     }
 
-    // ---- logging in
+    // ---- authentication
 
-    /** Whom clients are before they log in. */
+    /** The default user, which new clients start as. */
     public Account first() {
         return first;
     }
 
-    /** The user of that name and password; null if there is none, or nobody may log in as it. */
+    /** Returns the user with this name and password, or null if there is none or it is disabled. */
     public @Nullable Account login(byte[] name, byte[] password) {
         Account account = accounts.get(new String(name, StandardCharsets.UTF_8));
         User user = account == null ? null : account.user();
@@ -181,7 +189,7 @@ public final class Users {
         return ">" + new String(password.getBytes(StandardCharsets.UTF_8), StandardCharsets.ISO_8859_1);
     }
 
-    /** Where lines or a file leave default without a password, and requirepass names one, it needs that. */
+    /** Adds the {@code requirepass} password to a definition of {@code default} that has none. */
     private User guarded(User user) {
         String password = configuration.text(Directives.REQUIREPASS);
         if (password.isEmpty() || !user.isOpen()) {
@@ -192,7 +200,7 @@ public final class Users {
         return draft.user();
     }
 
-    /** What is no password of default any more does not stay in requirepass. */
+    /** Clears {@code requirepass} if it is no longer a password of {@code default}. */
     private void forgetPassword() {
         String password = configuration.text(Directives.REQUIREPASS);
         User user = Objects.requireNonNull(first.user());
@@ -204,7 +212,7 @@ public final class Users {
 
     // ---- ACL
 
-    /** All of them, in the order of their names. */
+    /** All users, ordered by name. */
     public Collection<Account> all() {
         return Collections.unmodifiableCollection(accounts.values());
     }
@@ -215,9 +223,9 @@ public final class Users {
     }
 
     /**
-     * Changes a user, or makes it; all rules count or none.
+     * Creates or modifies a user, applying all rules or none.
      *
-     * @throws AclException with the error of ACL SETUSER, without its code
+     * @throws AclException with the ACL SETUSER error, without its prefix
      */
     public synchronized void change(byte[] given, List<byte[]> rules) {
         String name = UserDraft.name(given);
@@ -238,7 +246,7 @@ public final class Users {
         forgetPassword();
     }
 
-    /** Takes a user away; false if there is none. */
+    /** Deletes a user; returns false if it does not exist. */
     public synchronized boolean delete(String name) {
         Account account = accounts.remove(name);
         if (account == null) {
@@ -256,12 +264,12 @@ public final class Users {
     }
 
     /**
-     * Makes the users those of the file.
+     * Replaces all users with those in the ACL file.
      *
-     * @throws AclException if something is wrong there; then all stay as they are
+     * @throws AclException if the file has errors; the users are then unchanged
      */
     public void load() {
-        Map<String, User> next = AclFile.read(file(), known(), opensChannels()); // however long that takes
+        Map<String, User> next = AclFile.read(file(), known(), opensChannels()); // may be slow, so outside the lock
         synchronized (this) {
             replace(next);
             forgetPassword();
@@ -282,12 +290,12 @@ public final class Users {
     }
 
     /**
-     * Writes the users to the file.
+     * Writes the users to the ACL file.
      *
-     * @throws AclException if that cannot be done
+     * @throws AclException if the write fails
      */
     public void save() {
-        synchronized (saving) { // and not what event loops take to change a user: the disk may be slow
+        synchronized (saving) { // not the lock that event loops take to change a user: the disk may be slow
             try {
                 AclFile.write(
                         file(), accounts.values().stream().map(Users::savedLine).toList());
@@ -297,7 +305,7 @@ public final class Users {
         }
     }
 
-    /** A user as ACL LIST and its file show it. */
+    /** Formats a user for ACL LIST and the ACL file. */
     public static byte[] line(Account account) {
         byte[] name = ("user " + account.name() + " ").getBytes(StandardCharsets.UTF_8);
         byte[] rules = String.valueOf(account.user()).getBytes(StandardCharsets.ISO_8859_1);
@@ -306,14 +314,17 @@ public final class Users {
         return line;
     }
 
-    /** A user as its file has it: as it is shown, unless the name would be taken for something else there. */
+    /** Formats a user for the ACL file, with quotes if the parser would otherwise misread the name. */
     private static byte[] savedLine(Account account) {
         String name = account.name();
         boolean isPlain = !name.isEmpty() && "\"'".indexOf(name.charAt(0)) < 0 && !ConfigText.hasTypographicQuote(name);
         return isPlain ? line(account) : ("user " + QuotedRules.of(account)).getBytes(StandardCharsets.US_ASCII);
     }
 
-    /** What the configuration file has to say: not that default may do everything with requirepass, or without any password. */
+    /**
+     * The user lines for CONFIG REWRITE. They omit an unrestricted {@code default} whose only password, if any, is
+     * {@code requirepass}.
+     */
     private List<String> configurationLines() {
         if (haveFile()) {
             return List.of();

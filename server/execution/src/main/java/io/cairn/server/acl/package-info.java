@@ -1,11 +1,12 @@
 /**
- * Users and what they may do: {@link io.cairn.server.acl.Users} has all of them, a client holds the {@link
- * io.cairn.server.acl.Account} that it has logged in as, and {@link io.cairn.server.acl.Rights} says of each call what is missing.
+ * Access control lists. {@link io.cairn.server.acl.Users} holds all users, a client references the
+ * {@link io.cairn.server.acl.Account} that it authenticated as, and {@link io.cairn.server.acl.Rights} checks each
+ * call.
  *
- * <p>Rules are read by {@link io.cairn.server.acl.UserDraft} and written by {@link io.cairn.server.acl.User}. Nothing here knows of
- * connections.
+ * <p>{@link io.cairn.server.acl.UserDraft} parses rules and {@link io.cairn.server.acl.User} formats them. This package
+ * does not depend on connections.
  *
- * <p>Words of rules are texts of bytes (ISO 8859-1), since keys and channels may have any.
+ * <p>Rules are byte strings (ISO 8859-1), because keys and channels may contain any byte.
  */
 @NullMarked
 package io.cairn.server.acl;

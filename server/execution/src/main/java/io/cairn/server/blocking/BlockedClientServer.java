@@ -26,19 +26,20 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Serves clients that wait, in the batch that made their keys ready, right behind the command that did.
+ * Serves blocked clients in the batch that made their keys ready, directly after the command that did so.
  *
- * <p>Each client is served as a unit of its own, and then the clients that this makes ready. Until all are served all of it can be
- * taken back: if a value is not in memory, or one of the other keys of a client's command is another
- * batch's, the command and all it led to are abandoned, to be run again where they may wait. So a client is served before
- * anybody else's next command, or the command has not run yet.
+ * <p>Each client is served in its own atomic unit, followed by the clients that this makes ready in turn. Everything
+ * can be rolled back until all are served. If a value is not in memory, or another batch holds one of the other keys of
+ * a client's command, the triggering command and all its consequences are rolled back and retried on a thread that may
+ * wait. So either a blocked client is served before any other client's next command, or the triggering command has not
+ * run yet.
  *
  * <p><i>Confined to the batch's thread.</i>
  */
 public final class BlockedClientServer {
     private static final ValueType[] TYPES = ValueType.values();
 
-    /** A key that holds what somebody waits for. */
+    /** A key that can serve a blocked client. */
     private record Ready(int db, ByteBuffer key) {}
 
     private final Waiters waiters;
@@ -46,14 +47,17 @@ public final class BlockedClientServer {
     private final Set<Ready> ready = new LinkedHashSet<>();
     private final List<Waiter> claimed = new ArrayList<>();
 
-    /** Serves in the batch the clients that wait in the table. */
+    /** Creates a server for the clients in {@code waiters} that works in {@code batch}. */
     public BlockedClientServer(Waiters waiters, CommandBatch batch) {
         this.waiters = waiters;
         this.batch = batch;
         batch.serves();
     }
 
-    /** Has a client wait after its command found nothing; it is looked at again after a while, or with 0 only when a key changes. */
+    /**
+     * Blocks a client whose command found no data. It is rechecked when a key changes and, unless {@code againMillis}
+     * is 0, after that delay.
+     */
     public void add(Session session, Command command, BlockRequest waiting, long againMillis) {
         Waiter waiter = waiters.add(batch, session, command, waiting);
         waiting.keys().forEach(key -> again(waiter, key, againMillis));
@@ -67,10 +71,10 @@ public final class BlockedClientServer {
     }
 
     /**
-     * Ends the unit under way, and behind it serves the clients for whom it made a key ready since the mark.
+     * Ends the current unit and then serves the clients whose keys became ready since the mark.
      *
-     * @throws WouldBlockException if that must be done where waiting is allowed: the caller takes back everything since
-     *     the mark, and runs the command again when it can have what is needed
+     * @throws WouldBlockException if that requires waiting; the caller must roll back to the mark and retry the command
+     *     when the need can be met
      */
     public void endUnit(CommandBatch.Mark since) {
         if (waiters.none()) {
@@ -81,9 +85,9 @@ public final class BlockedClientServer {
     }
 
     /**
-     * Serves clients that wait for a key, which another batch has changed, in a batch of its own.
+     * Serves, in a separate batch, the clients blocked on a key that another batch has changed.
      *
-     * @return a batch that has the key, or another one that is needed, and lasts: they are served when this is called again; or null
+     * @return a long-running batch that holds a required key, in which case the call must be repeated; otherwise null
      */
     public @Nullable Obstacle serveAlone(int db, byte[] key) {
         List<DbKey> keys = new ArrayList<>(List.of(new DbKey(db, key)));
@@ -109,7 +113,7 @@ public final class BlockedClientServer {
         return null;
     }
 
-    /** Serves clients that wait for keys, as far as these hold something now, and ends the unit that changed them. */
+    /** Ends the unit that changed the keys, and serves the clients blocked on those that are now ready. */
     private void serve(Iterable<DbKey> changed) {
         try {
             collect(changed);
@@ -147,7 +151,7 @@ public final class BlockedClientServer {
     }
 
     private @Nullable ValueType typeOf(int db, byte[] key) {
-        byte[] row = batch.readStored(db, key); // does not delete what has expired: this is in no unit
+        byte[] row = batch.readStored(db, key); // must not delete an expired key outside a unit
         return row == null || isOver(MetaRow.expireAtMillis(row)) ? null : MetaRow.type(row);
     }
 
@@ -175,7 +179,7 @@ public final class BlockedClientServer {
         while (waiter != null) {
             offer(waiter, key);
             if (typeOf(db, key) != type) {
-                return; // it took the last
+                return; // the key is exhausted
             }
             waiter = waiters.next(db, type, key, waiter.number());
         }
@@ -205,14 +209,14 @@ public final class BlockedClientServer {
         }
     }
 
-    /** Ends a claim; what other batches made ready for the client meanwhile is looked at again, when they have committed. */
+    /** Releases a claim. Keys that other batches made ready meanwhile are rechecked after those batches commit. */
     private void release(Waiter waiter) {
         for (ByteBuffer key : waiter.release()) {
             batch.handle().changes().changed(waiter.db(), key.array());
         }
     }
 
-    /** Runs a client's command again, as a unit of its own; returns null if it blocks again. */
+    /** Retries a client's command in its own unit; returns null if it blocks again. */
     private @Nullable Reply attempt(Waiter waiter, byte[] key) {
         String refusal = waiters.refusesCall(waiter);
         if (refusal != null) {

@@ -18,7 +18,7 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One client that waits.
+ * One blocked client.
  *
  * <pre>
  *   waiting --claim--> claimed --serve--> ended
@@ -27,10 +27,10 @@ import org.jspecify.annotations.Nullable;
  *   waiting --end--> ended
  * </pre>
  *
- * A batch claims a client before it takes anything for it, so that nothing is taken for one that is let go meanwhile, and
- * no two batches take something for the same. What happens to a claimed client counts when the claim is released: what would
- * have ended its waiting ends it, and keys that other batches made ready for it are offered again. Once served, the client is
- * told when the batch is committed.
+ * <p>A batch claims a client before it consumes data for it, so that nothing is consumed for a client that is unblocked
+ * meanwhile, and no two batches serve the same client. Events for a claimed client take effect when the claim is
+ * released: a pending timeout or unblock ends the wait, and keys that other batches made ready are offered again. A
+ * served client receives its reply when the batch is committed.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -43,7 +43,7 @@ final class Waiter implements Suspension, Outcome {
 
     private record Ending(@Nullable Reply reply, boolean andClose) {}
 
-    /** What a key takes besides its bytes in the table of waiting clients. */
+    /** Heap overhead of a key in the table of blocked clients, excluding its bytes. */
     private static final int KEY_BYTES = 500;
 
     private static final Ending GONE = new Ending(null, false);
@@ -77,7 +77,7 @@ final class Waiter implements Suspension, Outcome {
                         + (long) KEY_BYTES * waiting.keys().size());
     }
 
-    /** Lets others end the waiting, and time. */
+    /** Defers the client's reply and starts the timeout. */
     void start() {
         session.defer(deferral);
         if (waiting.millis() > 0) {
@@ -92,7 +92,7 @@ final class Waiter implements Suspension, Outcome {
         }
     }
 
-    /** Has somebody look at a key after a while, instead of when that was to happen before. */
+    /** Schedules a recheck of a key, replacing any earlier one. */
     void again(byte[] key, long millis, Runnable look) {
         Runnable started = session.wire().after(millis, look);
         Runnable former = started;
@@ -107,7 +107,7 @@ final class Waiter implements Suspension, Outcome {
         }
     }
 
-    /** Place in the order of arrival. */
+    /** Sequence number in order of arrival. */
     long number() {
         return number;
     }
@@ -132,7 +132,10 @@ final class Waiter implements Suspension, Outcome {
         return waiting;
     }
 
-    /** Keeps the client for the calling batch, which has a key ready; false if it waits no longer or another batch has it. */
+    /**
+     * Claims the client for the calling batch; returns false if it is no longer blocked or another batch has claimed
+     * it.
+     */
     synchronized boolean claim(byte[] key) {
         if (state == State.CLAIMED) {
             missed = missed.isEmpty() ? new HashSet<>() : missed;
@@ -146,9 +149,10 @@ final class Waiter implements Suspension, Outcome {
     }
 
     /**
-     * Ends a claim with nothing taken for the client.
+     * Releases a claim without serving the client.
      *
-     * @return keys for which others could not claim it meanwhile: they must be offered again, or it would wait beside them
+     * @return the keys for which other batches failed to claim it; they must be offered again, or the client would stay
+     *     blocked although data is available
      */
     Set<ByteBuffer> release() {
         Ending ending;
@@ -166,12 +170,12 @@ final class Waiter implements Suspension, Outcome {
         return again;
     }
 
-    /** Keeps what was taken for the client, to be told when the batch is committed. */
+    /** Stores the reply, which is sent when the batch is committed. */
     void serve(Reply withReply) {
         reply = withReply;
     }
 
-    /** Ends a claim with the reply of {@link #serve}: nothing of it is taken back any more. */
+    /** Ends a claim with the reply of {@link #serve}, which can no longer be rolled back. */
     void served() {
         synchronized (this) {
             state = State.ENDED;
@@ -196,12 +200,12 @@ final class Waiter implements Suspension, Outcome {
         }
     }
 
-    /** Ends the waiting with an error, and the connection behind it. */
+    /** Unblocks the client with an error and then closes the connection. */
     void dismiss(Reply error) {
         end(new Ending(error, true));
     }
 
-    /** Ends the waiting with an error. */
+    /** Unblocks the client with an error. */
     boolean refuse(Reply error) {
         return end(new Ending(error, false));
     }

@@ -21,36 +21,37 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which clients wait for which keys, in order of arrival.
+ * The table of blocked clients by key, in order of arrival.
  *
- * <p>A client is added by the batch that found nothing for it, while the batch holds the stripes of its keys. A batch that changes
- * one of them holds the same stripe. So no change slips between the look and the waiting.
+ * <p>A client is added by the batch that found no data for it, while that batch holds the lock stripes of its keys. A
+ * batch that changes one of the keys holds the same stripe, so no change can be missed between the check and the
+ * registration.
  *
- * <p>Keys are known by the number of their database, not by its namespace: SWAPDB brings other keys to a client that waits.
+ * <p>Keys are identified by database number, not by namespace, so SWAPDB changes the keys that a blocked client sees.
  *
  * <p><i>Thread-safe.</i>
  */
 public final class Waiters {
-    /** What a waiting client is told when its node becomes a replica. */
+    /** The reply to a blocked client when its node becomes a replica. */
     public static final Reply ROLE_CHANGED =
             Reply.error("UNBLOCKED force unblock from blocking operation, instance state changed (master -> replica?)");
 
-    /** What a client is told that another lets go with an error. */
+    /** The reply to a client unblocked by CLIENT UNBLOCK ERROR. */
     public static final Reply UNBLOCKED_BY_CLIENT = Reply.error("UNBLOCKED client unblocked via CLIENT UNBLOCK");
 
-    /** Says, as an error, why a client waits for a key in vain. */
+    /** Checks whether a blocked client can still be served on this node. */
     @FunctionalInterface
     public interface Refusal {
         /**
-         * The error, or null if the client may wait.
+         * Returns the error reply, or null if the client may keep waiting.
          *
-         * @param isGone whether there was something at the key, and is nothing now
+         * @param isGone whether the key existed and has been deleted
          */
         @Nullable
         String why(Session session, byte[] key, boolean isGone);
     }
 
-    /** Says, as an error, why the call that a client waits with may not be made any more; null if it may. */
+    /** Rechecks the permissions for a blocked command; returns the error reply, or null if it is still allowed. */
     @FunctionalInterface
     public interface Rights {
         @Nullable
@@ -82,22 +83,20 @@ public final class Waiters {
     private volatile Refusal refusal = (session, key, isGone) -> null;
     private volatile Rights rights = (session, args) -> null;
 
-    /** Nobody waits. */
+    /** Creates an empty table. */
     public Waiters() {}
 
-    /** Whether nobody waits: all that a command costs that changes something then. */
+    /** Whether no client is blocked. In that case, this check is the only cost to a write command. */
     public boolean none() {
         return count.get() == 0;
     }
 
-    /** Number of clients that wait. */
+    /** Number of blocked clients. */
     public int size() {
         return count.get();
     }
 
-    /**
-     * Has a client wait after its command found nothing in {@code batch}, which holds the stripes of its keys.
-     */
+    /** Blocks a client whose command found no data in {@code batch}, which holds the lock stripes of its keys. */
     Waiter add(CommandBatch batch, Session session, Command command, BlockRequest waiting) {
         Waiter waiter = new Waiter(this, arrivals.incrementAndGet(), session, command, waiting);
         count.incrementAndGet();
@@ -115,13 +114,12 @@ public final class Waiters {
         batch.whenEnded(new Outcome() {
             @Override
             public void committed(long offset) {
-                refuseInVain(waiter); // nothing was found, and that stands
+                refuseInVain(waiter); // the empty result is now final
             }
 
             @Override
             public void failed(StorageException failure) {
-                waiter.refuse(
-                        Reply.error(String.valueOf(failure.getMessage()))); // it may have been a removal that failed
+                waiter.refuse(Reply.error(String.valueOf(failure.getMessage()))); // a deletion may have failed
             }
         });
         return waiter;
@@ -140,12 +138,12 @@ public final class Waiters {
         count.decrementAndGet();
     }
 
-    /** Whether somebody is to be told when a key is gone or of another type. */
+    /** Whether any client must be unblocked when its key is deleted or changes type. */
     boolean anyNoticesLoss() {
         return noticingLoss.get() > 0;
     }
 
-    /** Whether somebody waits for a value of any type at the key. */
+    /** Whether any client is blocked on the key. */
     public boolean any(int db, byte[] key) {
         for (ValueType type : TYPES) {
             if (any(db, type, key)) {
@@ -155,12 +153,12 @@ public final class Waiters {
         return false;
     }
 
-    /** Whether somebody waits for a value of that type at the key. */
+    /** Whether any client is blocked on the key for a value of the given type. */
     boolean any(int db, ValueType type, byte[] key) {
         return byKey.containsKey(Key.of(db, type, key));
     }
 
-    /** The client that waits for a value of that type at the key and came next after a number, or null. */
+    /** Returns the first client after a sequence number that is blocked on the key for the given type, or null. */
     @Nullable
     Waiter next(int db, ValueType type, byte[] key, long after) {
         ConcurrentSkipListMap<Long, Waiter> queue = byKey.get(Key.of(db, type, key));
@@ -168,7 +166,7 @@ public final class Waiters {
         return next == null ? null : next.getValue();
     }
 
-    /** All keys that somebody waits for. */
+    /** All keys that clients are blocked on. */
     public Set<DbKey> keys() {
         Set<DbKey> keys = new TreeSet<>((one, other) -> one.db() == other.db()
                 ? Arrays.compareUnsigned(one.key(), other.key())
@@ -185,29 +183,29 @@ public final class Waiters {
                 .count();
     }
 
-    /** Sets what says that a client waits in vain; asked of each that begins to wait, in {@link #lookAgain}, and when a key is gone. */
+    /** Sets the check that is applied when a client blocks, in {@link #lookAgain}, and when a key is deleted. */
     public void refusal(Refusal says) {
         refusal = says;
     }
 
-    /** Sets who is asked whether a client that is woken may still make its call. */
+    /** Sets the permission check that is applied before a blocked client is served. */
     public void rights(Rights says) {
         rights = says;
     }
 
-    /** Why a client that is woken gets nothing, as an error; null if it does. */
+    /** Returns the error reply if the client may no longer run its command, otherwise null. */
     @Nullable
     String refusesCall(Waiter waiter) {
         return rights.refuse(waiter.session(), waiter.args());
     }
 
-    /** Why a client waits in vain for what was at the key, as an error; null if only the key's being gone tells. */
+    /** Returns the error reply for a client whose key was deleted, or null if the command's own error applies. */
     @Nullable
     String refusesGone(Waiter waiter, byte[] key) {
         return refusal.why(waiter.session(), key, true);
     }
 
-    /** Ends the waiting of clients that do so in vain by now. */
+    /** Unblocks, with an error, the clients that can no longer be served on this node. */
     public void lookAgain() {
         byKey.values().forEach(queue -> queue.values().forEach(this::refuseInVain));
     }
@@ -219,7 +217,7 @@ public final class Waiters {
         }
     }
 
-    /** Ends all waiting, and the connections: the node becomes a replica. Only while no batch is under way. */
+    /** Unblocks and disconnects all blocked clients when the node becomes a replica. No batch may be in progress. */
     public void roleChanged() {
         byKey.values().forEach(queue -> queue.values().forEach(waiter -> waiter.dismiss(ROLE_CHANGED)));
     }

@@ -1,9 +1,9 @@
 /**
- * Clients that wait for keys: {@link io.cairn.server.blocking.Waiters} says which client waits for what, {@link
- * io.cairn.server.blocking.BlockedClientServer} serves them in the batch that made a key ready.
+ * Clients blocked on keys. {@link io.cairn.server.blocking.Waiters} records which client waits for which keys, and
+ * {@link io.cairn.server.blocking.BlockedClientServer} serves them in the batch that made a key ready.
  *
- * <p>Commands know nothing of it: they say what they wait for ({@link io.cairn.server.command.BlockRequest}). The dispatcher
- * does the rest.
+ * <p>Commands do not depend on this package. They only return a {@link io.cairn.server.command.BlockRequest}, which the
+ * worker registers.
  */
 @NullMarked
 package io.cairn.server.blocking;

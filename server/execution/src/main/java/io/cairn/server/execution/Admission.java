@@ -13,9 +13,10 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Says whether a request may run now; refuses it, or queues it in the session's transaction, otherwise.
+ * Decides whether a request may run now. Otherwise it rejects the request or queues it in the session's transaction.
  *
- * <p>The checks come in Redis's order, which clients can see: the first that fails makes the error.
+ * <p>The checks run in the same order as in Redis. Clients can observe the order, because the first failed check
+ * determines the error.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -40,7 +41,6 @@ public final class Admission {
     private final boolean[] runsWhileListening;
     private final CommandTable.@Nullable Entry exec;
 
-    /** Admission to the table's commands. */
     public Admission(CommandTable table, EngineContext handle, Transactions transactions, Policy policy) {
         this.transactions = transactions;
         this.handle = handle;
@@ -72,9 +72,9 @@ public final class Admission {
     }
 
     /**
-     * The answer to a request that does not run now: an error, or that it was queued. Null if it is to run.
+     * Returns the reply to a request that does not run now (an error or {@code QUEUED}), or null if it may run.
      *
-     * @param batch open
+     * @param batch an open batch
      */
     public @Nullable Reply answer(
             CommandBatch batch, Session session, CommandTable.@Nullable Entry entry, byte[][] args) {
@@ -165,7 +165,7 @@ public final class Admission {
             }
         }
         boolean isDebug = entry.is(Flag.ADMIN) && isDebug(entry);
-        if (policy.isLoading() && (isDebug || !entry.is(Flag.LOADING))) { // DEBUG looks at data, and changes it
+        if (policy.isLoading() && (isDebug || !entry.is(Flag.LOADING))) { // DEBUG reads and modifies data
             return LOADING;
         }
         if (isDebug && !policy.allowsDebug(session)) {

@@ -9,7 +9,7 @@ import java.util.Map;
 import java.util.function.Supplier;
 
 /**
- * What a replica applies, as operators see it: counted like commands of clients, and shown to those that monitor.
+ * Reports the commands that a replica applies to the command statistics and to MONITOR, like client commands.
  *
  * <p><i>Guarded by its monitor.</i>
  */
@@ -20,9 +20,9 @@ public final class AppliedCommands {
     private final Supplier<String> primary;
 
     /**
-     * Counts among those of clients.
+     * Creates an instance that adds to the statistics of client commands.
      *
-     * @param table the commands of clients
+     * @param table the command table of clients
      * @param primary address of the primary
      */
     public AppliedCommands(CommandTable table, Counters counters, Supplier<String> primary) {
@@ -34,10 +34,10 @@ public final class AppliedCommands {
         }
     }
 
-    /** A command of the stream has run. */
+    /** Records a command applied from the replication stream. */
     synchronized void ran(CommandBatch batch, int db, CommandTable.Entry entry, byte[][] args, long nanos) {
         CommandTable.Entry counted = entries.get(entry.command().name());
-        if (counted != null) { // else clients know it by another name, or not at all
+        if (counted != null) { // null if the command is renamed or disabled for clients
             applied.called(counted.index(), nanos, false);
         }
         if (counters.isMonitored()) {

@@ -12,9 +12,9 @@ import io.cairn.server.stats.Counters;
 import io.cairn.server.stats.LatencyEvents;
 
 /**
- * What operators are told of commands that have run: calls, time and errors, the slow ones and the large ones, the keys they had.
+ * Records executed commands in the command statistics, the slow log, the large request and reply logs, and HOTKEYS.
  *
- * <p><i>Confined to the thread that runs them.</i>
+ * <p><i>Confined to the thread that runs the commands.</i>
  */
 final class CommandAccounts {
     private final Counters counters;
@@ -26,7 +26,7 @@ final class CommandAccounts {
         this.commands = commands;
     }
 
-    /** A client's command has run. */
+    /** Records a top-level client command. */
     void ran(CommandBatch batch, Session session, CommandTable.Entry entry, byte[][] args, Reply reply, long began) {
         busyNanos += ranWithin(session, entry, args, reply, began);
         batch.lookups().countInto(commands);
@@ -34,12 +34,12 @@ final class CommandAccounts {
         note(counters.largeReplies, session, entry, args, WireSize.of(reply));
     }
 
-    /** What clients' commands have taken so far. */
+    /** Total execution time of client commands so far. */
     long busyNanos() {
         return busyNanos;
     }
 
-    /** A command has run within another: EXEC, or a script. Returns how long that took. */
+    /** Records a command, which may be nested in EXEC or a script, and returns its duration. */
     long ranWithin(Session session, CommandTable.Entry entry, byte[][] args, Reply reply, long began) {
         if (reply instanceof Reply.Error error && !error.counted()) {
             counters.error(error.text());
@@ -47,7 +47,7 @@ final class CommandAccounts {
         long nanos = System.nanoTime() - began;
         session.countCommand();
         commands.called(entry.index(), nanos, reply instanceof Reply.Error);
-        if (counters.hotKeys.isOn() && !session.isScript()) { // what a script does counts for its own keys
+        if (counters.hotKeys.isOn() && !session.isScript()) { // a script's commands are attributed to the script's keys
             HotKeysFeed.tell(counters.hotKeys, entry, args, reply, nanos);
         }
         if (counters.latencyEvents.isOn()) {
@@ -65,12 +65,12 @@ final class CommandAccounts {
         }
     }
 
-    /** Counts a call as failed that was counted when it began to wait. */
+    /** Counts a failure of a call that was already counted when it blocked. */
     void failedLater(CommandTable.Entry entry) {
         commands.failedLater(entry.index());
     }
 
-    /** A command was refused before it ran. */
+    /** Counts a command that was rejected before execution. */
     void refused(CommandTable.Entry entry) {
         commands.refused(entry.index());
     }

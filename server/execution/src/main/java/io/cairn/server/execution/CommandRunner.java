@@ -14,8 +14,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Calls the handlers of commands, whoever wants them run: a client ({@link Worker}), EXEC or a script ({@link #runWithin}), a stream
- * ({@link StreamExecutor}).
+ * Calls command handlers on behalf of a client ({@link Worker}), of EXEC or a script ({@link #runWithin}), or of a
+ * command stream ({@link StreamExecutor}).
  *
  * <p><i>Thread-safe.</i>
  */
@@ -23,14 +23,14 @@ public final class CommandRunner {
     private final Counters counters;
     private final ThreadLocal<CommandAccounts> accounts;
 
-    /** Commands of the table that {@code table} gives, once it is made. */
+    /** Creates a runner. {@code table} is a supplier because the command table is built later. */
     public CommandRunner(Counters counters, Supplier<CommandTable> table) {
         this.counters = counters;
         this.accounts = ThreadLocal.withInitial(() -> new CommandAccounts(
                 counters, counters.newThread(table.get().all().size())));
     }
 
-    /** Runs a command's handler, and ends what it has made of the call. */
+    /** Runs a command's handler and finishes the call. */
     static Reply call(Command command, Call call) {
         Handler handler = command.handler();
         if (handler == null) {
@@ -43,7 +43,7 @@ public final class CommandRunner {
         return reply;
     }
 
-    /** Runs the command of an import source, for which nothing is expired while the server is in import mode. */
+    /** Runs a command of an import source, which sees no key as expired while the server is in import mode. */
     private static Reply runImporting(Handler handler, Call call) {
         CommandBatch batch = call.batch();
         boolean before =
@@ -55,7 +55,7 @@ public final class CommandRunner {
         }
     }
 
-    /** Counts a command of a script that was refused; {@code entry} is null if there is no such command. */
+    /** Counts a rejected command of a script; {@code entry} is null for an unknown command. */
     void refusedWithin(CommandTable.@Nullable Entry entry, String error) {
         counters.error(error);
         if (entry != null) {
@@ -64,11 +64,11 @@ public final class CommandRunner {
     }
 
     /**
-     * Runs a command within another: one that EXEC runs, or of a script.
+     * Runs a command nested in EXEC or a script.
      *
-     * <p>It is counted as if the client had called it. What is abandoned and run again counts again.
+     * <p>It is counted as if the client had called it. A command that is rolled back and retried is counted again.
      *
-     * @throws CommandException if it fails; nothing of it is left
+     * @throws CommandException if the command fails; its changes are rolled back
      */
     Reply runWithin(CommandBatch batch, Session session, CommandTable.Entry entry, byte[][] args) {
         long start = System.nanoTime();

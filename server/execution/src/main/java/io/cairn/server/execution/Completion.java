@@ -6,19 +6,20 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Takes the replies to commands that were {@linkplain Scheduler#submit submitted}.
+ * Receives the replies to commands that were {@linkplain Scheduler#submit submitted} to the worker pool.
  *
- * <p><i>Confined to the thread that ran the last of them.</i>
+ * <p><i>Confined to the thread that ran the last command.</i>
  */
 @FunctionalInterface
 public interface Completion {
     /**
-     * The commands have run.
+     * Called when the commands have run.
      *
-     * @param durablePosition position of the log that must be durable before the replies under {@code appendfsync always}
-     * @param left commands at the end that have not run
-     * @param missing what the first of them lacks, which no thread of the pool has: a pause to end, or more heap; null if it stood behind
-     *     one that was refused
+     * @param durablePosition WAL position that must be durable before the replies are sent under
+     *     {@code appendfsync always}
+     * @param left the trailing commands that have not run
+     * @param missing what the first of them needs and no pool thread can provide: the end of a pause, or more heap;
+     *     null if it followed a rejected command
      */
     void done(ReplyBuffer replies, long durablePosition, List<Request> left, @Nullable Need missing);
 }

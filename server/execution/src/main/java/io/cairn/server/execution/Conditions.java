@@ -10,10 +10,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What has to end before something goes on, which holds no thread meanwhile: the thread {@code waits} looks.
+ * Polls the conditions that parked requests wait for. One thread, {@code waits}, polls them all, so a parked request
+ * occupies no thread.
  *
- * <p>That may be another batch, which has a command's keys, a pause, or subscribers that have enough to do. (Room in the heap is given
- * in the order of asking, so that has a queue of its own.)
+ * <p>A request may wait for another batch to release its keys, for a pause to end, or for pub/sub back-pressure to
+ * clear. Heap reservations are granted in FIFO order and have their own queue.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -23,7 +24,7 @@ final class Conditions implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Conditions.class);
     private static final long IDLE_MILLIS = 250;
 
-    /** The more wait, the less often they are looked at. */
+    /** Each multiple of this number of parked requests lengthens the polling interval by a millisecond. */
     private static final int LOOKS_PER_MILLI = 1000;
 
     private final BlockingQueue<Parked> arrivals = new LinkedBlockingQueue<>();
@@ -31,7 +32,7 @@ final class Conditions implements AutoCloseable {
     private final Thread thread;
     private volatile boolean closed;
 
-    /** Begins to watch; {@code tick} is called four times a second, or more often. */
+    /** Starts the polling thread, which also calls {@code tick} at least four times per second. */
     Conditions(Runnable tick) {
         this.tick = tick;
         thread = new Thread(this::watch, "waits");
@@ -39,7 +40,10 @@ final class Conditions implements AutoCloseable {
         thread.start();
     }
 
-    /** Calls {@code again} when {@code until} is over, which is asked about every millisecond; both on another thread, and quick. */
+    /**
+     * Calls {@code again} when {@code until} is over, polling about every millisecond. Both run on the polling thread
+     * and must not block.
+     */
     void await(Need.Until until, Runnable again) {
         arrivals.add(new Parked(until, again));
     }
@@ -59,19 +63,19 @@ final class Conditions implements AutoCloseable {
                 }
                 tick.run();
             } catch (InterruptedException e) {
-                LOG.warn("interrupted, which means nothing here", e);
+                LOG.warn("ignoring unexpected interrupt", e);
             } catch (RuntimeException | Error e) {
-                LOG.error("watching those who wait failed, it goes on", e);
+                LOG.error("polling parked requests failed; continuing", e);
             }
         }
     }
 
-    /** Looks at the first, which then is the last, or none of them. */
+    /** Polls the head of the queue, and either resumes it or moves it to the tail. */
     private static void look(ArrayDeque<Parked> waiting) {
         Parked first = waiting.element();
         boolean isOver = first.until().isOver();
         if (isOver) {
-            first.again().run(); // may fail for want of memory: then it is tried again
+            first.again().run(); // if this runs out of memory, the next poll retries it
         }
         waiting.remove();
         if (!isOver) {
@@ -79,7 +83,7 @@ final class Conditions implements AutoCloseable {
         }
     }
 
-    /** Forgets those who wait. */
+    /** Stops the thread and drops the parked requests. */
     @Override
     public void close() {
         closed = true;

@@ -9,7 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Tells HOTKEYS which keys a command had, and what it cost; where nobody asks for that, nothing here is called.
+ * Reports the keys and the cost of a command to HOTKEYS. It is called only while HOTKEYS tracking is on.
  *
  * <p><i>Thread-safe.</i>
  */

@@ -8,10 +8,10 @@ import io.cairn.server.session.Session;
 import java.time.Instant;
 
 /**
- * Tells clients in MONITOR of each command that has run, in Redis's words; a script comes before its commands.
+ * Reports each executed command to MONITOR clients, in the Redis format. A script is reported before its commands.
  *
- * <p>A line is an event of the batch: nobody hears of a command that is abandoned and run again. Where nobody monitors, nothing here is
- * called.
+ * <p>Each line is an event of the batch, so a command that is rolled back and retried is reported only once. This class
+ * is called only while a client is monitoring.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -21,17 +21,17 @@ final class MonitorFeed {
 
     private MonitorFeed() {}
 
-    /** Whether the command is told before it runs. */
+    /** Whether the command is reported before it runs. */
     static boolean isToldFirst(CommandTable.Entry entry) {
         return entry.is(Flag.RUNS_SCRIPT);
     }
 
-    /** Tells of a command, unless it is one that only operators should see. */
+    /** Reports a command, unless it is an administrative command or otherwise hidden from MONITOR. */
     static void tell(CommandBatch batch, Session session, CommandTable.Entry entry, byte[][] args) {
         tell(batch, session.db(), caller(session), entry, args);
     }
 
-    /** The same; {@code from} is where the command came from. */
+    /** Reports a command with an explicit database and source address. */
     static void tell(CommandBatch batch, int db, String from, CommandTable.Entry entry, byte[][] args) {
         if (entry.is(Flag.ADMIN) || entry.is(Flag.SKIP_MONITOR) && !isToldFirst(entry)) {
             return;

@@ -13,18 +13,18 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Holds up clients for a while: all their commands, or those that write (CLIENT PAUSE, a planned failover). Those that write wait
- * for a disk that does not keep up, too: here they hold no locks yet, so everybody else is answered.
+ * Suspends all client commands, or only writes, for CLIENT PAUSE or a planned failover. Write stalls are also applied
+ * here, where a command holds no locks yet, so that other clients are still served.
  *
- * <p>Of two pauses the later end and the wider one count. Replicas are never held up. Nor does the data change by itself
- * meanwhile: who waits for a replica to be as far as this node would wait for ever if keys went on to expire.
+ * <p>Overlapping pauses combine to the later deadline and the more restrictive mode. Replicas are never paused. Keys do
+ * not expire during a pause; otherwise a replica might never catch up with this node.
  *
  * <p><i>Thread-safe.</i>
  */
 public final class Pause {
     private record State(long untilMillis, boolean all) {}
 
-    /** A command needs a pause to end, or the disk to keep up; {@code ended} says on any thread whether that is so. */
+    /** A command waits for a pause or a write stall to end; {@code ended} may be called from any thread. */
     public record Hold(BooleanSupplier ended) implements Need.Until {
         @Override
         public boolean isOver() {
@@ -35,10 +35,10 @@ public final class Pause {
     private volatile @Nullable State state;
     private volatile boolean changesRole;
 
-    /** No pause. */
+    /** Creates the unpaused state. */
     public Pause() {}
 
-    /** Begins a pause, or makes the present one longer and wider. */
+    /** Starts a pause, or extends the deadline and mode of the current one. */
     public synchronized void begin(long untilMillis, boolean all) {
         State now = state;
         state = now == null
@@ -51,12 +51,12 @@ public final class Pause {
         state = null;
     }
 
-    /** Holds up those that write while this node gives its role to another, whatever becomes of other pauses; or ends that. */
+    /** Pauses or resumes writes for a failover, independently of other pauses. */
     public void changesRole(boolean on) {
         changesRole = on;
     }
 
-    /** Ends the pause if it has lasted long enough; called now and then. */
+    /** Ends the pause if its deadline has passed; called periodically. */
     public void tick(long nowMillis) {
         State now = state;
         if (now != null && nowMillis >= now.untilMillis()) {
@@ -64,12 +64,12 @@ public final class Pause {
         }
     }
 
-    /** Whether anybody is held up. */
+    /** Whether a pause is in effect. */
     public boolean isOn() {
         return state != null || changesRole;
     }
 
-    /** What holds up the call, or null; {@code batch} is open. */
+    /** Returns the condition that the command must wait for, or null. {@code batch} must be open. */
     public @Nullable Hold hold(CommandBatch batch, Session session, CommandTable.Entry entry, byte[][] args) {
         State now = state;
         Keyspace keyspace = batch.handle().keyspace();
@@ -101,7 +101,7 @@ public final class Pause {
         try {
             return calls == null || calls.test(batch, args) != MayWrite.Answer.NO;
         } catch (WouldBlockException e) {
-            return false; // it will not run either, but where the disk may be waited for, and is looked at again there
+            return false; // the command will move to the worker pool, where it is checked again
         }
     }
 }

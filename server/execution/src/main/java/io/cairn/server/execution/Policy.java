@@ -6,28 +6,31 @@ import io.cairn.server.session.Session;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the state of the node (its role, its replicas, its configuration) forbids at the moment.
+ * The restrictions that follow from the node's current role, replicas and configuration.
  *
- * <p>Asked for every command: answers must be cheap.
+ * <p>These methods are called for every command and must be cheap.
  *
  * <p><i>Thread-safe.</i>
  */
 public interface Policy {
-    /** Why the client may not write, as an error reply ({@code READONLY ...}, {@code NOREPLICAS ...}); null if it may. */
+    /** Returns the error reply if the client may not write ({@code READONLY}, {@code NOREPLICAS}), otherwise null. */
     @Nullable
     String refusesWrite(Session session);
 
-    /** What the client's user lacks for a call, and notes that it was refused; null if nothing. */
+    /**
+     * Returns the permission that the client's user lacks and records the denial, or returns null if the call is
+     * allowed.
+     */
     default @Nullable Denial denies(Session session, CommandTable.Entry entry, byte[][] args) {
         return null;
     }
 
-    /** Where clients find the data that this node only copies ({@code REDIRECT host:port}), or null. */
+    /** Returns the {@code REDIRECT host:port} error that points clients to this replica's primary, or null. */
     default @Nullable String redirect() {
         return null;
     }
 
-    /** Why only commands with the flag {@code STALE} may run ({@code MASTERDOWN ...}), or null. */
+    /** Returns the {@code MASTERDOWN} error if only commands flagged {@code STALE} may run, otherwise null. */
     @Nullable
     String refusesStale();
 
@@ -36,12 +39,12 @@ public interface Policy {
         return false;
     }
 
-    /** Whether commands that may need more memory are refused, because there is none left. */
+    /** Whether the memory limit is reached, so that commands that may use more memory are rejected. */
     default boolean isOutOfMemory() {
         return false;
     }
 
-    /** Says where requests run, on a node of a cluster; else null. */
+    /** The request router in cluster mode, otherwise null. */
     default @Nullable ClusterRouting router() {
         return null;
     }

@@ -19,21 +19,22 @@ import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One session's commands on the threads of the pool, one after another, and their replies.
+ * Runs the commands of one session sequentially on the worker pool and collects their replies.
  *
- * <p>A command that comes to what it has not named is run again with that: more keys, all keys, or exclusive mode. Where it wants
- * what a batch has that lasts, the thread is given back: another one runs on from there when that batch is gone.
+ * <p>A command that needs something it did not declare (more keys, all keys, or exclusive mode) is retried with it. If
+ * a long-running batch holds what the command needs, the thread is released, and another thread resumes the run when
+ * that batch has ended.
  *
- * <p>A command that is both {@code ADMIN} and {@code OFF_LOOP} and names no keys (SAVE, DEBUG) runs without
- * an open batch: it may wait for other threads, which may want to run alone. It begins the batch itself if it needs one.
+ * <p>A keyless command flagged both {@code ADMIN} and {@code OFF_LOOP} (SAVE, DEBUG) runs without an open batch,
+ * because it may wait for threads that need exclusive mode. It begins the batch itself if it needs one.
  *
  * <p><i>Confined to the thread that runs it.</i>
  */
 final class PooledRun implements Recipient {
     private static final long FEW_BYTES = 32 << 20;
-    private static final int FIRST_BYTES = 512; // of the replies
+    private static final int FIRST_BYTES = 512; // initial size of the reply buffer
 
-    /** How often a command that comes to ever more keys is run again before it gets all of them. */
+    /** Retries with additional keys before a command gets the locks of all keys. */
     private static final int MOST_ROUNDS = 16;
 
     private static final String BUSY =
@@ -45,22 +46,22 @@ final class PooledRun implements Recipient {
     private final IntPredicate busy;
     private final Completion completion;
     private final ReplyBuffer replies = new ReplyBuffer(new byte[FIRST_BYTES]);
-    private int answered; // requests
+    private int answered; // number of requests
     private long durablePosition;
     private CompletableFuture<?> told =
-            CompletableFuture.completedFuture(null); // whoever is to know before the replies are sent
+            CompletableFuture.completedFuture(null); // invalidations that precede the replies
 
-    // What is known of the next request.
-    private final List<DbKey> wanted = new ArrayList<>(0); // it has come to them, and does not name them
+    // Retry state of the next request.
+    private final List<DbKey> wanted = new ArrayList<>(0); // keys that it accessed but did not declare
     private int rounds;
     private boolean needsAllKeys;
     private boolean needsExclusive;
 
     /**
-     * Commands that have not run.
+     * Creates a run.
      *
-     * @param heapBytes what the first may read of large values; those behind it have not asked
-     * @param busy says of an owner of keys whether it runs a script for too long
+     * @param heapBytes heap reserved for large values that the first request reads; later requests have no reservation
+     * @param busy tests whether a lock owner is running a script beyond the busy threshold
      */
     PooledRun(Session session, List<Request> requests, long heapBytes, IntPredicate busy, Completion completion) {
         this.session = session;
@@ -85,26 +86,26 @@ final class PooledRun implements Recipient {
         told = CompletableFuture.allOf(told, more);
     }
 
-    /** What has not run. */
+    /** The requests that have not run. */
     List<Request> left() {
         return requests.subList(answered, requests.size());
     }
 
-    /** Whether these may name so many rows that they are better read side by side. */
+    /** Whether the remaining requests may access enough rows for a parallel prefetch to pay off. */
     boolean namesSeveral() {
         return requests.size() - answered >= SideBySide.FEW
                 || requests.get(answered).args().length > SideBySide.FEW;
     }
 
-    /** The command that is next. */
     CommandTable.Entry next() {
         return requests.get(answered).entry();
     }
 
     /**
-     * Runs requests up to the first that needs something for which no thread should wait; of that one nothing is left.
+     * Runs requests until one needs something that no thread should wait for; that request is rolled back.
      *
-     * @return what it needs: another batch to end, and this is called again then; a pause to end, or more heap; null if all have run
+     * @return what the request needs: the end of another batch (after which this method is called again), the end of a
+     *     pause, or more heap; null if all requests have run
      */
     @Nullable
     Need run(Worker worker) {
@@ -129,7 +130,7 @@ final class PooledRun implements Recipient {
         }
     }
 
-    /** Commits the rest, and leaves the batch as it was found. */
+    /** Commits the remaining changes and restores the batch to its initial state. */
     private void finish(Worker worker) {
         worker.commit();
         durablePosition = Math.max(durablePosition, worker.takePosition());
@@ -138,14 +139,14 @@ final class PooledRun implements Recipient {
         worker.batch().wants().giveHeap(Long.MAX_VALUE);
     }
 
-    /** Runs the next request; returns what it lacks, or null if it is answered. */
+    /** Runs the next request and returns what it needs, or null if it was answered. */
     private @Nullable Need tryNext(Worker worker) {
         try {
             return tryNext(worker, requests.get(answered));
         } catch (RuntimeException | Error e) {
-            worker.abandon(e); // who knows what the command has left in the batch
+            worker.abandon(e); // the state of the batch is unknown
             if (e instanceof OutcomeUnknownException) {
-                session.wire().kill(); // it is not told an error for what the next start may bring back
+                session.wire().kill(); // no error reply: recovery may restore the write
             }
             answer(worker, Failures.reply(e, next().command().name(), session.id()));
             return null;
@@ -157,14 +158,13 @@ final class PooledRun implements Recipient {
         CommandBatch batch = worker.batch();
         long mostBytes = batch.handle().heapBytesMost();
         if (worker.requirements().runsOnce(session, entry) && batch.wants().givenBytes() < mostBytes) {
-            return new BatchNeeds.Heap(mostBytes); // it has to run through
+            return new BatchNeeds.Heap(mostBytes); // it cannot be retried
         }
         needsAllKeys |= worker.requirements().needsAllKeys(session, entry);
         needsExclusive |= worker.requirements().isExclusive(session, entry);
         if (!needsExclusive && entry.is(Flag.OFF_LOOP) && entry.is(Flag.ADMIN) && entry.onlyKey() == 0) {
             worker.commit();
-            batch.wants()
-                    .giveHeap(Long.MAX_VALUE); // SAVE reads all there is, a row at a time, and cannot be begun again
+            batch.wants().giveHeap(Long.MAX_VALUE); // SAVE reads all rows, one at a time, and cannot be retried
             return answered(worker, worker.runLocked(session, entry, request.args()));
         }
         while (!needsExclusive) {
@@ -194,8 +194,7 @@ final class PooledRun implements Recipient {
         @Nullable Reply[] reply = new Reply[1];
         @Nullable Need[] pause = new Need[1];
         Runnable work = () -> {
-            batch.begin(
-                    System.currentTimeMillis()); // others may have kept it waiting, and times to live count from now
+            batch.begin(System.currentTimeMillis()); // it may have waited, and TTLs count from now
             pause[0] = worker.hold(session, request.entry(), request.args());
             if (pause[0] == null) {
                 reply[0] = worker.runLocked(session, request.entry(), request.args());
@@ -220,17 +219,17 @@ final class PooledRun implements Recipient {
         if (missing == null) {
             missing = answered(worker, reply[0]);
         }
-        worker.commit(); // it is committed; this tells the log's position
+        worker.commit(); // already committed; this records the WAL position
         return missing;
     }
 
-    /** Much more heap than before: a command with many values finds out one by one. */
+    /** Grows the reservation geometrically, because a command discovers its large values one at a time. */
     private Need more(BatchNeeds.Heap wants, long mostBytes) {
         long more = heapBytes < FEW_BYTES ? 4 * heapBytes : 2 * heapBytes;
         return new BatchNeeds.Heap(Math.max(wants.bytes(), Math.min(more, mostBytes)));
     }
 
-    /** Nobody should wait for a script that has run for long; whoever waits for something else does so without a thread. */
+    /** Replies BUSY if a long-running script blocks the request; otherwise returns the condition to park on. */
     private @Nullable Need parked(Worker worker, Need until) {
         if (until instanceof Obstacle inTheWay && busy.test(inTheWay.owner())) {
             refuse(worker);
@@ -239,45 +238,45 @@ final class PooledRun implements Recipient {
         return until;
     }
 
-    /** Answers the next request that a script has what it wants; the rest has not run. */
+    /** Answers the next request with BUSY. The requests after it do not run. */
     void refuse(Worker worker) {
         answer(worker, worker.refuse(session, next(), BUSY));
     }
 
     private @Nullable Need answered(Worker worker, @Nullable Reply reply) {
         if (reply == null) {
-            throw new IllegalStateException("a command that has everything needs " + worker.need());
+            throw new IllegalStateException("a command in exclusive mode still needs " + worker.need());
         }
         answer(worker, reply);
         return null;
     }
 
     private void answer(Worker worker, Reply reply) {
-        if (!session.isDeferred()) { // else it comes later
+        if (!session.isDeferred()) { // a deferred reply is sent later
             boolean mayChange = worker.requirements().mayChange(next());
             try {
                 worker.answer(this, reply, mayChange && worker.batch().isOpen());
             } catch (RuntimeException | Error e) {
-                session.wire().kill(); // half a reply may be there
+                session.wire().kill(); // the buffer may hold a partial reply
                 throw e;
             }
         }
         answered++;
     }
 
-    /** Answers everything that has no reply yet, after a failure that nobody expected. */
+    /** Answers all remaining requests with an error after an unexpected failure. */
     void fail(Worker worker, Throwable failure) {
         while (answered < requests.size()) {
             answer(worker, Failures.reply(failure, next().command().name(), session.id()));
         }
     }
 
-    /** What must be complete before {@link #complete}. */
+    /** The pending invalidations, which must be sent before {@link #complete} is called. */
     CompletableFuture<?> told() {
         return told;
     }
 
-    /** Hands over the replies, and what has not run: the first of that is {@code missing} something. */
+    /** Delivers the replies and the requests that have not run; {@code missing} is what the first of those needs. */
     void complete(@Nullable Need missing) {
         completion.done(replies, durablePosition, left(), missing);
     }

@@ -8,7 +8,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Has clients served that wait for keys, when these were changed where nobody serves clients: by a primary's stream, or by an expiry.
+ * Serves blocked clients after a change that no client command made: one from the replication stream, or an expiry.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -31,13 +31,13 @@ final class ReadyKeys implements ChangeListener {
         return !waiters.none();
     }
 
-    /** Serves those who wait for the key soon. */
+    /** Schedules a task that serves the clients blocked on the key. */
     @Override
     public void changed(int db, byte[] key) {
         Changed changed = new Changed(db, ByteBuffer.wrap(key));
         if (waiters.any(db, key) && scheduled.add(changed)) {
             pool.add(WorkerPool.Lane.DISK, worker -> {
-                scheduled.remove(changed); // first: what changes from now on is looked at again
+                scheduled.remove(changed); // first, so that a later change schedules a new task
                 Obstacle obstacle = worker.serve(db, key);
                 if (obstacle != null) {
                     conditions.await(obstacle, () -> changed(db, key));

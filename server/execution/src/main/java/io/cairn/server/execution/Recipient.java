@@ -10,12 +10,12 @@ import java.util.concurrent.CompletableFuture;
  * <p><i>Confined to the worker's thread.</i>
  */
 public interface Recipient {
-    /** Its session. */
+    /** The client's session. */
     Session session();
 
-    /** Where its replies go that are written before the batch is committed. */
+    /** The buffer for replies, which are written before the batch is committed. */
     ReplyBuffer out();
 
-    /** Sends what is written by then, and what comes behind it, when {@code told} is complete. */
+    /** Holds back the unsent replies, and all later ones, until {@code told} completes. */
     void sendAfter(CompletableFuture<?> told);
 }

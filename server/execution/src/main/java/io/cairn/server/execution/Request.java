@@ -3,7 +3,7 @@ package io.cairn.server.execution;
 import io.cairn.server.command.CommandTable;
 
 /**
- * A command that a client wants run, which admission let pass.
+ * A client command that has passed admission.
  *
  * <p><i>Immutable.</i>
  */

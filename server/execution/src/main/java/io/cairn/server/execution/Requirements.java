@@ -10,15 +10,14 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * What a command asks of the thread and the batch that run it, as far as that can be told before; EXEC asks for what all that it runs
- * does.
+ * Determines what a command requires of its thread and batch, as far as that is known before execution. EXEC requires
+ * everything that its queued commands require.
  *
  * <p><i>Thread-safe.</i>
  */
 public final class Requirements {
     private final Transactions transactions;
 
-    /** What commands and these transactions ask for. */
     public Requirements(Transactions transactions) {
         this.transactions = transactions;
     }
@@ -28,12 +27,12 @@ public final class Requirements {
         return transactions.isExec(entry);
     }
 
-    /** Whether a reply to the command may tell of a change, and so must not stand if the batch cannot be committed. */
+    /** Whether the reply may report a change, and must therefore be replaced if the commit fails. */
     public boolean mayChange(CommandTable.Entry entry) {
         return entry.is(Flag.WRITE) || entry.is(Flag.MAY_REPLICATE) || entry.is(Flag.RUNS_SCRIPT) || isExec(entry);
     }
 
-    /** Whether the command changes keys; a script may do so all the same. */
+    /** Whether the command is declared to write. A script may write even if this is false. */
     boolean writes(Session session, CommandTable.Entry entry) {
         return entry.is(Flag.WRITE) || isExec(entry) && session.transaction().writes();
     }
@@ -43,26 +42,26 @@ public final class Requirements {
                 || isExec(entry) && session.transaction().runsScript();
     }
 
-    /** Whether the command is not to be answered from data that may be stale. */
+    /** Whether the command must not be served from stale data. */
     boolean needsFreshData(Session session, CommandTable.Entry entry) {
         return !entry.is(Flag.STALE) || isExec(entry) && session.transaction().needsFreshData();
     }
 
     /**
-     * Whether what precedes in the batch must be committed before: the command looks at more than the keys it names, or
-     * asks what others modified, of which commits tell.
+     * Whether the batch must be committed before the command runs. This is the case if it reads beyond its declared
+     * keys, or checks watched keys, whose modifications are reported at commit.
      */
     boolean needsCommit(Session session, CommandTable.Entry entry) {
         return entry.is(Flag.WHOLE_KEYSPACE)
                 || isExec(entry) && !session.watched().isEmpty();
     }
 
-    /** Whether others must not keep the command waiting for ever. */
+    /** Whether the command preempts other batches instead of waiting for them indefinitely. */
     boolean preempts(Session session, CommandTable.Entry entry) {
         return transactions.any(session, entry, Flag.PREEMPTS);
     }
 
-    // ---- where it runs
+    // ---- choice of thread
 
     /** Whether the command must not run on an event loop. */
     public boolean leavesLoop(Session session, CommandTable.Entry entry, byte[][] args) {
@@ -78,7 +77,7 @@ public final class Requirements {
         return queue.size() > BatchNeeds.ROWS_ON_LOOP_MAX || runsOnce(session, entry) || needsAllKeys(session, entry);
     }
 
-    /** Whether it is a transaction that is known to count or iterate keys, which saves it an attempt without all locks. */
+    /** Whether this is a transaction known to count or iterate keys. Knowing it saves an attempt without all locks. */
     boolean needsAllKeys(Session session, CommandTable.Entry entry) {
         return isExec(entry) && session.transaction().readsKeyspace();
     }
@@ -87,7 +86,7 @@ public final class Requirements {
         return entry.is(Flag.OFF_LOOP) || args.length > BatchNeeds.ROWS_ON_LOOP_MAX || entry.is(Flag.EXCLUSIVE);
     }
 
-    /** Whether it is a transaction that cannot begin again: no rollback takes back subscriptions, or keys from another node. */
+    /** Whether this is a transaction that cannot be retried: subscriptions and key transfers cannot be rolled back. */
     boolean runsOnce(Session session, CommandTable.Entry entry) {
         return isExec(entry) && session.transaction().queue().stream().anyMatch(queued -> runsOnce(queued.entry()));
     }
@@ -96,7 +95,7 @@ public final class Requirements {
         return entry.is(Flag.PUBSUB) && entry.is(Flag.NOSCRIPT) || entry.is(Flag.REMOTE);
     }
 
-    /** Whether the command must run while no other batch is under way. */
+    /** Whether the command must run while no other batch is in progress. */
     boolean isExclusive(Session session, CommandTable.Entry entry) {
         return transactions.any(session, entry, Flag.EXCLUSIVE) || runsOnce(session, entry);
     }

@@ -18,13 +18,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Says where and when commands go on that cannot run on an event loop now: on a thread of the {@link WorkerPool} ({@link #submit}), or when
- * something has ended, without a thread meanwhile ({@link #park}).
+ * Schedules commands that cannot run on an event loop now. It either runs them on the {@link WorkerPool}
+ * ({@link #submit}) or parks them, without a thread, until a condition holds ({@link #park}).
  *
- * <p>The commands that a session has pipelined behind one that must wait come along ({@link PooledRun}), so that they do
- * not wait for a thread each. A session is here at most once, so the queues are bounded by the number of clients.
+ * <p>Commands pipelined after such a command are submitted with it ({@link PooledRun}), so that they do not each wait
+ * for a thread. A session is queued at most once, so the queues are bounded by the number of clients.
  *
- * <p>Whatever fails, the client is answered.
+ * <p>The client receives a reply after any failure.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -37,7 +37,10 @@ public final class Scheduler implements AutoCloseable {
     private final Transactions transactions;
     private final IntPredicate busy;
 
-    /** Starts {@code size} threads for the disk, and others; {@code busy} says of an owner of keys whether it runs a script for too long. */
+    /**
+     * Starts the pool with {@code size} disk threads. {@code busy} tests whether a lock owner is running a script
+     * beyond the busy threshold.
+     */
     public Scheduler(
             EngineContext handle,
             CommandTable table,
@@ -58,21 +61,21 @@ public final class Scheduler implements AutoCloseable {
         handle.changes(new ReadyKeys(waiters, pool, conditions));
     }
 
-    /** Calls {@code again} when what is waited for is over; on another thread, and to be quick. */
+    /** Calls {@code again} on the polling thread when the condition is over. The callback must not block. */
     public void park(Need.Until until, Runnable again) {
         conditions.await(until, again);
     }
 
     /**
-     * Runs a session's commands one after another, and tells {@code completion}.
+     * Runs a session's commands sequentially and then calls {@code completion}.
      *
-     * @param heapBytes what large values may take of the heap that the first of them reads as a whole
+     * @param heapBytes heap reserved for the large values that the first command reads in full
      */
     public void submit(Session session, List<Request> requests, long heapBytes, Completion completion) {
         schedule(new PooledRun(session, requests, heapBytes, busy, completion));
     }
 
-    /** How many clients wait for a thread. */
+    /** Number of clients waiting for a thread. */
     public int waiting() {
         return pool.waiting();
     }
@@ -104,7 +107,7 @@ public final class Scheduler implements AutoCloseable {
         return transactions.any(session, entry, Flag.RUNS_SCRIPT) ? WorkerPool.Lane.SCRIPT : WorkerPool.Lane.DISK;
     }
 
-    /** Runs it as far as it comes; the replies must reach the client whatever happens. */
+    /** Runs as many requests as possible. The replies must reach the client after any failure. */
     private void run(Worker worker, PooledRun run) {
         Need missing = null;
         try {
@@ -120,7 +123,7 @@ public final class Scheduler implements AutoCloseable {
         complete(run, missing);
     }
 
-    /** Has the rows that the commands name read side by side, as far as threads have nothing else to do. */
+    /** Prefetches the rows of the commands in parallel, using idle threads only. */
     private void readAhead(CommandBatch batch, PooledRun run) {
         int idle = pool.idle();
         if (idle <= 0 || !run.namesSeveral() || lane(run.session(), run.next()) != WorkerPool.Lane.DISK) {
@@ -135,7 +138,7 @@ public final class Scheduler implements AutoCloseable {
         }
     }
 
-    /** Hands over the replies when nothing has to be told before. Memory that is short now may be there in a moment. */
+    /** Delivers the replies once pending invalidations are sent. Retries when out of memory, which may be transient. */
     private static void complete(PooledRun run, @Nullable Need missing) {
         if (!run.told().isDone()) {
             run.told().thenRun(() -> complete(run, missing));
@@ -147,14 +150,14 @@ public final class Scheduler implements AutoCloseable {
                 told = true;
             } catch (OutOfMemoryError e) {
                 LOG.warn(
-                        "no memory to hand over replies, tried again client={}",
+                        "out of memory while delivering replies; retrying client={}",
                         run.session().id());
                 LockSupport.parkNanos(MEMORY_PAUSE_NANOS);
             }
         }
     }
 
-    /** Lets commands under way finish, and drops those that wait. */
+    /** Waits for the commands in progress and drops the queued ones. */
     @Override
     public void close() {
         conditions.close();

@@ -20,11 +20,12 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Commands of scripts: what is allowed there, and their locks.
+ * Checks, locks and runs the commands that scripts call.
  *
- * <p>A script's keys are locked before it begins if it has declared them. A key it comes to undeclared is locked then, if no other batch
- * has it; otherwise the script is abandoned and begun again with that key among those it waits for, and after some such
- * rounds with the locks of all keys. It also needs those to count or iterate keys, and exclusive mode for FLUSHALL or SWAPDB.
+ * <p>Declared keys are locked before the script starts. An undeclared key is locked on first access if no other batch
+ * holds it. Otherwise the script is rolled back and retried with that key added to its lock set, and after several
+ * retries with the locks of all keys. Counting or iterating keys also requires all locks, and FLUSHALL and SWAPDB
+ * require exclusive mode.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -36,7 +37,7 @@ public final class ScriptCalls implements ScriptedCommands {
     private final CommandRunner calls;
     private final Supplier<CommandTable> table;
 
-    /** Commands of the table that {@code table} gives, once it is made, as {@code calls} runs them. */
+    /** Creates an instance. {@code table} is a supplier because the command table is built later. */
     public ScriptCalls(EngineContext handle, Policy policy, CommandRunner calls, Supplier<CommandTable> table) {
         this.calls = calls;
         this.handle = handle;
@@ -72,11 +73,11 @@ public final class ScriptCalls implements ScriptedCommands {
             limits.add(Limit.HAS_WRITTEN);
         }
         Reply reply = calls.runWithin(batch, session, entry, args);
-        batch.wants().heldBytes(held); // the script makes its own of the reply, outside of the heap
+        batch.wants().heldBytes(held); // the script copies the reply to off-heap memory
         return reply;
     }
 
-    /** Finds the command and checks that the script may call it; a refusal is counted like that of a client's command. */
+    /** Looks up the command and checks that the script may call it. A rejection is counted as for a client command. */
     private CommandTable.Entry admit(CommandBatch batch, Session session, byte[][] args, Set<Limit> limits) {
         CommandTable.Entry found = table.get().find(args);
         try {
@@ -167,7 +168,7 @@ public final class ScriptCalls implements ScriptedCommands {
         return reason == null && !handle.primary() ? Worker.READ_ONLY : reason;
     }
 
-    /** As Redis refuses a command with the flags that follow from what the script has declared, in its order. */
+    /** Rejects a script as Redis rejects a command with the equivalent flags, with the checks in the same order. */
     @Override
     public @Nullable String refuses(Session session, ScriptFlags flags) {
         if (!flags.declared()) {

@@ -13,16 +13,16 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads from disk that several threads share: a disk answers many at a time, so a pipeline, an MGET or an HMGET waits for a few reads and
- * not for all of them in turn.
+ * Prefetches rows from disk on several threads. A disk serves many reads concurrently, so a pipeline, MGET or HMGET
+ * waits for a few read latencies instead of one per row.
  *
- * <p>Each thread takes the next read until there is none, or until others want the thread. Nobody waits for the last ones: the commands
- * come to their rows in the same order.
+ * <p>Each thread takes the next read until none is left or the thread is needed for other work. No thread waits for the
+ * last reads to finish, because the commands access their rows in the same order.
  *
  * <p><i>Thread-safe.</i>
  */
 final class SideBySide {
-    /** To wake another thread costs about as much as to read a row. */
+    /** Minimum number of reads: waking another thread costs about as much as reading a row. */
     static final int FEW = 4;
 
     private static final int MOST = 4096;
@@ -34,7 +34,7 @@ final class SideBySide {
         this.reads = reads;
     }
 
-    /** What a session's commands will read that is not in memory; null if that is little. */
+    /** Collects the rows that the commands will read and that are not in memory; returns null if there are too few. */
     static @Nullable SideBySide of(EngineContext handle, int db, List<Request> requests) {
         RowReads reads = new RowReads(handle);
         try {
@@ -42,7 +42,7 @@ final class SideBySide {
                 add(reads, db, requests.get(i).entry(), requests.get(i).args());
             }
         } catch (StorageException | WouldBlockException e) {
-            return null; // the command that comes to the row says what is wrong, or asks for room in the heap
+            return null; // the command itself will report the error or reserve heap
         }
         return reads.all().size() < FEW ? null : new SideBySide(reads.all());
     }
@@ -74,15 +74,14 @@ final class SideBySide {
         return reads.size();
     }
 
-    /** Reads until all is read or being read, or until {@code ends} says so. */
+    /** Performs reads until all have been started or {@code ends} returns true. */
     void run(BooleanSupplier ends) {
         try {
             for (int i = next.getAndIncrement(); i < reads.size() && !ends.getAsBoolean(); i = next.getAndIncrement()) {
                 reads.get(i).run();
             }
         } catch (StorageException | WouldBlockException e) {
-            next.set(
-                    reads.size()); // the command that comes to the row says what is wrong, or asks for room in the heap
+            next.set(reads.size()); // the command itself will report the error or reserve heap
         }
     }
 }

@@ -16,17 +16,17 @@ import java.util.function.ObjIntConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs commands out of a stream: a primary's, or the log's own at recovery.
+ * Executes commands from the replication stream, or from the WAL during recovery.
  *
- * <p>No session, no admission: who wrote the stream has decided. A command that is unknown here ends it: going on behind it
- * would let the keyspace differ from the stream. So does one that fails where it did not fail for whoever wrote the stream, but a replica may
- * be told to note that and go on ({@code propagation-error-behavior}).
- * Left out on purpose, by name, is only what has no effect on data ({@link #WITHOUT_EFFECT}).
+ * <p>There is no session and no admission, because the writer of the stream has already admitted each command. An
+ * unknown command stops the stream, since continuing would let the keyspace diverge. So does a command that fails here
+ * but succeeded for the writer, unless a replica is configured to log the error and continue
+ * ({@code propagation-error-behavior}). Only commands without effect on data are skipped ({@link #WITHOUT_EFFECT}).
  *
  * <p><i>Thread-safe.</i>
  */
 public final class StreamExecutor implements CommandExecutor {
-    /** What a primary sends for others than the data: scripts whose effects it logs. */
+    /** Commands that a primary propagates but that change no data: scripts are replicated by their effects. */
     private static final Set<String> WITHOUT_EFFECT = Set.of("script");
 
     private static final int LONGEST_WITHOUT_EFFECT = 6;
@@ -38,14 +38,14 @@ public final class StreamExecutor implements CommandExecutor {
     private volatile boolean passesOverErrors;
     private volatile @Nullable AppliedCommands shown;
 
-    /** Runs the table's commands. */
+    /** Creates an executor for a stream of effects. */
     public StreamExecutor(CommandTable table, Counters counters) {
         this(table, counters, null);
     }
 
     /**
-     * The same for streams that hold what a client has sent and not only effects: {@code client} is whose scripts run, and a
-     * command that would have to wait fails.
+     * Creates an executor for a stream that holds original client commands as well as effects. Scripts run in the
+     * session {@code client}, and a command that would block fails.
      */
     public StreamExecutor(CommandTable table, Counters counters, @Nullable Session client) {
         this.table = table;
@@ -53,17 +53,17 @@ public final class StreamExecutor implements CommandExecutor {
         this.client = client;
     }
 
-    /** What it runs. */
+    /** The command table. */
     public CommandTable table() {
         return table;
     }
 
-    /** Sets whether a replica notes known commands that fail, and goes on. */
+    /** Sets whether a replica logs the failure of a known command and continues. */
     public void passOverErrors(boolean on) {
         passesOverErrors = on;
     }
 
-    /** Has what runs from now on counted and shown to operators. */
+    /** Reports all subsequent commands to the statistics and to MONITOR. */
     public void showTo(AppliedCommands applied) {
         shown = applied;
     }
@@ -88,7 +88,7 @@ public final class StreamExecutor implements CommandExecutor {
             Call call = new Call(batch, db, args, caller(entry, db));
             CommandRunner.call(entry.command(), call);
             if (call.waiting() != null) {
-                throw failed("it would have to wait");
+                throw failed("the command would block");
             }
         } catch (CommandException e) {
             counters.streamErrors.increment();

@@ -23,10 +23,10 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * MULTI, EXEC, DISCARD, WATCH, UNWATCH.
+ * Implements MULTI, EXEC, DISCARD, WATCH and UNWATCH.
  *
- * <p>EXEC runs its whole queue as one unit of one batch: it holds all stripes, is logged as one MULTI..EXEC, and is
- * abandoned and run again as a whole if one of its commands needs the disk.
+ * <p>EXEC runs its queue as one atomic unit of one batch. It holds the lock stripes of all its keys and is written to
+ * the WAL as one MULTI..EXEC. If one command needs the disk, the entire transaction is rolled back and retried.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -39,7 +39,7 @@ public final class Transactions {
     private final List<Command> commands;
     private final Handler execHandler = this::exec;
 
-    /** Transactions over the handle's keyspace, whose commands {@code calls} runs as far as {@code policy} lets them. */
+    /** Creates the commands. Queued commands are checked against {@code policy} and run by {@code calls}. */
     public Transactions(EngineContext handle, CommandRunner calls, Policy policy) {
         this.policy = policy;
         this.handle = handle;
@@ -60,7 +60,7 @@ public final class Transactions {
                         .build(),
                 Command.of("watch", -2, this::watch)
                         .flags(Flag.NOSCRIPT, Flag.LOADING, Flag.STALE, Flag.FAST, Flag.ALLOW_BUSY)
-                        .flags(Flag.WHOLE_KEYSPACE) // what preceded in the batch is no modification
+                        .flags(Flag.WHOLE_KEYSPACE) // earlier writes in the batch must not count as modifications
                         .keys(KeySpec.range(1, -1, 1, KeySpec.Access.RO))
                         .group("transactions")
                         .build(),
@@ -70,23 +70,23 @@ public final class Transactions {
                         .build());
     }
 
-    /** The declarations. */
+    /** The command definitions. */
     public List<Command> commands() {
         return commands;
     }
 
-    /** Whether the keyspace is this node's own to write; steady while a batch is open. */
+    /** Whether this node is a primary. The role does not change while a batch is open. */
     boolean isPrimary() {
         return handle.primary();
     }
 
-    /** Why nothing may be answered from this node's data, or null if it may. */
+    /** Returns the error reply if this node's data is too stale to serve, otherwise null. */
     @Nullable
     String refusesStale() {
         return policy.refusesStale();
     }
 
-    /** Why a call that was admitted a while ago may not be made any more, or null if it may. */
+    /** Rechecks the permissions of a command that was admitted earlier; returns the error reply or null. */
     @Nullable
     String refusesRights(Session session, CommandTable.Entry entry, byte[][] args) {
         Denial denial = policy.denies(session, entry, args);
@@ -95,13 +95,13 @@ public final class Transactions {
                 : "NOPERM " + denial.message(session.account().name());
     }
 
-    /** Says where requests run, on a node of a cluster; else null. */
+    /** The request router in cluster mode, otherwise null. */
     @Nullable
     ClusterRouting router() {
         return policy.router();
     }
 
-    /** The answer to a request that is not for this node; a transaction ends with it, or must not be executed. */
+    /** Returns the reply to a redirected request. EXEC ends the transaction; any other command aborts it. */
     Reply redirected(Session session, boolean isExec, String reason) {
         if (isExec) {
             end(session);
@@ -111,7 +111,7 @@ public final class Transactions {
         return Reply.error(reason);
     }
 
-    /** Ends the session's transaction; the reply to its EXEC. */
+    /** Ends the session's transaction and returns the error reply to its EXEC. */
     Reply refused(Session session, String reason) {
         end(session);
         return Reply.error(DISCARDED + reason);
@@ -121,7 +121,7 @@ public final class Transactions {
         return entry.command().handler() == execHandler;
     }
 
-    /** Whether the command has the flag, or, if it is EXEC, any that it runs. */
+    /** Whether the command has the flag or, for EXEC, whether any queued command has it. */
     boolean any(Session session, CommandTable.Entry entry, Flag flag) {
         return entry.is(flag)
                 || isExec(entry)
@@ -129,7 +129,10 @@ public final class Transactions {
                                 .anyMatch(queued -> queued.entry().is(flag));
     }
 
-    /** Adds what EXEC must lock: keys of the queue, each in the database selected by then, and watched keys. */
+    /**
+     * Adds the keys that EXEC must lock: those of each queued command, in the database selected at that point, and the
+     * watched keys.
+     */
     void collectKeys(Session session, List<DbKey> into) {
         int databases = handle.keyspace().state().databases();
         int db = session.db();
@@ -178,7 +181,7 @@ public final class Transactions {
 
     private Reply unwatch(Call call) {
         Session session = Session.of(call);
-        if (!session.transaction().isRunning()) { // EXEC ends all watching, and until then may have to begin again
+        if (!session.transaction().isRunning()) { // EXEC clears the watches when it ends, and needs them for a retry
             session.watched().clear();
         }
         return Reply.OK;
@@ -193,7 +196,7 @@ public final class Transactions {
         Account account = session.account();
         try {
             return outcome(call.batch(), session);
-        } catch (RuntimeException e) { // the transaction is rolled back, and perhaps retried
+        } catch (RuntimeException e) { // the transaction is rolled back and may be retried
             session.login(account);
             session.db(call.db());
             throw e;
@@ -233,7 +236,7 @@ public final class Transactions {
         }
     }
 
-    /** Is called when EXEC has run to its end and will not be retried: schedules what its commands left for after the commit. */
+    /** Schedules the after-commit actions of a transaction that has completed and will not be retried. */
     void succeeded(CommandBatch batch, Session session) {
         for (Runnable action : session.transaction().afterCommit()) {
             batch.whenEnded(new Outcome() {
@@ -250,7 +253,7 @@ public final class Transactions {
         }
     }
 
-    /** Ends the session's transaction: EXEC has run, whatever came of it. */
+    /** Ends the session's transaction, whatever the outcome of EXEC. */
     void end(Session session) {
         session.transaction().close();
         session.watched().clear();

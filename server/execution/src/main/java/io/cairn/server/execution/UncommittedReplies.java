@@ -11,8 +11,8 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Clients that one {@link Worker} has answered writes which its batch has yet to commit: if the commit fails, the error takes the place of
- * those replies.
+ * Tracks the replies that a {@link Worker} has written for uncommitted writes. If the commit fails, an error replaces
+ * each of these replies.
  *
  * <p><i>Confined to the worker's thread.</i>
  */
@@ -24,14 +24,14 @@ final class UncommittedReplies {
         this.counters = counters;
     }
 
-    /** Adds what was written for a client from {@code start} on. */
+    /** Marks the client's replies from position {@code start} onward as uncommitted. */
     void add(Recipient client, long start) {
         if (client.out().uncommitted(start)) {
             clients.add(client);
         }
     }
 
-    /** The replies stand. */
+    /** Confirms the replies. */
     void committed() {
         for (int i = 0; i < clients.size(); i++) {
             clients.get(i).out().committed();
@@ -40,8 +40,8 @@ final class UncommittedReplies {
     }
 
     /**
-     * The replies do not stand: there is nothing of the writes, or, if it is an {@link OutcomeUnknownException}, the next start may bring
-     * them back, and clients must be told neither.
+     * Replaces the replies with the error. After an {@link OutcomeUnknownException}, recovery may restore the writes,
+     * so neither success nor failure can be reported and the connections are closed.
      */
     void failed(StorageException failure) {
         if (clients.isEmpty()) {
@@ -62,7 +62,7 @@ final class UncommittedReplies {
         clients.clear();
     }
 
-    /** The replies are sent when {@code told} is complete. */
+    /** Holds back the replies until {@code told} completes. */
     void sendAfter(CompletableFuture<?> told) {
         clients.forEach(client -> client.sendAfter(told));
     }

@@ -30,33 +30,33 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A thread that runs clients' commands, with the {@link CommandBatch} that it commits: event loops and threads of the pool alike.
+ * Runs client commands on one thread, an event loop or a pool thread, and commits its {@link CommandBatch}.
  *
- * <p>{@link #run} takes the keys that a command needs, looks whether a pause holds it up, and calls its {@link Handler}. Either there is
- * a reply then, or nothing of the command is left, and {@link #need} says what it lacks:
+ * <p>{@link #run} locks the keys of a command, checks for a pause, and calls the {@link Handler}. It either returns a
+ * reply, or rolls the command back, in which case {@link #need} returns what is missing:
  *
  * <pre>
- *   run --> a reply --answer--> written --commit--> it stands, or an error takes its place
- *       --> null --> run again, where or when it has what it needs
+ *   run --> reply --answer--> written --commit--> confirmed, or replaced by an error
+ *       --> null --> retried where or when its needs are met
  * </pre>
  *
- * <p>Keys are held until the commit. EXEC is one command here: it holds what its queue and its session's watches name, so
- * nothing of it is seen in between.
+ * <p>Locks are held until the commit. EXEC counts as one command: it locks its queued and watched keys, so no
+ * intermediate state is visible.
  *
- * <p>Commands share a batch while it is young: a client that waits for a key that many want must not pay for a commit with each command. On
- * a thread of the pool an old batch is committed before the next command, which may have to wait for the disk: what the batch holds, others
- * wait for. Event loops wait for nothing, and commit when their turn ends. A command may also commit itself (MIGRATE, or one that runs
- * alone), which the batch's cycle tells.
+ * <p>Commands share a batch while it is young, so that a client waiting for a contended key does not pay for one commit
+ * per command. A pool thread commits an old batch before the next command, because that command may wait for the disk
+ * while other clients wait for the batch's locks. Event loops never wait, and commit at the end of each iteration. A
+ * command may also commit by itself (MIGRATE, or an exclusive command), which changes the batch's cycle.
  *
- * <p>On the way of a request the command's handler is next (for SET in {@code command.strings.Values}), and {@link CommandBatch}, which has what it
- * changes.
+ * <p>The next steps in the request path are the command's handler (for SET, in {@code command.strings.Values}) and
+ * {@link CommandBatch}, which collects the changes.
  *
  * <p><i>Confined to its thread.</i>
  */
 public final class Worker implements Committer {
     /**
-     * Stack of a thread that runs commands: functions of Lua in C may call each other two hundred deep through a script, some
-     * with a buffer of 8 KB on the stack each.
+     * Stack size of threads that run commands. In a script, native Lua functions may nest 200 deep, some with an 8 KB
+     * buffer on the stack.
      */
     public static final long STACK_BYTES = 8L << 20;
 
@@ -74,13 +74,13 @@ public final class Worker implements Committer {
     private final UncommittedReplies uncommitted;
 
     private Need need = Need.Place.DISK;
-    private @Nullable Session author; // whose writes are all that the batch has, if it has a cache
+    private @Nullable Session author; // the tracking client that made all writes in the batch, if any
     private boolean hasPublished;
-    private long begunNanos; // on threads of the pool
+    private long begunNanos; // used on pool threads
     private long position;
-    private @Nullable Recipient only; // that is answered; null if there are several
+    private @Nullable Recipient only; // the only recipient; null if there are several
 
-    /** Runs commands of the table that {@code commandCounters} counts, in {@code batch}. */
+    /** Creates a worker that runs commands in {@code batch} and counts them in {@code commandCounters}. */
     public Worker(
             CommandBatch batch,
             Counters counters,
@@ -98,40 +98,40 @@ public final class Worker implements Committer {
         this.uncommitted = new UncommittedReplies(counters);
     }
 
-    /** To be called on the worker's thread before anything else. */
+    /** Must be called on the worker's thread before any other method. */
     public void begin() {
         batch.wants().requireHeapForRows();
         CURRENT.set(this);
     }
 
-    /** The batch. */
+    /** The worker's batch. */
     public CommandBatch batch() {
         return batch;
     }
 
-    /** Says who the only client is that is answered until this is called again; null for several, as on an event loop. */
+    /** Sets the only client that is answered until the next call; null means several, as on an event loop. */
     void answersOnly(@Nullable Recipient recipient) {
         only = recipient;
     }
 
-    /** What commands ask of workers. */
+    /** Determines what commands require of this worker. */
     public Requirements requirements() {
         return requirements;
     }
 
-    // ---- from a command to its reply
+    // ---- execution
 
     /**
      * Runs a command if it can run now.
      *
-     * @param more keys that it needs and does not name
-     * @return null if it must wait
+     * @param more keys that it needs but does not declare
+     * @return the reply, or null if the command must wait
      */
     public @Nullable Reply run(Session session, CommandTable.Entry entry, byte[][] args, List<DbKey> more) {
         return runUnless(lock(session, entry, args, more), session, entry, args);
     }
 
-    /** As {@link #run}, with the locks of all keys; only on a thread of the pool. */
+    /** Like {@link #run}, but with the locks of all keys. Only for pool threads. */
     @Nullable
     Reply runWithAllKeys(Session session, CommandTable.Entry entry, byte[][] args) {
         commit();
@@ -148,7 +148,7 @@ public final class Worker implements Committer {
         return runLocked(session, entry, args);
     }
 
-    /** Takes what the command needs, in the open batch if it need not wait for that; returns what is in the way. */
+    /** Locks the command's keys, in the open batch if that needs no waiting. Returns the blocking batch, or null. */
     private @Nullable Obstacle lock(Session session, CommandTable.Entry entry, byte[][] args, List<DbKey> more) {
         if (batch.isOpen()) {
             boolean joins = author == null
@@ -167,28 +167,31 @@ public final class Worker implements Committer {
         keys.addAll(more);
         Obstacle inTheWay = keys.isEmpty() ? null : batch.tryLockAll(keys);
         begunNanos = System.nanoTime();
-        batch.begin(System.currentTimeMillis()); // waiting took its time, and times to live count from now
+        batch.begin(System.currentTimeMillis()); // it may have waited, and TTLs count from now
         return inTheWay;
     }
 
-    /** Whether a command must find nothing in the batch that its client, who has a cache, is yet to be told of. */
+    /** Whether a tracking client's command needs a new batch, one without pending invalidations for that client. */
     private boolean isApart(Session session, CommandTable.Entry entry, byte[][] args) {
         Tracking tracking = session.tracking();
         return tracking != null
                 && (isAuthor(tracking, session, entry, args) || tracking.readsUntold(entry, batch, session.db(), args));
     }
 
-    /** Whether a command is committed alone, so that its client is told right behind the reply what it has changed itself, or not at all. */
+    /**
+     * Whether the command is committed in a batch of its own, so that the client receives the invalidations for its own
+     * writes directly after the reply or, with NOLOOP, not at all.
+     */
     private boolean isAuthor(Tracking tracking, Session session, CommandTable.Entry entry, byte[][] args) {
         if (!requirements.mayChange(entry)) {
             return false;
         }
         return tracking.mode().broadcast()
-                ? tracking.mode().noLoop() || batch.mayWaitForDisk() // on an event loop it is told when the turn ends
+                ? tracking.mode().noLoop() || batch.mayWaitForDisk() // an event loop sends them after the iteration
                 : tracking.mayChangeOwn(entry, session.db(), args);
     }
 
-    /** Takes the keys if no other batch has one of them; else false (some may be held then). */
+    /** Locks the keys if no other batch holds any of them. On failure, some may remain locked. */
     private boolean tryLock(Session session, CommandTable.Entry entry, byte[][] args) {
         if (!entry.locks() && !requirements.isExec(entry)) {
             return true;
@@ -205,12 +208,15 @@ public final class Worker implements Committer {
         return true;
     }
 
-    /** A pause that has begun since the command was admitted, or null; it begins while no batch is open, so asked in one that counts. */
+    /**
+     * Returns a pause that began after the command was admitted, or null. A pause begins only while no batch is open,
+     * so a check within an open batch is conclusive.
+     */
     Pause.@Nullable Hold hold(Session session, CommandTable.Entry entry, byte[][] args) {
         return pause.hold(batch, session, entry, args);
     }
 
-    /** Runs a command whose keys are held; null if it needs more than it has. */
+    /** Runs a command whose keys are locked; returns null if it needs further resources. */
     @Nullable
     Reply runLocked(Session session, CommandTable.Entry entry, byte[][] args) {
         hasPublished = false;
@@ -220,7 +226,7 @@ public final class Worker implements Committer {
         } catch (WouldBlockException e) {
             need = e.need();
             return null;
-        } catch (StorageException e) { // the refusal could not be found out
+        } catch (StorageException e) { // the check itself failed
             return Reply.error(e);
         }
     }
@@ -264,18 +270,18 @@ public final class Worker implements Committer {
         } catch (WouldBlockException e) {
             batch.rollback(mark);
             batch.lookups().clear();
-            session.db(db); // it runs again from the start
+            session.db(db); // the retry starts from the beginning
             ends = false;
             throw e;
         } catch (RuntimeException | Error e) {
             batch.rollback(mark);
             if (!batch.isOpen() && e instanceof StorageException failure) {
-                uncommitted.failed(failure); // the command made the batch commit what came before
+                uncommitted.failed(failure); // the command tried to commit the earlier writes
             }
             if (e instanceof OutcomeUnknownException) {
-                session.wire().kill(); // neither is it told an error for what the next start may bring back
+                session.wire().kill(); // no error reply: recovery may restore the write
             }
-            isMonitored = batch.isOpen() && counters.isMonitored(); // what was told is taken back, too
+            isMonitored = batch.isOpen() && counters.isMonitored(); // the MONITOR line was rolled back too
             reply = Failures.reply(e, entry.command().name(), session.id());
         } finally {
             if (isIsolated) {
@@ -298,7 +304,7 @@ public final class Worker implements Committer {
         return reply;
     }
 
-    /** Why a command that was admitted does not run here any more, or null if it does. */
+    /** Returns the error reply if an admitted command may no longer run, otherwise null. */
     private @Nullable Reply refusal(Session session, CommandTable.Entry entry, byte[][] args) {
         ClusterRouting router = transactions.router();
         if (router != null) {
@@ -310,51 +316,57 @@ public final class Worker implements Committer {
                 return transactions.redirected(session, isExec, elsewhere);
             }
         }
-        // It may have waited since it was admitted.
+        // Permissions may have changed while the command waited.
         String denial = batch.mayWaitForDisk() ? transactions.refusesRights(session, entry, args) : null;
         if (denial != null || transactions.isPrimary()) {
             return denial == null ? null : refuse(session, entry, denial);
         }
         String reason = requirements.writes(session, entry)
-                ? READ_ONLY // the node has become a replica, and the log is not its own to write any more
+                ? READ_ONLY // the node has become a replica since admission
                 : requirements.needsFreshData(session, entry) ? transactions.refusesStale() : null;
         return reason == null ? null : refuse(session, entry, reason);
     }
 
-    /** The answer to a command that was admitted, and must not run now; a transaction ends with it. */
+    /** Rejects an admitted command and returns the reply. Rejecting EXEC ends the transaction. */
     Reply refuse(Session session, CommandTable.Entry entry, String reason) {
         refused(entry);
         return requirements.isExec(entry) ? transactions.refused(session, reason) : Reply.error(reason);
     }
 
-    /** Nanoseconds that the commands have taken which have run so far. */
+    /** Total execution time of commands so far. */
     public long busyNanos() {
         return accounts.busyNanos();
     }
 
-    /** Counts a command that was refused. */
+    /** Counts a rejected command. */
     public void refused(CommandTable.Entry entry) {
         accounts.refused(entry);
     }
 
-    /** Counts a command as failed that had only begun to wait when it ran. */
+    /** Counts the failure of a command that had blocked. */
     public void failedLater(CommandTable.Entry entry) {
         accounts.failedLater(entry);
     }
 
-    /** What the command lacks that {@link #run} did not run: a pause to end, another batch that has its keys, or what it came to. */
+    /**
+     * What the command needs after {@link #run} returned null: the end of a pause, the end of a batch that holds its
+     * keys, or an undeclared resource.
+     */
     public Need need() {
         return need;
     }
 
-    /** Whether the command that ran has something told to subscribers. */
+    /** Whether the last command published an event. */
     public boolean hasPublished() {
         return hasPublished;
     }
 
-    // ---- from the reply to the commit
+    // ---- replies and commit
 
-    /** Writes a reply for the client, if it wants any; {@code isUncommitted}: it may tell of what the batch has yet to commit. */
+    /**
+     * Writes a reply unless the client has turned replies off. {@code isUncommitted} means that the reply may report
+     * uncommitted changes.
+     */
     public void answer(Recipient client, Reply reply, boolean isUncommitted) {
         Session session = client.session();
         boolean wanted = session.replies() == Session.Replies.ON || session.wantsReply();
@@ -369,7 +381,7 @@ public final class Worker implements Committer {
         }
     }
 
-    /** Commits what the batch has; a failure is returned when it has taken the place of the replies that told of this. */
+    /** Commits the batch. On failure, replaces the dependent replies with the error and returns it. */
     public @Nullable StorageException commit() {
         StorageException failure = null;
         long end = 0;
@@ -395,16 +407,16 @@ public final class Worker implements Committer {
         uncommitted.committed();
     }
 
-    /** Drops what the batch has, for a reason that nobody expected. */
+    /** Discards the batch after an unexpected failure. */
     void abandon(Throwable reason) {
         batch.abandon();
         uncommitted.failed(new StorageException("ERR internal error", reason));
     }
 
-    /** The log's position that what was answered since this was called last depends on; 0 if on none. */
+    /** Returns the WAL position that the replies since the last call depend on, or 0 if there is none. */
     public long takePosition() {
         long upTo = position;
-        position = 0; // the next batch may have another log, with lower positions
+        position = 0; // the next batch may use a new WAL with lower positions
         return upTo;
     }
 
@@ -418,11 +430,11 @@ public final class Worker implements Committer {
         if (only == null) {
             uncommitted.sendAfter(told);
         } else {
-            only.sendAfter(told); // also if its command commits before it returns (MIGRATE)
+            only.sendAfter(told); // also if the command commits before it returns (MIGRATE)
         }
     }
 
-    /** Serves clients that wait for a key that was changed where nobody serves them; returns what is in the way, or null. */
+    /** Serves the clients blocked on a key that was changed outside a worker. Returns the blocking batch, or null. */
     @Nullable
     Obstacle serve(int db, byte[] key) {
         return serving.serveAlone(db, key);

@@ -19,25 +19,25 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Threads where commands run that wait: for the disk, for other batches, for a long time.
+ * The threads for commands that wait for the disk or for other batches, or that run for a long time.
  *
- * <p>There are several kinds ({@link Lane}), so that no command waits for a thread because of another kind. Of those for the disk there
- * are many, because a disk answers many reads at a time.
+ * <p>The threads are divided into {@linkplain Lane lanes}, so that one kind of command cannot starve another. The disk
+ * lane has many threads, because a disk serves many reads concurrently.
  *
- * <p>A thread outlives whatever fails on it.
+ * <p>A failing task does not terminate its thread.
  *
  * <p><i>Thread-safe.</i>
  */
 final class WorkerPool implements AutoCloseable {
-    /** What the threads are for. */
+    /** A group of threads with its own queue. */
     enum Lane {
-        /** Commands that read from the disk, or work on much. */
+        /** Commands that read from disk or process a lot of data. */
         DISK("disk"),
-        /** Scripts, which may never end: they must not keep others from the disk. */
+        /** Scripts, which may never finish and must not occupy the disk threads. */
         SCRIPT("script"),
         /** Commands that wait for another node. */
         REMOTE("remote"),
-        /** Changes of role, SHUTDOWN, SAVE: the operator gets through, whatever clients do. */
+        /** Role changes, SHUTDOWN and SAVE, which must run regardless of client load. */
         OPERATOR("operator");
 
         private final String threads;
@@ -55,12 +55,12 @@ final class WorkerPool implements AutoCloseable {
         }
     }
 
-    /** What a thread does next. */
+    /** Work for a pool thread. */
     @FunctionalInterface
     interface Task {
         void run(Worker worker);
 
-        /** What is run if it would have to wait for scripts that last. */
+        /** The task to run instead if long-running scripts occupy all script threads. */
         default Task refused() {
             return this;
         }
@@ -75,7 +75,7 @@ final class WorkerPool implements AutoCloseable {
     private final List<Integer> scriptBatches = new ArrayList<>();
     private final AtomicInteger idleDisks = new AtomicInteger();
 
-    /** Starts {@code size} threads for the disk, and others; {@code workers} makes one for a batch. */
+    /** Starts all lanes, with {@code size} disk threads; {@code workers} creates the worker for a batch. */
     WorkerPool(EngineContext handle, Function<CommandBatch, Worker> workers, int size) {
         for (Lane lane : Lane.values()) {
             BlockingQueue<Optional<Task>> queue = new LinkedBlockingQueue<>();
@@ -103,28 +103,28 @@ final class WorkerPool implements AutoCloseable {
     }
 
     private BlockingQueue<Optional<Task>> queue(Lane lane) {
-        return Objects.requireNonNull(queues.get(lane), "there is one for each lane");
+        return Objects.requireNonNull(queues.get(lane), "every lane has a queue");
     }
 
-    /** How many clients wait for a thread of any lane. */
+    /** Number of clients waiting for a thread in any lane. */
     public int waiting() {
         return queues.values().stream().mapToInt(Collection::size).sum();
     }
 
-    /** How many threads for the disk have nothing to do. */
+    /** Number of idle disk threads, less the tasks queued for them. */
     int idle() {
         return idleDisks.get() - queue(Lane.DISK).size();
     }
 
-    /** Whether others want the threads for the disk. */
+    /** Whether tasks are waiting for a disk thread. */
     boolean isWanted() {
         return idleDisks.get() == 0 && !queue(Lane.DISK).isEmpty();
     }
 
     /**
-     * If all threads for scripts run some that last, those who wait for one are told as if they waited for keys.
+     * Rejects the queued scripts with BUSY if long-running scripts occupy all script threads.
      *
-     * @param busy says of an owner of keys whether it runs a script for too long
+     * @param busy tests whether a lock owner is running a script beyond the busy threshold
      */
     void refuseScripts(IntPredicate busy) {
         BlockingQueue<Optional<Task>> queue = queue(Lane.SCRIPT);
@@ -142,14 +142,16 @@ final class WorkerPool implements AutoCloseable {
             try {
                 more = runNext(worker, tasks, idle);
             } catch (InterruptedException e) {
-                LOG.warn("interrupted, which means nothing here", e);
+                LOG.warn("ignoring unexpected interrupt", e);
             } catch (RuntimeException | Error e) {
                 LOG.error("task failed", e);
             }
         }
     }
 
-    /** A method of its own, so that a thread that waits holds nothing of its last task: a request may be large. */
+    /**
+     * A separate method, so that an idle thread keeps no reference to its last task, which may hold a large request.
+     */
     private static boolean runNext(Worker worker, BlockingQueue<Optional<Task>> tasks, AtomicInteger idle)
             throws InterruptedException {
         idle.incrementAndGet();
@@ -167,10 +169,10 @@ final class WorkerPool implements AutoCloseable {
         return next.isPresent();
     }
 
-    /** Lets commands under way finish, drops those that wait, and waits for the threads. */
+    /** Drops the queued commands and waits for those in progress and for the threads to exit. */
     @Override
     public void close() {
-        // No interrupts: they would close the log's files under a thread that writes to them.
+        // Do not interrupt: that would close the WAL's file channels under a thread that is writing.
         queues.values().forEach(Collection::clear);
         threads.forEach(thread -> queues.values().forEach(queue -> queue.add(Optional.empty())));
         threads.stream()

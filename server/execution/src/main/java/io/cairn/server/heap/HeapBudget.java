@@ -7,37 +7,39 @@ import java.util.Deque;
 import java.util.List;
 
 /**
- * The part of the heap that clients may take together.
+ * The part of the heap that all clients together may use.
  *
- * <p>Large requests and large replies take theirs before the bytes are there, and wait until there is enough:
+ * <p>Large requests and replies reserve their memory before it is allocated, and wait until enough is free:
  *
  * <ul>
- *   <li>Clients are let in in the order in which they asked. One alone gets all that there is.
- *   <li>Who has a share and needs more, for the next large argument of a request, comes before those who have none. If all
- *       who have one need more, none of them would ever give any back: then one goes on beyond the bound.
- *   <li>Nobody keeps others waiting for long who does not get on ({@link HeapShare#isStuck}).
- *   <li>Rows count as long as they are in the heap, since that is where large requests leave their values.
+ *   <li>Reservations are granted in FIFO order. A single client can get the entire budget.
+ *   <li>A client that extends its reservation, for the next large argument of a request, goes before clients that have
+ *       none. If all holders wait for more, none would ever release any, so one is allowed to exceed the budget.
+ *   <li>A stalled client cannot block others for long ({@link HeapShare#isStuck}).
+ *   <li>Rows count while they are on the heap, because they hold the values of large requests.
  * </ul>
  *
- * <p>What batches change is in the heap until they end. They hold keys that others wait for, so they take what is there at once ({@link SharedHeap}), and
- * what is not they ask for like a reply, when they have given up what they held.
+ * <p>The changes of a batch stay on the heap until it ends. A batch holds locks that others wait for, so it only takes
+ * memory that is free immediately ({@link SharedHeap}). Otherwise it releases its locks and waits for a reservation
+ * like a reply.
  *
- * <p>Everything else is counted when it is there ({@link Holdings}): parts of requests, requests that wait to be run, queued commands, replies
- * and messages that their client has not read. It may take half of the budget, but at least 32 MB. Beyond half of that it is slowed down
- * ({@link #isTight}), and small requests, too, ask before they go on; beyond all of it the client that holds the most has to go, one that is exempt
- * only if no other holds much. Strangers, who have not logged in, have an eighth of that for themselves, and are in nobody's way.
+ * <p>All other memory is counted after allocation ({@link Holdings}): partial requests, pending requests, queued
+ * commands, and unread replies and messages. Its limit is half of the budget, but at least 32 MB. Above half of that
+ * limit, clients are throttled ({@link #isTight}) and small requests also need a reservation. Above the limit, the
+ * largest client is evicted; an exempt client is evicted only if no other holds much. Unauthenticated clients have a
+ * separate limit, one eighth as large, and cannot displace other clients.
  *
  * <p><i>Thread-safe.</i>
  */
 public final class HeapBudget implements SharedHeap {
-    /** What rows take of the heap. */
+    /** The heap usage of rows. */
     public interface Rows {
-        /** Bytes of large values that wait to be written to disk. */
+        /** Bytes of large values waiting to be flushed to disk. */
         default long passingBytes() {
             return 0;
         }
 
-        /** Bytes of rows that stay in the heap. */
+        /** Bytes of rows that stay on the heap. */
         default long stayingBytes() {
             return 0;
         }
@@ -50,21 +52,21 @@ public final class HeapBudget implements SharedHeap {
 
     private long mostBytes;
     private final Rows rows;
-    private final List<HeapShare> shares = new ArrayList<>(); // that are not empty
+    private final List<HeapShare> shares = new ArrayList<>(); // the non-empty shares
     private final Deque<HeapShare> waiting = new ArrayDeque<>();
     private long takenBytes;
-    private long changedBytes; // by batches, which have not ended
+    private long changedBytes; // held by open batches
     private final Holdings clients = new Holdings();
     private final Holdings strangers = new Holdings();
     private volatile boolean tight;
 
-    /** An empty room of so many bytes. */
+    /** Creates an unused budget of the given size. */
     public HeapBudget(long mostBytes, Rows rows) {
         this.rows = rows;
         resize(mostBytes);
     }
 
-    /** Changes its size; who has more of it already keeps that. */
+    /** Changes the size. Existing reservations are kept even if they exceed it. */
     public final synchronized void resize(long bytes) {
         mostBytes = bytes;
         long mostHeldBytes = Math.max(bytes / 2, LEAST_HELD_BYTES);
@@ -74,12 +76,12 @@ public final class HeapBudget implements SharedHeap {
         letIn();
     }
 
-    /** Bytes that one client gets at the most. */
+    /** The size of the budget, which is also the maximum for one client. */
     public synchronized long mostBytes() {
         return mostBytes;
     }
 
-    /** Bytes that clients have. */
+    /** Bytes reserved by clients. */
     public synchronized long takenBytes() {
         return takenBytes;
     }
@@ -88,22 +90,22 @@ public final class HeapBudget implements SharedHeap {
         return share.bytes;
     }
 
-    /** Bytes that clients hold without having asked. */
+    /** Bytes that clients hold without a reservation. */
     public synchronized long heldBytes() {
         return clients.bytes() + strangers.bytes();
     }
 
-    /** Whether clients hold so much that whatever adds to it should be slowed down. */
+    /** Whether unreserved usage is so high that anything adding to it should be throttled. */
     public boolean isTight() {
         return tight;
     }
 
-    /** Whether a client holds enough for others to mind. */
+    /** Whether a client holds enough memory to affect others. */
     synchronized boolean isHeldBy(HeapShare share) {
         return clients.isMuch(share);
     }
 
-    /** Changes what a client holds; dismisses those who hold the most if it is too much for all. */
+    /** Adjusts a client's usage, and evicts the largest clients if the total exceeds the limit. */
     synchronized void hold(HeapShare share, long more) {
         if (share.dismissed) {
             return;
@@ -123,16 +125,16 @@ public final class HeapBudget implements SharedHeap {
         return share.isAmongStrangers ? strangers : clients;
     }
 
-    /** Clients that wait. */
+    /** Number of clients waiting for a reservation. */
     public synchronized int waiting() {
         return waiting.size();
     }
 
     /**
-     * Adds to a share.
+     * Extends a reservation.
      *
-     * @param later is run, on whatever thread, when the bytes are there if they are not now; it must only pass that on
-     * @return whether they are there now
+     * @param later runs on an arbitrary thread if the bytes are granted later; it must only dispatch a task
+     * @return whether the bytes were granted immediately
      */
     synchronized boolean take(HeapShare share, long bytes, Runnable later) {
         HeapShare first = waiting.peek();
@@ -148,11 +150,11 @@ public final class HeapBudget implements SharedHeap {
         } else {
             waiting.addLast(share);
         }
-        letIn(); // this may have been the last one that could have given something back
+        letIn(); // this may have been the last holder that could release memory
         return false;
     }
 
-    /** Takes back all but so many bytes of a share. */
+    /** Shrinks a reservation to the given size. */
     synchronized void keep(HeapShare share, long bytes) {
         if (share.bytes > bytes) {
             takenBytes -= share.bytes - bytes;
@@ -164,7 +166,7 @@ public final class HeapBudget implements SharedHeap {
         }
     }
 
-    /** Has a client wait no more; returns whether it did. */
+    /** Cancels a client's pending reservation and returns whether there was one. */
     synchronized boolean withdraw(HeapShare share) {
         boolean waited = waiting.remove(share);
         share.wantedBytes = 0;
@@ -172,7 +174,10 @@ public final class HeapBudget implements SharedHeap {
         return waited;
     }
 
-    /** Lets in those for whom there is room; to be called now and then, since rows leave the heap without a word. */
+    /**
+     * Grants the pending reservations that fit. Must be called periodically, because rows leave the heap without
+     * notice.
+     */
     public synchronized void letIn() {
         for (HeapShare next = waiting.peek();
                 next != null && hasRoomFor(next, next.wantedBytes);

@@ -3,30 +3,31 @@ package io.cairn.server.heap;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * What one client has of the {@link HeapBudget}: what it has asked for, for large requests and replies, and what it holds without.
+ * One client's part of the {@link HeapBudget}: its reservation for large requests and replies, and the memory that it
+ * holds without one.
  *
- * <p>Other threads may call {@link #awaits}, and the room guards its part.
+ * <p>Other threads may call {@link #awaits}, and the budget guards the fields marked below.
  *
  * <p><i>Confined to the event loop thread.</i>
  */
 public final class HeapShare {
     /**
-     * The client whose share it is.
+     * The client that owns the share.
      *
      * <p><i>Thread-safe.</i>
      */
     public interface Owner {
-        /** Whether others that hold much go first. */
+        /** Whether other large clients are evicted first (CLIENT NO-EVICT). */
         default boolean isExempt() {
             return false;
         }
 
-        /** Whether nobody knows yet who it is. */
+        /** Whether the client is unauthenticated. */
         default boolean isStranger() {
             return false;
         }
 
-        /** It has to go, because it holds too much. */
+        /** Evicts the client because it holds too much memory. */
         void dismiss();
     }
 
@@ -34,8 +35,8 @@ public final class HeapShare {
     private static final long MOMENT_MILLIS = 1_000;
     private static final int LEAST_MOVED_BYTES = 1 << 20;
 
-    // The room is told in steps, so that most clients have nothing to tell. Small ones count, too: there may be many of
-    // them.
+    // Usage is reported to the budget in steps, so that most clients never report. Small amounts count too, because
+    // there may be many clients.
     private static final long STEP_BYTES = 64 << 10;
     private static final long SMALL_STEP_BYTES = 1 << 10;
 
@@ -55,15 +56,15 @@ public final class HeapShare {
     private boolean isEmpty = true; // as far as the event loop knows
     private long movedBytes;
     private long stillMillis;
-    private long askedMillis = -1; // not yet
+    private long askedMillis = -1; // -1 before the first check
 
-    /** Nothing yet. */
+    /** Creates an empty share. */
     public HeapShare(HeapBudget heapBudget, Owner owner) {
         this.heapBudget = heapBudget;
         this.owner = owner;
     }
 
-    /** Says what the client holds without having asked: requests that wait or have come in part, queued commands, replies that are not read. */
+    /** Sets the client's unreserved usage: pending and partial requests, queued commands and unread replies. */
     public void holds(long all) {
         long bytes = all - all % (all < STEP_BYTES ? SMALL_STEP_BYTES : STEP_BYTES);
         if (bytes != toldBytes) {
@@ -72,7 +73,7 @@ public final class HeapShare {
         }
     }
 
-    /** Says that more messages are on their way to the client, or fewer; from any thread. */
+    /** Adjusts the bytes of messages in flight to the client; may be called from any thread. */
     public void awaits(long more) {
         long before = mailBytes.getAndAdd(more);
         long steps = Math.floorDiv(before + more, STEP_BYTES) - Math.floorDiv(before, STEP_BYTES);
@@ -94,23 +95,23 @@ public final class HeapShare {
         owner.dismiss();
     }
 
-    /** Whether the client has nothing and waits for nothing. */
+    /** Whether the client neither has nor awaits a reservation. */
     public boolean isEmpty() {
         return isEmpty;
     }
 
-    /** Bytes that the client has asked for and has. */
+    /** Bytes reserved by the client. */
     public long takenBytes() {
         return isEmpty ? 0 : heapBudget.takenBytes(this);
     }
 
-    /** As {@link HeapBudget#take}. */
+    /** See {@link HeapBudget#take}. */
     public boolean take(long more, Runnable later) {
         isEmpty = false;
         return heapBudget.take(this, more, later);
     }
 
-    /** Gives back all but so many bytes. */
+    /** Shrinks the reservation to the given size. */
     public void keep(long most) {
         if (!isEmpty) {
             heapBudget.keep(this, most);
@@ -118,22 +119,22 @@ public final class HeapShare {
         }
     }
 
-    /** Waits no more; returns whether the client did. */
+    /** Cancels a pending reservation and returns whether there was one. */
     public boolean withdraw() {
         return !isEmpty && heapBudget.withdraw(this);
     }
 
-    /** Says that so many bytes came from the client or went to it. */
+    /** Records bytes received from or sent to the client. */
     public void moved(long more) {
         movedBytes += more;
     }
 
     /**
-     * Whether the client has kept others waiting for ten seconds in which next to nothing came from it or went to it; a stranger that sends a
-     * request is always in the way. To be asked several times a second.
+     * Whether the client has blocked others for ten seconds with almost no traffic. An unauthenticated client with a
+     * partial request always counts as blocking others. Must be called several times per second.
      *
-     * @param isServed whether the client waits for the server
-     * @param isSending whether a request of the client has come in part
+     * @param isServed whether the client is waiting for the server
+     * @param isSending whether the client has sent a partial request
      */
     public boolean isStuck(long nowMillis, boolean isServed, boolean isSending) {
         boolean isInTheWay = heapBudget.waiting() > 0 || heapBudget.isTight() || isStranger();
@@ -141,7 +142,7 @@ public final class HeapShare {
                 || movedBytes >= LEAST_MOVED_BYTES
                 || !isInTheWay
                 || isEmpty && !isSending && !heapBudget.isHeldBy(this);
-        // While this process stood still, nobody could get on: then it is asked late, and that counts as a moment.
+        // No client can make progress while this process is stalled, so a late call counts as one second at most.
         stillMillis += askedMillis < 0 ? 0 : Math.min(nowMillis - askedMillis, MOMENT_MILLIS);
         askedMillis = nowMillis;
         if (isExcused) {

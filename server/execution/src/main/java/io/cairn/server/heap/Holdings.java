@@ -6,15 +6,16 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * What a group of clients holds in the heap without having asked, and who has to go when it is too much for all of them together.
+ * Tracks the unreserved heap usage of a group of clients, and selects clients to evict when the total exceeds the
+ * limit.
  *
- * <p><i>Guarded by the room.</i>
+ * <p><i>Guarded by the budget.</i>
  */
 final class Holdings {
     private record Candidate(HeapShare share, boolean goesFirst, long bytes) {}
 
     private final Set<HeapShare> holders = new HashSet<>();
-    private long bytes; // beyond what the holders have asked for
+    private long bytes; // in excess of the holders' reservations
     private long mostBytes;
 
     void resize(long most) {
@@ -25,12 +26,12 @@ final class Holdings {
         return bytes;
     }
 
-    /** Whether it is more than half of what it may be. */
+    /** Whether usage is above half of the limit. */
     boolean isTight() {
         return bytes > mostBytes / 2;
     }
 
-    /** Whether a client holds enough for others to mind. */
+    /** Whether a client holds enough memory to affect others. */
     boolean isMuch(HeapShare share) {
         return excess(share) > mostBytes / 32;
     }
@@ -48,12 +49,15 @@ final class Holdings {
         }
     }
 
-    /** A large request is counted once: by what it asked for, or by what it is in the end. */
+    /** A large request is counted once: by its reservation or by its actual size, whichever is larger. */
     private static long excess(HeapShare share) {
         return Math.max(0, share.heldBytes - share.bytes);
     }
 
-    /** Dismisses those who hold the most if all together hold too much; of many who hold little a few more, not to be asked for each of them. */
+    /**
+     * Evicts the largest clients if the total exceeds the limit. It frees a margin below the limit, so that many small
+     * clients do not cause one sort each.
+     */
     void dismissLargest() {
         if (bytes <= mostBytes) {
             return;

@@ -1,6 +1,6 @@
 /**
- * What clients may take of the heap: {@link io.cairn.server.heap.HeapBudget} has it all, each client has a {@link
- * io.cairn.server.heap.HeapShare}.
+ * Limits the heap that clients use. {@link io.cairn.server.heap.HeapBudget} is the total, and each client has a
+ * {@link io.cairn.server.heap.HeapShare} of it.
  */
 @NullMarked
 package io.cairn.server.heap;

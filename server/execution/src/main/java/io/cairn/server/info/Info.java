@@ -17,7 +17,8 @@ import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * The command INFO over a list of sections; {@code default}, {@code all} and {@code everything} stand for several.
+ * The INFO command over a list of sections. {@code default}, {@code all} and {@code everything} select several
+ * sections.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -25,12 +26,12 @@ public final class Info {
     private final List<InfoSection> sections;
     private final Map<String, Long> atReset = new ConcurrentHashMap<>();
 
-    /** INFO with these sections, in this order. */
+    /** Creates the command with the sections in the given order. */
     public Info(List<InfoSection> sections) {
         this.sections = List.copyOf(sections);
     }
 
-    /** The declaration. */
+    /** The command definition. */
     public List<Command> commands() {
         return List.of(Command.of("info", -1, this::info)
                 .flags(LOADING, STALE)
@@ -39,7 +40,7 @@ public final class Info {
                 .build());
     }
 
-    /** Has totals count from now on. */
+    /** Resets the cumulative totals (CONFIG RESETSTAT). */
     public void reset(CommandBatch batch) {
         InfoSection.Fields fields = new InfoSection.Fields(new StringBuilder(), batch, atReset, true);
         sections.forEach(section -> section.fields().accept(fields));
@@ -53,7 +54,7 @@ public final class Info {
                 .orElseThrow();
     }
 
-    /** The present values of fields by their names; of these sections, or of all if none is named. */
+    /** The current field values by name, for the given sections or, if none is given, for all. */
     public Map<String, String> values(String... titles) {
         Set<String> wanted = Set.of(titles);
         StringBuilder text = new StringBuilder();
@@ -66,7 +67,7 @@ public final class Info {
         Map<String, String> values = new LinkedHashMap<>();
         text.toString().lines().forEach(line -> {
             int colon = line.indexOf(':');
-            if (colon > 0) { // or it goes on with the value of the line before
+            if (colon > 0) { // otherwise the line continues the previous value
                 values.put(line.substring(0, colon), line.substring(colon + 1));
             }
         });

@@ -10,9 +10,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <p><i>Immutable.</i>
  *
- * @param title as the heading shows it; clients ask for it in whatever case
+ * @param title the heading; clients may request it in any letter case
  * @param byDefault whether INFO without arguments shows it
- * @param fields writes the present values
+ * @param fields writes the current values
  */
 public record InfoSection(String title, boolean byDefault, Consumer<Fields> fields) {
     /**
@@ -27,10 +27,10 @@ public record InfoSection(String title, boolean byDefault, Consumer<Fields> fiel
         private final boolean resets;
 
         /**
-         * Writes to a text.
+         * Creates a writer that appends to {@code text}.
          *
-         * @param atReset where {@link #total totals} stood when statistics were reset
-         * @param resets whether that is now
+         * @param atReset the values of the {@link #total totals} at the last statistics reset
+         * @param resets whether this pass performs a reset
          */
         Fields(StringBuilder text, @Nullable CommandBatch batch, Map<String, Long> atReset, boolean resets) {
             this.text = text;
@@ -39,18 +39,18 @@ public record InfoSection(String title, boolean byDefault, Consumer<Fields> fiel
             this.resets = resets;
         }
 
-        /** The batch of the call that asks, for what must be looked up in the data; null if none may be waited for. */
+        /** The caller's batch, for fields that read data; null if the caller must not wait for one. */
         public @Nullable CommandBatch batch() {
             return batch;
         }
 
-        /** Adds whole lines, each with its end. */
+        /** Appends complete lines, including their terminators. */
         public Fields raw(CharSequence lines) {
             text.append(lines);
             return this;
         }
 
-        /** Adds fields, separated by blanks, of what a Redis has and this server has not: dashboards read them, and 0 is true. */
+        /** Adds space-separated Redis fields that do not apply to Cairn, with the value 0. Dashboards expect them. */
         public Fields absent(String names) {
             for (String name : names.split(" ")) {
                 add(name, 0);
@@ -58,13 +58,13 @@ public record InfoSection(String title, boolean byDefault, Consumer<Fields> fiel
             return this;
         }
 
-        /** Adds a count that only grows, as it has grown since statistics were reset (CONFIG RESETSTAT). */
+        /** Adds a monotonic counter, relative to its value at the last CONFIG RESETSTAT. */
         public Fields total(String name, long value) {
             if (resets) {
                 atReset.put(name, value);
             }
             long before = atReset.getOrDefault(name, 0L);
-            return add(name, value < before ? value : value - before); // less: what counted was replaced
+            return add(name, value < before ? value : value - before); // smaller if the counter's source was replaced
         }
 
         /** Adds a line. */

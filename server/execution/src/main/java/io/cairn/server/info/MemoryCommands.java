@@ -19,7 +19,7 @@ import java.util.Map;
 import java.util.function.LongSupplier;
 
 /**
- * MEMORY, from the figures that INFO memory shows.
+ * The MEMORY command, based on the fields of INFO memory.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -30,13 +30,13 @@ public final class MemoryCommands {
     private final InfoSection section;
     private final LongSupplier keys;
 
-    /** Commands on these figures and a number of keys. */
+    /** Creates the command from the memory section and the number of keys. */
     public MemoryCommands(InfoSection section, LongSupplier keys) {
         this.section = section;
         this.keys = keys;
     }
 
-    /** The declaration. */
+    /** The command definition. */
     public List<Command> commands() {
         return List.of(Command.container("memory")
                 .group("server")
@@ -51,15 +51,15 @@ public final class MemoryCommands {
                         "memory",
                         "server",
                         "DOCTOR",
-                        "    Say what is wrong with the server's memory.",
+                        "    Report memory problems.",
                         "MALLOC-STATS",
-                        "    Return figures of the JVM's memory pools.",
+                        "    Return statistics of the JVM's memory pools.",
                         "PURGE",
-                        "    Collect garbage. All clients wait meanwhile.",
+                        "    Run a garbage collection, which pauses all clients.",
                         "STATS",
-                        "    Return figures of the server's memory.",
+                        "    Return information about the server's memory usage.",
                         "USAGE <key> [SAMPLES <count>]",
-                        "    Return how many bytes a key and its value have, from the first <count> elements",
+                        "    Estimate the size in bytes of a key and its value by sampling the first <count> elements",
                         "    (default: 5, 0 means all)."))
                 .build());
     }
@@ -90,7 +90,7 @@ public final class MemoryCommands {
             text.append("The heap is nearly full: see memory-budget and maxmemory-clients.\n");
         }
         if (number(figures, "used_memory") > number(figures, "total_system_memory") / 10 * 9) {
-            text.append("The server has nearly all of the machine's memory: lower memory-budget.\n");
+            text.append("The server uses nearly all of the machine's memory: lower memory-budget.\n");
         }
         return verbatim(text.isEmpty() ? "No problem with the server's memory was found.\n" : text.toString());
     }

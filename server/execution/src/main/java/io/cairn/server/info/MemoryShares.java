@@ -7,7 +7,7 @@ import java.util.Map;
 import java.util.function.Supplier;
 
 /**
- * What each part of the memory budget may take and takes, for INFO.
+ * Reports the target and the usage of each part of the memory budget to INFO.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -17,7 +17,10 @@ public final class MemoryShares {
     private final MemoryBudget budget;
     private final Supplier<Map<String, Long>> rows;
 
-    /** Of a budget, and of a row store's figures: what is configured for its caches by themselves counts. */
+    /**
+     * Creates the report from a budget and the row store's statistics. Cache sizes that are configured explicitly take
+     * precedence.
+     */
     public MemoryShares(MemoryBudget budget, Supplier<Map<String, Long>> rows) {
         this.budget = budget;
         this.rows = rows;

@@ -18,18 +18,21 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
- * The sections of INFO about this process: its memory and processor time, from {@code /proc} where there is one.
+ * The INFO sections about this process: memory and CPU time, read from {@code /proc} if it exists.
  *
  * <p><i>Immutable.</i>
  */
 public final class ProcessFigures {
     private static final long KIB = 1024;
     private static final String STATUS = "/proc/self/status";
-    private static final double TICKS_PER_SECOND = 100; // sysconf(_SC_CLK_TCK) of every Linux that has a JVM
+    private static final double TICKS_PER_SECOND = 100; // sysconf(_SC_CLK_TCK) on every Linux platform that has a JVM
 
     private ProcessFigures() {}
 
-    /** Memory of heap, buffers, scripts and process; {@code dataset} gives bytes of rows that are in memory for good, {@code collected} adds what was freed in the background. */
+    /**
+     * The Memory section. {@code dataset} supplies the bytes of rows that are permanently in memory, and
+     * {@code collected} adds the fields about background freeing.
+     */
     public static InfoSection memory(
             LongSupplier dataset,
             LongSupplier clients,
@@ -92,7 +95,7 @@ public final class ProcessFigures {
                     .add("allocator_rss_ratio", "1.00")
                     .add("rss_overhead_ratio", ratio(rss, heap.getCommitted()))
                     .add("rss_overhead_bytes", rss - heap.getCommitted())
-                    .add("mem_fragmentation_ratio", "1.00") // used_memory is what the process has
+                    .add("mem_fragmentation_ratio", "1.00") // used_memory is the RSS
                     .absent("mem_fragmentation_bytes allocator_rss_bytes used_memory_vm_functions"
                             + " mem_not_counted_for_evict mem_replication_backlog mem_total_replication_buffers"
                             + " mem_clients_slaves mem_aof_buffer active_defrag_running allocator_muzzy"
@@ -104,10 +107,10 @@ public final class ProcessFigures {
         });
     }
 
-    /** Processor time. */
+    /** The CPU section. */
     public static InfoSection cpu() {
         LongAccumulator kernelMicros =
-                new LongAccumulator(Math::max, 0); // of two times that grow in steps of their own
+                new LongAccumulator(Math::max, 0); // keeps the difference of two clocks monotonic
         return new InfoSection("CPU", true, fields -> {
             String[] times = statFields();
             fields.add("used_cpu_sys", seconds(times, 14))
@@ -121,7 +124,7 @@ public final class ProcessFigures {
         });
     }
 
-    /** Processor time of this process since its start. */
+    /** CPU time of this process since startup. */
     public static HotKeysCommands.ProcessorTime processorTime() {
         String[] times = statFields();
         return new HotKeysCommands.ProcessorTime(millis(times, 13), millis(times, 14));
@@ -131,10 +134,10 @@ public final class ProcessFigures {
         return index < times.length ? (long) (Long.parseLong(times[index]) * 1000 / TICKS_PER_SECOND) : 0;
     }
 
-    /** Processor time of threads, and how much of it was not the kernel's. */
+    /** Total and user-mode CPU time of a group of threads. */
     record ThreadTimes(long micros, long userMicros) {}
 
-    /** Times of the threads whose names begin so; the event loops are what a Redis calls its main thread. */
+    /** CPU time of the threads with the given name prefix. The event loops correspond to the Redis main thread. */
     static ThreadTimes threads(String prefix) {
         ThreadMXBean bean = ManagementFactory.getThreadMXBean();
         long all = 0;
@@ -165,7 +168,7 @@ public final class ProcessFigures {
         return String.format(Locale.ROOT, "%.6f", ticks / TICKS_PER_SECOND);
     }
 
-    /** The fields of {@code /proc/self/stat}, counted from 0; the second, which may hold blanks, is empty. */
+    /** The fields of {@code /proc/self/stat}, indexed from 0. The second, which may contain spaces, is replaced. */
     private static String[] statFields() {
         try {
             String stat = Files.readString(Path.of("/proc/self/stat"));

@@ -24,7 +24,7 @@ import java.util.function.ToLongFunction;
 import java.util.stream.Collectors;
 
 /**
- * The sections of INFO that follow from clients, counters and the keyspace.
+ * The INFO sections derived from the clients, the counters and the keyspace.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -37,7 +37,6 @@ public final class ServerFigures {
     private final Supplier<Long> maxClients;
     private LoopTime lastLoopTime = new LoopTime(0, 0); // guarded by this
 
-    /** Figures of these parts. */
     public ServerFigures(
             Sessions sessions,
             Counters counters,
@@ -55,7 +54,7 @@ public final class ServerFigures {
 
     private record LoopTime(long cycles, long micros) {}
 
-    /** Clients, connected and blocked; {@code more} adds the fields that other parts of the server know. */
+    /** The Clients section; {@code more} adds the fields of other components. */
     public InfoSection clients(Consumer<InfoSection.Fields> more) {
         return new InfoSection(
                 "Clients",
@@ -99,7 +98,10 @@ public final class ServerFigures {
                 "Hotkeys", true, fields -> fields.add("hotkeys-tracking-active", counters.hotKeys.isOn() ? 1 : 0));
     }
 
-    /** The average CPU time of an event loop cycle since the previous call; sampling thread times continuously would cost too much. */
+    /**
+     * The average CPU time of an event loop cycle since the previous call; sampling thread times continuously would
+     * cost too much.
+     */
     private synchronized long microsPerCycle(LoopTime now) {
         LoopTime before = lastLoopTime;
         lastLoopTime = now;
@@ -111,7 +113,7 @@ public final class ServerFigures {
         return sessions.all().stream().filter(which).count();
     }
 
-    /** A sum over all clients that have a cache. */
+    /** A sum over all clients that have tracking enabled. */
     private long tracked(ToLongFunction<Tracking> figure) {
         return sessions.all().stream()
                 .map(Session::tracking)
@@ -133,7 +135,7 @@ public final class ServerFigures {
                 .count();
     }
 
-    /** Counters. */
+    /** The Stats section, followed by the fields of {@code more}. */
     public InfoSection stats(List<InfoSection> more) {
         return new InfoSection("Stats", true, fields -> {
             Rates.Rate rate = rates.rate();
@@ -177,7 +179,7 @@ public final class ServerFigures {
                             "expire_cycle_cpu_milliseconds",
                             ProcessFigures.threads("janitor").micros() / 1000)
                     .add("stream_command_errors", counters.streamErrors.sum());
-            long noted = tracked(Tracking::count); // a key of two clients counts twice
+            long noted = tracked(Tracking::count); // a key tracked by two clients counts twice
             fields.add("tracking_total_keys", noted)
                     .add("tracking_total_items", noted)
                     .add(
@@ -200,7 +202,7 @@ public final class ServerFigures {
         return String.format(Locale.ROOT, "%.2f", bytes / 1024);
     }
 
-    /** Calls and time of commands. */
+    /** Call counts and execution times per command. */
     public InfoSection commandStats() {
         return new InfoSection("Commandstats", false, fields -> {
             for (CommandTable.Entry entry : table.get().all()) {
@@ -223,7 +225,7 @@ public final class ServerFigures {
         });
     }
 
-    /** Times of commands, at the percentiles that {@code percentiles} names. */
+    /** Command latencies at the configured percentiles. */
     public InfoSection latencyStats(Supplier<String> percentiles) {
         return new InfoSection("Latencystats", false, fields -> {
             List<String> wanted = percentiles.get().isEmpty()
@@ -255,7 +257,7 @@ public final class ServerFigures {
                         counters.errors().forEach((code, count) -> fields.add("errorstat_" + code, "count=" + count)));
     }
 
-    /** What clients were refused because of the server's state, by the code of its reason. */
+    /** Requests rejected because of the server's state, by reason code. */
     public InfoSection refusals() {
         return new InfoSection(
                 "Refusals",
@@ -264,10 +266,10 @@ public final class ServerFigures {
     }
 
     /**
-     * Keys of each database.
+     * The Keyspace section.
      *
-     * @param averageTimeToLive how many milliseconds those that expire have left
-     * @param expiringHashes how many hashes have fields that expire
+     * @param averageTimeToLive average TTL of a database's volatile keys, in milliseconds
+     * @param expiringHashes number of a database's hashes that have expiring fields
      */
     public InfoSection keyspace(IntToLongFunction averageTimeToLive, IntToLongFunction expiringHashes) {
         return new InfoSection("Keyspace", true, fields -> {
@@ -289,7 +291,7 @@ public final class ServerFigures {
         });
     }
 
-    /** Figures of the row store, under its own names. */
+    /** The statistics of the row store, under its own names. */
     public InfoSection rows() {
         return new InfoSection("Rows", false, fields -> {
             Keyspace keyspace = handle.keyspace();

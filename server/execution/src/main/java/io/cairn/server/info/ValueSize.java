@@ -9,12 +9,12 @@ import java.io.IOException;
 import java.io.InputStream;
 
 /**
- * How many bytes a value has, from its first elements.
+ * Estimates the size of a value by sampling its first elements.
  *
  * <p><i>Confined to the calling thread.</i>
  */
 final class ValueSize implements EntrySink {
-    /** What stands in a row beside an element. */
+    /** Overhead per element in a row. */
     private static final int ELEMENT_BYTES = 8;
 
     private final long samples;
@@ -26,7 +26,7 @@ final class ValueSize implements EntrySink {
         this.samples = samples;
     }
 
-    /** Ends the reading of a value of which enough was seen. */
+    /** Stops reading a value once enough elements have been sampled. */
     private static final class EnoughException extends IOException {
         private static final long serialVersionUID = 1;
 
@@ -37,10 +37,10 @@ final class ValueSize implements EntrySink {
     }
 
     /**
-     * Bytes of a value.
+     * Returns the estimated size of a value.
      *
-     * @param row what stands under its key
-     * @param samples elements to look at; the others are taken to be as long
+     * @param row the row stored under its key
+     * @param samples number of elements to read; the rest are assumed to have the same average size
      */
     static long of(CommandBatch batch, byte[] row, long samples) {
         ValueSize size = new ValueSize(samples);
@@ -49,7 +49,7 @@ final class ValueSize implements EntrySink {
         } catch (EnoughException e) {
             return Math.round((double) size.seenBytes / size.seen * size.count);
         } catch (IOException e) {
-            throw new IllegalStateException("bytes in memory cannot fail", e);
+            throw new IllegalStateException("unexpected I/O error on in-memory data", e);
         }
         return size.seenBytes;
     }

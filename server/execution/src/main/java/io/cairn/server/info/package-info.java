@@ -1,6 +1,6 @@
 /**
- * INFO: {@link io.cairn.server.info.Info} puts together what the parts of the server say of themselves through {@link
- * io.cairn.server.info.InfoSection}.
+ * The INFO command. {@link io.cairn.server.info.Info} assembles the {@link io.cairn.server.info.InfoSection}s that the
+ * server's components provide.
  */
 @NullMarked
 package io.cairn.server.info;

@@ -25,20 +25,20 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One client's requests under way: it takes them from the {@link RequestQueue}, has the loop's {@link Worker} run one after another, and
- * writes the replies into the {@link ReplyQueue}, until one has to wait.
+ * Executes the requests of one client. It takes them from the {@link RequestQueue}, runs them in order on the loop's
+ * {@link Worker}, and writes the replies to the {@link ReplyQueue}, until a request has to wait.
  *
  * <pre>
- *   IDLE --a request is decoded--> READY --all sockets have been read--> RUNNING --no request is left--> IDLE
- *   RUNNING --others are to have their turn--> READY
- *   RUNNING --one has to wait--> a state that says for what --{@link Connection#endWaiting}--> IDLE --{@link Connection#resume}--> RUNNING
- *   LEAVING --the loop's turn ends--> ELSEWHERE
+ *   IDLE --request decoded--> READY --all sockets read--> RUNNING --no request left--> IDLE
+ *   RUNNING --yields to other clients--> READY
+ *   RUNNING --must wait--> (waiting) --{@link Connection#endWaiting}--> IDLE --{@link Connection#resume}--> RUNNING
+ *   LEAVING --end of the loop iteration--> ELSEWHERE
  * </pre>
  *
- * <p>In any state nothing is run while the client does not take its replies, nor once the connection is closing. What comes
- * meanwhile stays in the request queue.
+ * <p>In any state, nothing runs while the client is not reading its replies or once the connection is closing. Input
+ * that arrives meanwhile stays in the request queue.
  *
- * <p>On the way of a request {@link Worker} is next, and then {@link Loop}, which commits and has the replies sent.
+ * <p>The next steps in the request path are {@link Worker} and then {@link Loop}, which commits and sends the replies.
  *
  * <p><i>Confined to the connection's event loop thread.</i>
  */
@@ -46,36 +46,38 @@ final class ClientRun {
     private static final Logger LOG = LoggerFactory.getLogger(ClientRun.class);
     private static final int MAX_FOLLOWERS = 64;
 
-    /** When so many have run, it is the next client's turn. */
+    /** Number of commands after which a client yields to the next one. */
     private static final int RUN_AT_ONCE = 128;
 
-    /** What becomes of the next request, or of the one that was begun. */
+    /** The state of the next request, or of the one in progress. */
     enum State {
-        /** None is known. */
+        /** No request is pending. */
         IDLE,
-        /** It is decoded, and run when all sockets that are ready have been read, and those before it have had their turn. */
+        /** Decoded; it runs after all ready sockets have been read and earlier clients have run. */
         READY,
         RUNNING,
 
-        /** It is large, and there is no room for the rest of it in the heap yet. */
+        /** Large, and waiting for a heap reservation for the rest of its arguments. */
         TOO_LARGE,
-        /** A pause holds it up (CLIENT PAUSE). */
+        /** Suspended by CLIENT PAUSE. */
         PAUSED,
-        /** It would publish, and subscribers have enough to do; or write, and the disk has. */
+        /** Throttled by pub/sub or disk back-pressure. */
         SLOWED,
-        /** It goes to a thread of the pool at the end of the loop's turn. */
+        /** To be submitted to the worker pool at the end of the loop iteration. */
         LEAVING,
-        /** A thread of the pool has it, and with it the session; or it waits for room in the heap to go there. */
+        /**
+         * Owned by a pool thread together with the session, or waiting for a heap reservation before it is submitted.
+         */
         ELSEWHERE,
-        /** It waits for what other clients do (BLPOP, WAIT). */
+        /** Blocked (BLPOP, WAIT). */
         DEFERRED;
 
-        /** Whether nothing else is run until {@link Connection#endWaiting}. */
+        /** Whether nothing else runs until {@link Connection#endWaiting}. */
         boolean isWaiting() {
             return compareTo(RUNNING) > 0;
         }
 
-        /** Whether it is run although the client has left. */
+        /** Whether the request still runs after the client has disconnected. */
         boolean outlivesClient() {
             return this == READY || this == SLOWED || isElsewhere();
         }
@@ -95,9 +97,9 @@ final class ClientRun {
     private long readyBytes;
 
     private List<Request> leaving = List.of();
-    private boolean wasSlowed; // and the next command is not slowed down again
-    private @Nullable Runnable early; // the answer to a command that has not come back from the pool yet
-    private final Queue<Runnable> between = new ArrayDeque<>(0); // for when the session is back from the pool
+    private boolean wasSlowed; // exempts the next command from throttling
+    private @Nullable Runnable early; // a deferred reply that arrived before the command returned from the pool
+    private final Queue<Runnable> between = new ArrayDeque<>(0); // run when the session returns from the pool
 
     ClientRun(Connection connection, Loop loop, RequestQueue requestQueue, HeapShare share) {
         this.connection = connection;
@@ -123,12 +125,12 @@ final class ClientRun {
                 || connection.session().isClosing();
     }
 
-    /** Whether what comes is to be kept as it is. */
+    /** Whether new input must be buffered without decoding. */
     boolean keepsInput() {
         return state == State.READY || state == State.RUNNING || isHeldUp();
     }
 
-    /** Says that a request is decoded, and is run at the end of the loop's turn. */
+    /** Schedules a decoded request for the end of the loop iteration. */
     void ready() {
         beReady();
         loop.ready(connection);
@@ -139,19 +141,19 @@ final class ClientRun {
         readyBytes = connection.requestBytes();
     }
 
-    /** What its requests took when it became ready: the loop adds it then, and takes it off again. */
+    /** Size of the requests when the client became ready. The loop adds this amount and later subtracts it. */
     long readyBytes() {
         return readyBytes;
     }
 
-    /** Nothing is waited for any more; {@link Connection#resume} runs on. */
+    /** Leaves the waiting state; {@link Connection#resume} continues execution. */
     void endWaiting() {
         state = State.IDLE;
     }
 
     // ---- running
 
-    /** Runs what the client has sent, until a request has to wait; nothing must hold it up. */
+    /** Runs the client's requests until one has to wait. The client must not be waiting already. */
     void run() {
         state = State.RUNNING;
         requestQueue.open();
@@ -174,7 +176,7 @@ final class ClientRun {
         loop.ran(connection);
     }
 
-    /** Whether the next request goes on, of which the decoder has left the rest until there is room for it in the heap. */
+    /** Whether decoding can continue with a request that the decoder suspended for lack of a heap reservation. */
     private boolean readsOn() {
         if (state != State.RUNNING || requestQueue.decoder().excessBytes() == 0 || !connection.isOpen() || isHeldUp()) {
             return false;
@@ -199,7 +201,7 @@ final class ClientRun {
         }
         try {
             for (int ran = 0; !isHeldUp(); ran++) {
-                // One at least: what this client has sent may be the very reason why the turn goes on.
+                // Run at least one command: this client's input may be what keeps the iteration from ending.
                 if ((ran >= RUN_AT_ONCE || ran > 0 && loop.isTurnOver()) && isMoreDecoded()) {
                     beReady();
                     loop.readyLater(connection);
@@ -227,7 +229,7 @@ final class ClientRun {
         return requestQueue.isDecoded();
     }
 
-    /** Gives back the room that nothing takes any more; no request must be under way. */
+    /** Releases the heap reservation that is no longer needed. No request may be in progress. */
     void giveBackRoom() {
         if (!room.isEmpty()
                 && !connection.session().transaction().isOpen()
@@ -236,7 +238,7 @@ final class ClientRun {
         }
     }
 
-    /** The next request, or null if it is not there in full. */
+    /** Takes the next request; returns null if it is incomplete. */
     private @Nullable ParsedRequest next() {
         giveBackRoom();
         if (connection.session().transaction().isOpen()) {
@@ -248,7 +250,7 @@ final class ClientRun {
         return request;
     }
 
-    /** The next request, which stays the next; null if it is not there in full, or if it is none. */
+    /** Returns the next request without taking it, or null if it is incomplete or malformed. */
     private @Nullable ParsedRequest peek() {
         if (!requestQueue.isDecoded()) {
             boolean isLarge = requestQueue.decoder().allowedBytes() > 0;
@@ -271,7 +273,7 @@ final class ClientRun {
         Reply answer = loop.services().admission().answer(worker.batch(), session, entry, args);
         if (entry == null && ParsedRequest.isHttp(args)) {
             LOG.warn(
-                    "possible attack: a web page or another HTTP client sent a request, connection closed client={}"
+                    "possible attack: received an HTTP request, perhaps from a web page; connection closed client={}"
                             + " address={}",
                     session.id(),
                     session.address());
@@ -291,7 +293,7 @@ final class ClientRun {
             }
         }
         if (worker.author() != null) {
-            loop.commit(); // what that client has changed itself it is told behind the reply
+            loop.commit(); // invalidations for the client's own writes directly follow their reply
         }
         reply(answer, false);
     }
@@ -323,7 +325,7 @@ final class ClientRun {
 
     // ---- replies
 
-    /** Answers a command that has run. Messages that it published to its own client follow the reply. */
+    /** Answers an executed command. Messages that it published to its own client follow the reply. */
     private void answer(CommandTable.Entry entry, Reply reply) {
         if (connection.session().isDeferred()) {
             defer();
@@ -333,20 +335,20 @@ final class ClientRun {
         loop.answered(connection.session().subscriptions().any() && worker.hasPublished());
     }
 
-    /** Writes a reply, if the client wants any. */
+    /** Writes a reply unless the client has turned replies off. */
     private void reply(Reply reply, boolean isUncommitted) {
-        loop.markDirty(connection); // a commit since the command began may have sent what was there
+        loop.markDirty(connection); // a commit during the command may have flushed the queue
         worker.answer(connection, reply, isUncommitted);
     }
 
-    /** Runs nothing more until the command is answered that waits for other clients. */
+    /** Suspends execution until the blocked command is answered. */
     private void defer() {
         state = State.DEFERRED;
-        giveBackRoom(); // it may wait for ever, and must not keep others from what it was given
+        giveBackRoom(); // it may block forever and must not keep its reservation
         connection.readOn();
     }
 
-    /** Answers a command that has waited for other clients. */
+    /** Answers a blocked command. */
     void answerDeferred(Deferral deferral, Reply reply, long durablePosition, boolean andClose) {
         Session session = connection.session();
         if (state.isElsewhere()) {
@@ -362,9 +364,9 @@ final class ClientRun {
         }
     }
 
-    /** Writes what a command is answered that held the client up, and runs what stands behind it. */
+    /** Writes the reply that the client was waiting for and runs the requests after it. */
     private void goOn(long durablePosition, Runnable answer) {
-        loop.renewTime(); // that of what ran elsewhere was later: no key comes to life again
+        loop.renewTime(); // the pool used a later time, and an expired key must not reappear
         connection.endWaiting();
         if (connection.isGone()) {
             return;
@@ -378,9 +380,9 @@ final class ClientRun {
         connection.resume();
     }
 
-    // ---- tasks between two commands
+    // ---- tasks between commands
 
-    /** Runs a task when no command is under way; if it has to wait for one, {@code meanwhile} at once. */
+    /** Runs a task when no command is in progress. If the task has to wait, runs {@code meanwhile} immediately. */
     void between(Runnable task, Runnable meanwhile) {
         if (state.isElsewhere()) {
             meanwhile.run();
@@ -390,7 +392,7 @@ final class ClientRun {
         }
     }
 
-    /** Runs what had to wait for a command; its reply is written. */
+    /** Runs the tasks that waited for a command, after its reply has been written. */
     private void runBetween() {
         for (Runnable task = between.poll(); task != null; task = between.poll()) {
             task.run();
@@ -399,7 +401,7 @@ final class ClientRun {
 
     // ---- waiting
 
-    /** Has a request wait, of which nothing has run, for what it lacks. */
+    /** Makes a request that has had no effect yet wait for what it needs. */
     private void await(Need missing, Request request) {
         if (missing instanceof Need.Until until && !(missing instanceof Obstacle)) {
             park(until, request);
@@ -408,7 +410,7 @@ final class ClientRun {
         }
     }
 
-    /** Has the request run here when something is over. */
+    /** Parks the request and retries it on this event loop when the condition is over. */
     private void park(Need.Until until, Request request) {
         State waiting = until instanceof Pause.Hold && loop.services().pause().isOn() ? State.PAUSED : State.SLOWED;
         sameRequest();
@@ -420,7 +422,7 @@ final class ClientRun {
                 .park(
                         until,
                         () -> connection.inLoop(() -> {
-                            if (state == waiting) { // else the client has left
+                            if (state == waiting) { // otherwise the client has disconnected
                                 wasSlowed = waiting == State.SLOWED;
                                 connection.endWaiting();
                                 connection.resume();
@@ -429,7 +431,7 @@ final class ClientRun {
                         }));
     }
 
-    /** Has the request go to a thread of the pool at the end of the turn, and what is pipelined behind it if that is plain. */
+    /** Marks the request for the worker pool, together with the plain commands pipelined after it. */
     private void leave(Need missing, Request request) {
         room.wants(missing);
         state = State.LEAVING;
@@ -442,8 +444,8 @@ final class ClientRun {
     }
 
     /**
-     * Takes along what is pipelined behind a command that goes to the pool, as far as it is plain: it neither
-     * changes nor needs anything of the session that the commands before it might change.
+     * Adds the pipelined commands that follow, as long as they are plain: they neither change session state nor depend
+     * on session state that earlier commands might change.
      */
     private void follow() {
         Session session = connection.session();
@@ -459,7 +461,7 @@ final class ClientRun {
             if (entry == null
                     || !entry.isPlain()
                     || loop.services().pause().hold(worker.batch(), session, entry, args) != null
-                    || session.denies(entry, args) != null // it is refused, and that is counted, when its turn comes
+                    || session.denies(entry, args) != null // it is rejected and counted later, in order
                     || loop.services().admission().answer(worker.batch(), session, entry, args) != null) {
                 return;
             }
@@ -471,7 +473,7 @@ final class ClientRun {
         }
     }
 
-    /** Hands the requests over that leave; what precedes them is committed. */
+    /** Submits the marked requests to the pool. The preceding commands have been committed. */
     void submit() {
         state = State.ELSEWHERE;
         List<Request> requests = leaving;
@@ -491,7 +493,8 @@ final class ClientRun {
     }
 
     /**
-     * Takes the replies, and what did not run. Messages that arrived for the client meanwhile follow the replies.
+     * Receives the replies and the unexecuted requests from the pool. Messages that arrived for the client meanwhile
+     * follow the replies.
      */
     private void ranElsewhere(
             List<Request> requests,
@@ -527,7 +530,7 @@ final class ClientRun {
         requestQueue.putBack(new ParsedRequest(request.entry(), args, Call.heapBytes(args)));
     }
 
-    /** Says that the next request is the one that was begun: what held for it alone still does. */
+    /** Marks the next request as a retry, so that per-request state (ASKING) still applies. */
     private void sameRequest() {
         Session session = connection.session();
         session.slots().sameRequest(session.transaction().isOpen());

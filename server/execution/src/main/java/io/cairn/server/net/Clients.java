@@ -7,43 +7,43 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the configuration says about clients, and who wants to know of them.
+ * The client settings and client life-cycle callbacks that the network layer needs.
  *
  * <p><i>Thread-safe.</i>
  */
 public interface Clients {
-    /** Why a new client is turned away, as an error reply; null if it is let in. */
+    /** Returns the error reply if a new client is rejected, otherwise null. */
     @Nullable
     String refuses(boolean loopback);
 
-    /** The user that new clients are. */
+    /** The user that new clients start as. */
     Account newcomer();
 
-    /** Bytes that one argument may have. */
+    /** Maximum size of one argument. */
     long maxBulkBytes();
 
-    /** Bytes that all arguments of a request may have. */
+    /** Maximum total size of a request's arguments. */
     long maxRequestBytes();
 
-    /** Seconds after which a connection without a request is ended; 0 for never. */
+    /** Idle time after which a connection is closed; 0 means never. */
     long idleSeconds();
 
-    /** How much may wait for a client of that kind. */
+    /** The output buffer limit for a client class. */
     OutputLimit outputLimit(Session.Kind kind);
 
-    /** Whether keys have to go before others come: there are more in memory than may be, or they are due for long. */
+    /** Whether keys must be removed before further commands run: memory is over the limit, or expiry is far behind. */
     default boolean mustMakeRoom() {
         return false;
     }
 
-    /** Makes room, in a batch that has begun and done nothing; it is committed then. */
+    /** Evicts or expires keys in an open, empty batch, which the caller then commits. */
     default void makeRoom(CommandBatch batch) {
-        throw new IllegalStateException("there is no limit");
+        throw new IllegalStateException("no memory limit is set");
     }
 
-    /** A client's certificate names these users: it is logged in as the first that exists. */
+    /** Authenticates a client as the first existing user among those named in its certificate. */
     default void certified(Session session, List<String> users) {}
 
-    /** A client is gone. */
+    /** Called when a client has disconnected. */
     void closed(Session session);
 }

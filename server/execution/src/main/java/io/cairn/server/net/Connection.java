@@ -27,20 +27,20 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One client's socket: what comes goes into its {@link RequestQueue}, its {@link ClientRun} has that run, and the {@link ReplyQueue} has what it
- * is sent.
+ * One client socket. Input goes to its {@link RequestQueue}, its {@link ClientRun} executes the requests, and its
+ * {@link ReplyQueue} holds the output.
  *
  * <pre>
- *   OPEN --the client sends nothing more--> INPUT_ENDED --all is answered--> ENDING --> GONE
- *        --its last reply is written------------------------------------->
+ *   OPEN --end of input--> INPUT_ENDED --all requests answered--> ENDING --> GONE
+ *        --last reply written----------------------------------->
  * </pre>
  *
- * <p>What a client has sent before it left is run, whether or not it takes the replies; but nothing behind a command that waits
- * for others or for the end of a pause, and nothing of a client that is killed.
+ * <p>Requests that a client sent before disconnecting are executed, whether or not it reads the replies. The exceptions
+ * are requests after a blocked or paused command, and all requests of a killed client.
  *
- * <p>The way of a request begins here ({@link #channelRead}); {@link RequestQueue} is next.
+ * <p>The request path starts here ({@link #channelRead}) and continues in {@link RequestQueue}.
  *
- * <p><i>Confined to the connection's event loop thread</i>, but for what {@link ClientConnection} offers.
+ * <p><i>Confined to the connection's event loop thread</i>, except for the methods of {@link ClientConnection}.
  */
 final class Connection extends ChannelInboundHandlerAdapter
         implements ClientConnection, PushQueue.Receiver, ReplyQueue.Owner, RequestFetch.Source, HeapShare.Owner {
@@ -63,7 +63,7 @@ final class Connection extends ChannelInboundHandlerAdapter
     private @Nullable Session session;
     private Life life = Life.OPEN;
 
-    private boolean isToldWhy; // the log has the reason for its end
+    private boolean isToldWhy; // the reason for closing has been logged
     private long overSinceMillis = -1;
 
     Connection(Loop loop, Channel channel) {
@@ -104,7 +104,7 @@ final class Connection extends ChannelInboundHandlerAdapter
         return share;
     }
 
-    // ---- life
+    // ---- life cycle
 
     @Override
     public void channelActive(ChannelHandlerContext ctx) {
@@ -122,10 +122,9 @@ final class Connection extends ChannelInboundHandlerAdapter
         leave();
     }
 
-    /** Runs what the client has sent, and then forgets it. */
+    /** Runs the client's remaining requests and then releases its state. */
     private void leave() {
-        if (run.room()
-                .withdraw()) { // nobody takes the reply that waits, or the rest of a request does not come any more
+        if (run.room().withdraw()) { // the reply has no reader, or the request will never be complete
             run.endWaiting();
         }
         if (!session().isDeferred()) {
@@ -135,14 +134,14 @@ final class Connection extends ChannelInboundHandlerAdapter
             session().abandonDeferral();
             session().closeAfterReply();
             requestQueue.clear();
-            run.endWaiting(); // whatever it waited for
+            run.endWaiting();
             loop.closed(this);
             share.keep(0);
             share.holds(0);
         }
     }
 
-    /** The client sends nothing more, but may take replies. */
+    /** Handles a half-close: the client sends nothing more, but may still read replies. */
     @Override
     public void userEventTriggered(ChannelHandlerContext ctx, Object event) {
         if (event instanceof ChannelInputShutdownEvent && life == Life.OPEN) {
@@ -150,7 +149,7 @@ final class Connection extends ChannelInboundHandlerAdapter
             if (run.room().withdraw()) {
                 boolean isReply = run.state().isElsewhere();
                 run.endWaiting();
-                if (isReply) { // that will take its time: Redis, too, does not wait with the end for it
+                if (isReply) { // the reply would take long, and Redis does not delay the close for it either
                     ctx.close();
                     return;
                 }
@@ -181,12 +180,12 @@ final class Connection extends ChannelInboundHandlerAdapter
                     session().id(),
                     session().address(),
                     cause);
-            session().closeAfterReply(); // nothing is run behind what failed
+            session().closeAfterReply(); // nothing runs after a failure
         }
         channel.close();
     }
 
-    /** Ends the connection now, and says why. */
+    /** Closes the connection immediately and logs the reason. */
     void end(String reason, LongAdder count) {
         if (!isToldWhy) {
             isToldWhy = true;
@@ -240,7 +239,7 @@ final class Connection extends ChannelInboundHandlerAdapter
             run.room().noteShare(isLarge);
             if (!requestQueue.isReady()) {
                 if (loop.heapBudget().isTight()) {
-                    decoder().stop(); // to ask for the rest, as a large request does
+                    decoder().stop(); // the rest needs a reservation, as for a large request
                 }
                 account();
                 loop.endDismissed();
@@ -257,7 +256,7 @@ final class Connection extends ChannelInboundHandlerAdapter
         return run.readyBytes();
     }
 
-    /** Runs what waits for its turn, if anything does still. */
+    /** Runs the ready requests, if there still are any. */
     void runReady() {
         if (run.state() == ClientRun.State.READY) {
             endWaiting();
@@ -265,7 +264,7 @@ final class Connection extends ChannelInboundHandlerAdapter
         }
     }
 
-    /** Runs what is in the request queue, unless something still holds it up. */
+    /** Runs the queued requests unless the client is still waiting. */
     @Override
     public void resume() {
         if (run.keepsInput()) {
@@ -275,7 +274,7 @@ final class Connection extends ChannelInboundHandlerAdapter
             run.run();
         }
         if (run.state() == ClientRun.State.READY) {
-            return; // it goes on in the next turn
+            return; // continues in the next iteration
         }
         if (!run.isHeldUp()) {
             flow.reset();
@@ -288,7 +287,7 @@ final class Connection extends ChannelInboundHandlerAdapter
         }
     }
 
-    /** What its next command waited for has come; the caller calls {@link #resume} behind it. */
+    /** Ends the wait of the next command. The caller then calls {@link #resume}. */
     void endWaiting() {
         run.endWaiting();
         if (life == Life.GONE) {
@@ -296,7 +295,7 @@ final class Connection extends ChannelInboundHandlerAdapter
         }
     }
 
-    /** Reads on: the client may wait for ever, and its leaving stands behind all that it sent. */
+    /** Resumes reading: the client may block forever, and a disconnect is only seen after all its input. */
     void readOn() {
         account();
         flow.readOn();
@@ -309,11 +308,11 @@ final class Connection extends ChannelInboundHandlerAdapter
         return replyQueue.buffer();
     }
 
-    /** Memory for replies outside the heap is at an end: that ends the connection, and nobody else's batch. */
+    /** Closes the connection when direct memory for its replies runs out. The batch of other clients is unaffected. */
     @Override
     public void failed(OutOfMemoryError failure) {
         long client = session().id();
-        LOG.error("no memory for replies, connection closed client={}", client, failure);
+        LOG.error("out of memory for replies; connection closed client={}", client, failure);
         kill();
     }
 
@@ -334,7 +333,7 @@ final class Connection extends ChannelInboundHandlerAdapter
     @Override
     public void channelWritabilityChanged(ChannelHandlerContext ctx) {
         if (channel.isWritable() && replyQueue.isBlocked()) {
-            // Not at once: this may come out of a flush in the middle of a batch's end.
+            // Deferred, because a flush at the end of a batch may trigger this event.
             channel.eventLoop().execute(this::sendOn);
         }
     }
@@ -355,7 +354,7 @@ final class Connection extends ChannelInboundHandlerAdapter
         }));
     }
 
-    /** While the session and its subscriptions are another thread's, the message is kept for later. */
+    /** While a pool thread owns the session and its subscriptions, the message is kept for later. */
     @Override
     public boolean receives(PushMessage letter) {
         if (life == Life.GONE || session().isClosing()) {
@@ -371,7 +370,7 @@ final class Connection extends ChannelInboundHandlerAdapter
 
     // ---- limits
 
-    /** What its requests, queued commands and replies take of the heap. */
+    /** Heap used by the client's requests, queued commands and replies. */
     private long heapBytes() {
         return requestQueue.arrayBytes() + decoder().gatheredBytes() + session().heapBytes() + replyQueue.heldBytes();
     }
@@ -380,14 +379,17 @@ final class Connection extends ChannelInboundHandlerAdapter
         share.holds(heapBytes());
     }
 
-    /** Ends the connection if it lets too much wait, or does nothing while others wait for its room; several times a second. */
+    /**
+     * Closes the connection if it exceeds its output buffer limit, or stalls while other clients wait for heap. Called
+     * several times per second.
+     */
     void endIfOverrun(long nowMillis) {
         OutputLimit limit = loop.clients().outputLimit(session().kind());
         flow.hasProgressed();
         if (limit.isOver(replyQueue.waitingBytes()) || isOverFor(limit, nowMillis)) {
             overrun();
         } else if (share.isStuck(nowMillis, run.state().isWaiting(), decoder().isWithinRequest())) {
-            end("others wait for its part of the heap, and it neither sends nor reads", loop.counters().evictedClients);
+            end("client is stalled while other clients wait for heap", loop.counters().evictedClients);
         }
     }
 
@@ -401,17 +403,17 @@ final class Connection extends ChannelInboundHandlerAdapter
         return !session().isAuthenticated();
     }
 
-    /** All clients hold too much, and this one the most. */
+    /** Evicts this client, the largest consumer, because clients exceed their total heap limit. */
     @Override
     public void dismiss() {
-        session().closeAfterReply(); // at once: it may be running what it has sent
+        session().closeAfterReply(); // immediately, because its requests may be running
         loop.dismiss(this);
     }
 
-    /** Ends the connection after {@link #dismiss}, and gives back all that it holds. */
+    /** Closes the connection after {@link #dismiss} and releases its memory. */
     void endDismissed() {
-        end("clients hold too much of the heap, and this one the most", loop.counters().evictedClients);
-        gone(); // at once, though the channel will say so, too: others need it
+        end("client heap limit exceeded, evicting the largest client", loop.counters().evictedClients);
+        gone(); // do not wait for the channel event: other clients need the memory
         if (!run.state().isElsewhere()) {
             requestQueue.abandon();
         }
@@ -427,10 +429,10 @@ final class Connection extends ChannelInboundHandlerAdapter
     }
 
     private void overrun() {
-        end("it does not read what it is sent (client-output-buffer-limit)", loop.counters().outputLimitDisconnections);
+        end("output buffer limit exceeded (client-output-buffer-limit)", loop.counters().outputLimitDisconnections);
     }
 
-    /** Ends the connection if nothing has come from the client or gone to it for so long, and it does not wait for the server. */
+    /** Closes the connection if it has had no traffic for the given time and is not waiting for the server. */
     void endIfIdle(long nowMillis, long maxIdleMillis) {
         boolean isExcused = run.state().isWaiting() || session().kind() != Session.Kind.NORMAL;
         if (flow.idleMillis(nowMillis, isExcused) > maxIdleMillis) {
@@ -439,7 +441,7 @@ final class Connection extends ChannelInboundHandlerAdapter
         }
     }
 
-    // ---- as commands act on it
+    // ---- operations for commands
 
     @Override
     public Channel channel() {
@@ -468,7 +470,7 @@ final class Connection extends ChannelInboundHandlerAdapter
 
     @Override
     public void kill() {
-        session().closeAfterReply(); // and runs nothing more
+        session().closeAfterReply(); // also stops execution
         channel.close();
     }
 
@@ -484,12 +486,12 @@ final class Connection extends ChannelInboundHandlerAdapter
     @Override
     public void deliver(PushMessage letter, long durablePosition) {
         if (session().isClosing()) {
-            return; // a script may publish for long after the client was told to go
+            return; // a script may keep publishing long after the client was killed
         }
         try {
             loop.post(new PushQueue.Mail(this, letter, durablePosition));
         } catch (RejectedExecutionException e) {
-            LOG.debug("event loop has ended, a message is dropped", e);
+            LOG.debug("event loop has stopped; dropping a message", e);
         }
     }
 
@@ -526,19 +528,22 @@ final class Connection extends ChannelInboundHandlerAdapter
             ScheduledFuture<?> timer = channel.eventLoop().schedule(task, millis, TimeUnit.MILLISECONDS);
             return () -> timer.cancel(false);
         } catch (RejectedExecutionException e) {
-            LOG.debug("event loop has ended, nobody waits client={}", session().id(), e);
+            LOG.debug(
+                    "event loop has stopped; dropping a timer client={}",
+                    session().id(),
+                    e);
             return () -> {};
         }
     }
 
-    /** Has the event loop run a task, unless it has ended. */
+    /** Submits a task to the event loop; returns false if the loop has stopped. */
     boolean inLoop(Runnable task) {
         try {
             channel.eventLoop().execute(task);
             return true;
         } catch (RejectedExecutionException e) {
             LOG.debug(
-                    "event loop has ended, a reply is dropped client={}",
+                    "event loop has stopped; dropping a reply client={}",
                     session().id(),
                     e);
             return false;

@@ -8,14 +8,14 @@ import io.netty.channel.ChannelInboundHandlerAdapter;
 import java.nio.charset.StandardCharsets;
 
 /**
- * Tells a client that is not let in why, and ends the connection.
+ * Sends an error to a rejected client and closes the connection.
  *
  * <p><i>Confined to the channel's event loop.</i>
  */
 final class ConnectionRejection extends ChannelInboundHandlerAdapter {
     private final String error;
 
-    /** @param error as a reply has it, without the dash */
+    /** @param error the error reply without the leading dash */
     ConnectionRejection(String error) {
         this.error = error;
     }

@@ -1,7 +1,7 @@
 package io.cairn.server.net;
 
 /**
- * Which replies must wait for the disk: with {@code appendfsync always} those up to a log position not yet durable.
+ * Decides which replies wait for fsync: with {@code appendfsync always}, those whose WAL position is not yet durable.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -27,9 +27,9 @@ public interface Durability {
     /** Whether replies that wait for the position may be sent. */
     boolean isReached(long durablePosition);
 
-    /** Whether the log has failed: no further position will be reached. */
+    /** Whether the WAL has failed, so that no further position will be reached. */
     boolean hasFailed();
 
-    /** Asks to reach the position soon; {@link Loop#durable()} is called when it is. */
+    /** Requests a sync up to the position; {@link Loop#durable()} is called when it is durable. */
     void request(long durablePosition);
 }

@@ -7,7 +7,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Says, for a socket that listens, that nobody can be accepted: there are too many files open. Netty tries again a second later, and goes on with that.
+ * Logs that a listening socket cannot accept connections, typically because too many files are open. Netty retries
+ * every second.
  *
  * <p><i>Confined to the event loop thread.</i>
  */
@@ -22,7 +23,7 @@ public final class FailedAccepts extends ChannelInboundHandlerAdapter {
         long now = System.nanoTime();
         if (now - toldNanos >= SILENCE_NANOS) {
             toldNanos = now;
-            LOG.warn("connections cannot be accepted for now reason={}", String.valueOf(cause.getMessage()));
+            LOG.warn("cannot accept connections; retrying reason={}", String.valueOf(cause.getMessage()));
         }
     }
 }

@@ -8,12 +8,13 @@ import io.netty.channel.IoRegistration;
 import io.netty.channel.epoll.EpollIoOps;
 
 /**
- * Netty's epoll, which keeps sockets that wait for nothing.
+ * Wraps Netty's epoll handler to keep sockets registered while they have no interest operations.
  *
- * <p>By itself (4.2.18) it takes such a socket out of its set and fails when it shall wait again: a client that sends nothing
- * more got no more replies than its socket took at once. Here it stays, edge-triggered: it is told of a failure once, not for ever.
+ * <p>Netty 4.2.18 removes such a socket from the epoll set and fails when it is added again, so a half-closed client
+ * received only the replies that fit into the socket buffer. Here the socket stays registered, edge-triggered, so that
+ * an error is reported once and not continuously.
  *
- * <p><i>Confined to the event loop thread</i>, but for {@link #wakeup}.
+ * <p><i>Confined to the event loop thread</i>, except for {@link #wakeup}.
  */
 final class LastingEpoll implements IoHandler {
     private final IoHandler epoll;
@@ -43,7 +44,7 @@ final class LastingEpoll implements IoHandler {
         }
 
         @Override
-        @SuppressWarnings("TypeParameterUnusedInFormals") // as the interface has it
+        @SuppressWarnings("TypeParameterUnusedInFormals") // the interface's signature
         public <T> T attachment() {
             return registration.attachment();
         }

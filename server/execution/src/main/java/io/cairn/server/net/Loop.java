@@ -30,41 +30,41 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Serves all connections of one event loop, in turns: a task that runs when all sockets that were ready have been read.
+ * Serves all connections of one event loop. Each iteration (a "turn" in the code) ends with a task that runs after all
+ * ready sockets have been read:
  *
  * <ol>
- *   <li>It has the requests of each connection run ({@link ClientRun}). Keys are held only meanwhile, not while sockets are read.
- *   <li>It commits them, once.
- *   <li>It sends the replies ({@link ReplyGate}), from each connection's {@link ReplyQueue}.
- *   <li>Commands that need the disk go to the {@linkplain io.cairn.server.execution.Scheduler pool}: not earlier, so that they see
- *       what their connection wrote before.
+ *   <li>It runs the requests of each connection ({@link ClientRun}). Keys are not locked while sockets are read.
+ *   <li>It commits them in one batch.
+ *   <li>It sends the replies ({@link ReplyGate}) from each connection's {@link ReplyQueue}.
+ *   <li>It submits commands that need the disk to the {@linkplain io.cairn.server.execution.Scheduler pool}. This comes
+ *       last so that they see their connection's earlier writes.
  * </ol>
  *
- * <p>On the way of a request {@link ReplyGate} is next.
+ * <p>The next step in the request path is {@link ReplyGate}.
  *
  * <p><i>Confined to the event loop thread.</i>
  */
 final class Loop {
     private static final Logger LOG = LoggerFactory.getLogger(Loop.class);
 
-    /** Replies and messages of so many bytes are sent before the turn ends. */
+    /** Replies and messages above this size are sent before the iteration ends. */
     static final int MAX_REPLY_BYTES =
             (int) Math.min(1 << 20, Runtime.getRuntime().maxMemory() / 1024);
 
-    /** Of all connections: requests that wait for the other sockets to be read, and replies that wait for the end of the turn. */
+    /** Limit over all connections for requests waiting to run, and for replies waiting for the end of the iteration. */
     private static final int MAX_TURN_BYTES = 4 * MAX_REPLY_BYTES;
 
     private static final int MAX_COMMANDS_PER_COMMIT = 8192;
 
-    // When a turn has had so many commands, or they took so long, the others wait until sockets were read and new
-    // clients let in.
+    // After this many commands or this much time, the rest wait until sockets have been read and new clients accepted.
     static final int MAX_COMMANDS_PER_TURN = 1024;
     private static final long MAX_TURN_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
 
     private static final int MAX_EVENTS_PER_COMMIT = 16;
-    private static final int MOST_TOLD = 10; // of connections that were closed within a second
+    private static final int MOST_TOLD = 10; // closed connections logged per second
 
-    // How long a publisher waits for subscribers, at most.
+    // Maximum time that a publisher is throttled.
     private static final long MOST_SLOWED_MILLIS = 1000;
     private static final long TIGHT_MILLIS = 10;
 
@@ -78,7 +78,7 @@ final class Loop {
     private final Set<Connection> connections = new HashSet<>();
     private final Queue<Connection> dismissed = new ConcurrentLinkedQueue<>();
     private final Deque<Connection> ready = new ArrayDeque<>();
-    private final Deque<Connection> unfinished = new ArrayDeque<>(); // have had a turn, and more to run
+    private final Deque<Connection> unfinished = new ArrayDeque<>(); // have yielded with requests left
     private final List<ClientRun> leaving = new ArrayList<>(); // their next commands go to the pool
     private final AtomicInteger fullPushQueues;
     private final ReplyGate gate;
@@ -86,16 +86,16 @@ final class Loop {
     private final ReusableArrays arrays = new ReusableArrays();
     private final Traffic traffic;
     private boolean endScheduled;
-    private boolean isUnfinishedDue; // none of those came to run in the last turn
+    private boolean isUnfinishedDue; // no unfinished connection ran in the last iteration
     private int closings;
     private long toldMillis;
     private int uncommittedCommands;
-    private int turnCommands; // since the last turn began to end
-    private long busyNanos; // that the worker had taken by then
+    private int turnCommands; // since the last end-of-iteration task began
+    private long busyNanos; // the worker's total at that time
     private long readyBytes; // of requests that are ready
     private long unsentBytes; // of replies in this batch
 
-    /** A loop; {@code fullPushQueues} counts those of all loops. */
+    /** Creates a loop; {@code fullPushQueues} counts the full queues of all loops. */
     Loop(LoopServices services, EventLoop eventLoop, AtomicInteger fullPushQueues) {
         this.services = services;
         this.eventLoop = (SingleThreadEventLoop) eventLoop;
@@ -116,12 +116,10 @@ final class Loop {
         return services;
     }
 
-    /** What runs the commands of this loop. */
     Worker worker() {
         return worker;
     }
 
-    /** Messages to the loop's connections. */
     PushDelivery messages() {
         return messages;
     }
@@ -161,11 +159,11 @@ final class Loop {
         }
     }
 
-    /** Ends connections that let too much wait, or have been idle for too long; call it on the event loop, now and then. */
+    /** Closes connections that exceed a limit or the idle timeout. Called periodically on the event loop. */
     void look(long nowMillis) {
         if (nowMillis - toldMillis > TimeUnit.SECONDS.toMillis(1)) {
             if (closings > MOST_TOLD) {
-                LOG.warn("further connections were closed for the like reasons count={}", closings - MOST_TOLD);
+                LOG.warn("more connections were closed for similar reasons count={}", closings - MOST_TOLD);
             }
             toldMillis = nowMillis;
             closings = 0;
@@ -179,20 +177,22 @@ final class Loop {
         }
     }
 
-    /** Has a connection end soon, because it holds too much; from any thread. */
+    /** Schedules the eviction of a connection that uses too much heap; may be called from any thread. */
     void dismiss(Connection connection) {
         dismissed.add(connection);
         connection.inLoop(this::endDismissed);
     }
 
-    /** Ends the connections that were dismissed; to be called before more comes, or there would be more than clients may hold. */
+    /**
+     * Closes the evicted connections. Must be called before more input is read, or clients would exceed their limit.
+     */
     void endDismissed() {
         for (Connection next = dismissed.poll(); next != null; next = dismissed.poll()) {
             next.endDismissed();
         }
     }
 
-    /** Whether the log is told of one more connection that was closed; a crowd of them is counted. */
+    /** Whether another closed connection may be logged. Beyond the rate limit they are only counted. */
     boolean mayTell() {
         return ++closings <= MOST_TOLD;
     }
@@ -223,15 +223,15 @@ final class Loop {
 
     // ---- requests
 
-    /** A connection has requests: they run when all sockets that are ready have been read, in the order of these calls. */
+    /** Queues a connection whose requests run, in FIFO order, after all ready sockets have been read. */
     void ready(Connection connection) {
         add(ready, connection);
         if (readyBytes > MAX_TURN_BYTES) {
-            endTurn(); // or a crowd of clients would have the heap full of requests before the first of them runs
+            endTurn(); // otherwise many clients could fill the heap before the first request runs
         }
     }
 
-    /** A connection has requests left for which this turn is too short. */
+    /** Queues a connection that has yielded with requests left. */
     void readyLater(Connection connection) {
         add(unfinished, connection);
     }
@@ -242,18 +242,21 @@ final class Loop {
         scheduleEnd();
     }
 
-    /** Whether no further command is to run before sockets have been read again; but not if that would fill the heap with requests. */
+    /**
+     * Whether sockets must be read before further commands run. This is never the case while pending requests exceed
+     * their size limit.
+     */
     boolean isTurnOver() {
         return (turnCommands >= MAX_COMMANDS_PER_TURN || worker.busyNanos() - busyNanos >= MAX_TURN_NANOS)
                 && readyBytes <= MAX_TURN_BYTES;
     }
 
-    /** Has the rows brought near that the next requests of a connection will ask for. */
+    /** Prefetches the rows of a connection's next requests into the CPU cache. */
     void fetch(Connection connection) {
         fetching.run(List.of(connection));
     }
 
-    /** A command is about to run: opens the batch, unless it is. */
+    /** Opens the batch for the next command, unless it is open already. */
     void beginBatch() {
         turnCommands++;
         CommandBatch batch = worker.batch();
@@ -267,7 +270,7 @@ final class Loop {
         }
     }
 
-    /** Takes the present time for that of the open batch. */
+    /** Sets the time of the open batch to the current time. */
     void renewTime() {
         if (worker.batch().isOpen()) {
             worker.batch().begin(System.currentTimeMillis());
@@ -275,8 +278,8 @@ final class Loop {
     }
 
     /**
-     * What a publisher waits for, or null: until the other loops have handed over what they have, at most a second, or, where clients hold much of
-     * the heap, for a moment.
+     * Returns the condition that throttles a publisher, or null. It waits up to one second for full push queues to
+     * drain, or briefly when clients use much of the heap.
      */
     Need.@Nullable Until slows(CommandTable.Entry entry) {
         if (slowingMillis() == 0 || !publishes(entry)) {
@@ -300,7 +303,10 @@ final class Loop {
                 || entry.is(Flag.WRITE) && services.handle().wantedEvents() != 0;
     }
 
-    /** A command was answered; {@code isHeard}: its client hears what it has published, and that must go out at once. */
+    /**
+     * Commits if needed after a reply. {@code isHeard} means that the client receives a message that it published
+     * itself, which must be sent immediately.
+     */
     void answered(boolean isHeard) {
         if (++uncommittedCommands >= MAX_COMMANDS_PER_COMMIT
                 || worker.batch().events().size() >= MAX_EVENTS_PER_COMMIT
@@ -309,28 +315,28 @@ final class Loop {
         }
     }
 
-    /** Requests of a connection have run. */
+    /** Called after a connection's requests have run. */
     void ran(Connection connection) {
         endDismissed();
         unsentBytes += connection.replyQueue().writtenBytes();
         if (unsentBytes > MAX_TURN_BYTES) {
-            finishBatch(); // or a crowd of clients would have the heap full of replies that they are ready to take
+            finishBatch(); // otherwise many clients could fill the heap with replies that they are ready to read
         }
     }
 
-    /** Sends everything if a connection's replies are large: a reader too slow is noticed between two requests, before more is made. */
+    /** Flushes if a connection's replies are large, so that a slow reader is detected before more are produced. */
     void sendIfMuch(Connection connection) {
         if (connection.out().position() > MAX_REPLY_BYTES) {
             finishBatch();
         }
     }
 
-    /** A client's requests go to the pool at the end of the turn. */
+    /** Queues a client's requests for submission to the pool at the end of the iteration. */
     void leaves(ClientRun run) {
         leaving.add(run);
     }
 
-    /** Counts the error that ends a waiting: when the command ran, it was none. */
+    /** Counts an error that unblocks a client; the command was counted as successful when it blocked. */
     void endedWithError(Session session, Reply.Error error) {
         services.counters().error(error.text());
         CommandTable.Entry entry = table().named(session.lastCommand().getBytes(StandardCharsets.UTF_8));
@@ -341,12 +347,12 @@ final class Loop {
 
     // ---- messages
 
-    /** Takes a message to one of the loop's connections; from any thread. */
+    /** Queues a message for one of this loop's connections; may be called from any thread. */
     void post(PushQueue.Mail mail) {
         messages.post(mail);
     }
 
-    /** Sends what is no reply, before others are answered. */
+    /** Sends a push message ahead of the replies to other clients. */
     void push(Connection connection, Reply text) {
         if (!connection.isGone()) {
             gate.addFirst(connection.replyQueue());
@@ -355,20 +361,20 @@ final class Loop {
         }
     }
 
-    /** Completes {@code sent} when everything is sent that is written by now. */
+    /** Completes {@code sent} when everything written so far has been sent. */
     void whenSent(CompletableFuture<?> sent) {
         gate.whenSent(sent);
         scheduleEnd();
     }
 
-    // ---- the end of a turn
+    // ---- end of an iteration
 
-    /** Says that what is sent next tells of the log up to a position. */
+    /** Records that the next output depends on the WAL up to the given position. */
     void reach(long upTo) {
         gate.reach(upTo);
     }
 
-    /** Notes that a client is sent something. */
+    /** Records that a client has output to send. */
     void markDirty(PushQueue.Receiver client) {
         gate.add(client.replyQueue());
         scheduleEnd();
@@ -382,25 +388,28 @@ final class Loop {
     }
 
     private void endTurn() {
-        endScheduled = true; // what is written or left from here on is seen to here
+        endScheduled = true; // this call handles everything written or queued from here on
         try {
             runReady();
         } finally {
             endScheduled = false;
             finishBatch();
             if (!ready.isEmpty() || !unfinished.isEmpty()) {
-                eventLoop.executeAfterEventLoopIteration(nextTurn); // which begins with the sockets
+                eventLoop.executeAfterEventLoopIteration(nextTurn); // the next iteration reads sockets first
             }
         }
     }
 
-    /** Runs what clients have sent, as far as a turn goes: first what has just come, then the rest of long pipelines, at least in every other turn. */
+    /**
+     * Runs ready requests within the budget of the iteration: new requests first, then the remainder of long pipelines,
+     * which run at least every other iteration.
+     */
     private void runReady() {
         turnCommands = 0;
         busyNanos = worker.busyNanos();
         try {
             fetching.run(ready);
-        } finally { // a hint that fails must not keep the loop from its work for ever
+        } finally { // a failed prefetch must not stall the loop
             boolean ranUnfinished = false;
             while (!(ready.isEmpty() && unfinished.isEmpty()) && !isTurnOver()) {
                 boolean goesOn = !unfinished.isEmpty() && (ready.isEmpty() || isUnfinishedDue && !ranUnfinished);
@@ -413,10 +422,10 @@ final class Loop {
         }
     }
 
-    /** Commits, and sends everything. */
+    /** Commits the batch and sends all output. */
     void finishBatch() {
         boolean wasScheduled = endScheduled;
-        endScheduled = true; // what is written from here on is sent here
+        endScheduled = true; // this call sends everything written from here on
         unsentBytes = 0;
         try {
             commit();
@@ -433,7 +442,9 @@ final class Loop {
         traffic.tell();
     }
 
-    /** Commits what the batch has, and hands over what that published; a failure is returned when its writes are answered with it. */
+    /**
+     * Commits the batch and delivers its messages. On failure, replaces the dependent replies and returns the error.
+     */
     @Nullable
     StorageException commit() {
         uncommittedCommands = 0;
@@ -443,12 +454,12 @@ final class Loop {
         return failure;
     }
 
-    /** Sends the replies that the log's durable end has reached; from any thread. */
+    /** Sends the replies whose WAL position has become durable; may be called from any thread. */
     void durable() {
         gate.durable();
     }
 
-    /** The log failed: what waits for it was perhaps lost, so those clients get no answer; from any thread. */
+    /** Disconnects the clients waiting for a failed WAL, whose writes may be lost; may be called from any thread. */
     void undurable() {
         gate.undurable();
     }

@@ -15,7 +15,7 @@ import io.cairn.server.stats.Counters;
 import io.cairn.server.stats.Rates;
 
 /**
- * What all event loops share.
+ * The services that all event loops share.
  *
  * <p><i>Immutable.</i>
  */

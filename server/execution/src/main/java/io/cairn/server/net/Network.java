@@ -40,10 +40,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The event loops {@code io-N}, the sockets that they listen on and the connections that they accept.
+ * The event loops {@code io-N}, their listening sockets and their connections.
  *
- * <p>Life cycle: made with its loops running; {@link #listen} for each address; {@link #accept}, until which who connects waits in the
- * queue of the kernel; {@link #close}.
+ * <p>The constructor starts the loops. Call {@link #listen} for each address, then {@link #accept}, and finally
+ * {@link #close}. Until {@code accept}, new connections wait in the kernel's backlog.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -53,10 +53,12 @@ public final class Network implements AutoCloseable {
     private static final int FIRST_READ_BYTES = 8 << 10;
     private static final int MAX_READ_BYTES = 64 << 10;
 
-    /** New clients that are let in between two turns: each has to wait for a turn, and where the loop is busy those last. */
+    /**
+     * Connections accepted per iteration. Accepting few at a time would be slow on a busy loop with long iterations.
+     */
     private static final int ACCEPTED_MOST = 128;
 
-    /** What a channel takes though its client does not read: there may be a thousand of them. */
+    /** Output that a channel buffers for a client that is not reading; sized for a thousand such clients. */
     private static final int OUTBOUND_BYTES =
             (int) Math.max(128 << 10, Math.min(1 << 20, PlatformDependent.maxDirectMemory() / 1024));
 
@@ -71,7 +73,7 @@ public final class Network implements AutoCloseable {
     private final NetworkOptions options;
     private final Tls tls;
     private final IdentityHashMap<EventLoop, Handshakes> handshakes = new IdentityHashMap<>();
-    private final AtomicLongArray heardNanos; // of each event loop
+    private final AtomicLongArray heardNanos; // last tick of each event loop
     private volatile boolean accepts;
 
     /** Starts {@code threads} event loops. */
@@ -104,7 +106,7 @@ public final class Network implements AutoCloseable {
         }
     }
 
-    /** Of one loop: the strangers take a small part of what clients have of the heap. */
+    /** Limit of concurrent TLS handshakes per loop, so that they use only a small part of the client heap budget. */
     private int handshakesMost() {
         return (int) Math.max(8, Math.min(128, services.heapBudget().mostBytes() >> 20));
     }
@@ -114,14 +116,14 @@ public final class Network implements AutoCloseable {
         return task -> new Thread(null, task, "io-" + number.incrementAndGet(), Worker.STACK_BYTES);
     }
 
-    /** A task that throws once would never be run again. */
+    /** Catches every failure, because a periodic task that throws is never run again. */
     private void tick(Loop loop, Handshakes arriving, int index) {
         heardNanos.set(index, System.nanoTime());
         try {
             watch(loop);
             arriving.look(System.currentTimeMillis());
         } catch (RuntimeException | Error e) {
-            LOG.error("tick of an event loop failed, the next one comes", e);
+            LOG.error("event loop tick failed; continuing", e);
         }
     }
 
@@ -134,7 +136,7 @@ public final class Network implements AutoCloseable {
         loop.look(now);
     }
 
-    /** For how long the event loop has not come to its next turn that has been at one for longest; a tenth of a second is usual. */
+    /** The longest time since any event loop last ticked; about 100 ms is normal. */
     public long silentMillis() {
         long longest = 0;
         for (int i = 0; i < heardNanos.length(); i++) {
@@ -144,22 +146,22 @@ public final class Network implements AutoCloseable {
         return Math.max(0, TimeUnit.NANOSECONDS.toMillis(longest) - usual);
     }
 
-    /** Lets those in who have connected, and whoever does from now on. */
+    /** Starts accepting connections, including those in the backlog. */
     public void accept() {
         accepts = true;
         listeners.forEach(listener -> listener.config().setAutoRead(true));
     }
 
-    /** The same in a while, if it was not called by then. */
+    /** Calls {@link #accept} after the given delay at the latest. */
     public void acceptAfter(long millis) {
         group.next().schedule(this::accept, millis, TimeUnit.MILLISECONDS);
     }
 
     /**
-     * Listens at an address.
+     * Listens on a TCP address.
      *
-     * @param isSecure whether with TLS
-     * @return the port, which the system chose if {@code port} is 0
+     * @param isSecure whether to use TLS
+     * @return the port, which the system chooses if {@code port} is 0
      */
     public int listen(InetAddress address, int port, boolean isSecure) throws IOException {
         ServerBootstrap bootstrap =
@@ -171,7 +173,7 @@ public final class Network implements AutoCloseable {
         return ((InetSocketAddress) listener.localAddress()).getPort();
     }
 
-    /** Listens at a socket in the file system. */
+    /** Listens on a Unix domain socket. */
     public void listen(Path path) throws IOException {
         bind(bootstrap(this::admit).channel(transport.domainServerChannel()), transport.domainAddress(path));
     }
@@ -188,9 +190,9 @@ public final class Network implements AutoCloseable {
                 .childOption(
                         ChannelOption.RECVBUF_ALLOCATOR,
                         new AdaptiveRecvByteBufAllocator(MIN_READ_BYTES, FIRST_READ_BYTES, MAX_READ_BYTES)
-                                .maxMessagesPerRead(1)) // then it is the next client's turn
+                                .maxMessagesPerRead(1)) // one read per client and iteration
                 .childOption(ChannelOption.WRITE_BUFFER_WATER_MARK, OUTBOUND)
-                .childOption(ChannelOption.ALLOW_HALF_CLOSURE, true) // who sends nothing more may still be answered
+                .childOption(ChannelOption.ALLOW_HALF_CLOSURE, true) // a half-closed client still gets replies
                 .childHandler(new Acceptor(letIn));
     }
 
@@ -203,7 +205,7 @@ public final class Network implements AutoCloseable {
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new IOException("interrupted while binding " + address, e);
-        } catch (Exception e) { // Netty throws what the system call threw, unchecked
+        } catch (Exception e) { // Netty rethrows the system call's checked exception undeclared
             String cause = String.valueOf(e.getMessage()); // "bind(..) failed with error(-98): Address already in use"
             throw new IOException(
                     "could not listen on "
@@ -215,7 +217,7 @@ public final class Network implements AutoCloseable {
         }
     }
 
-    /** Lets a new connection in, or tells it why not. */
+    /** Initializes an accepted connection, which is then admitted or rejected. */
     private final class Acceptor extends ChannelInitializer<Channel> {
         private final Consumer<Channel> letIn;
 
@@ -245,7 +247,7 @@ public final class Network implements AutoCloseable {
         }
         Loop loop = loops.get(channel.eventLoop());
         if (loop == null) {
-            throw new IllegalStateException("a channel on an event loop of somebody else");
+            throw new IllegalStateException("channel belongs to an unknown event loop");
         }
         channel.pipeline().addLast(new Connection(loop, channel));
     }
@@ -255,7 +257,7 @@ public final class Network implements AutoCloseable {
         admit(channel);
     }
 
-    /** The same behind a handshake. */
+    /** Admits a connection that starts with a TLS handshake. */
     private void greet(Channel channel) {
         Handshakes arriving = Objects.requireNonNull(handshakes.get(channel.eventLoop()));
         if (arriving.isCrowded()) {
@@ -263,7 +265,7 @@ public final class Network implements AutoCloseable {
             channel.close();
             return;
         }
-        admit(channel); // first, since it counts those who arrive, too
+        admit(channel); // first, because the client count includes pending handshakes
         channel.pipeline().addFirst(arriving.arrival(this::certified));
     }
 
@@ -281,14 +283,14 @@ public final class Network implements AutoCloseable {
                 || remote.getAddress().isLoopbackAddress();
     }
 
-    /** The log's durable end has moved. */
+    /** Called when the durable position of the WAL has advanced. */
     public void durable() {
         if (!group.isShutdown()) {
             loops.values().forEach(Loop::durable);
         }
     }
 
-    /** The log has failed: its durable end will not move any more. */
+    /** Called when the WAL has failed and its durable position will not advance any more. */
     public void undurable() {
         if (!group.isShutdown()) {
             loops.values().forEach(Loop::undurable);
@@ -296,9 +298,9 @@ public final class Network implements AutoCloseable {
     }
 
     /**
-     * Accepts nobody at the addresses any more that {@link #listen(InetAddress, int, boolean)} was called for; who is connected stays.
+     * Closes the listeners opened by {@link #listen(InetAddress, int, boolean)}. Existing connections stay open.
      *
-     * @param areSecure those with TLS, or those without
+     * @param areSecure whether to close the TLS listeners or the plaintext ones
      */
     public void leaveAddresses(boolean areSecure) {
         listeners.removeIf(listener -> {
@@ -310,17 +312,17 @@ public final class Network implements AutoCloseable {
         });
     }
 
-    /** Accepts nobody any more. */
+    /** Closes all listeners. */
     public void stopListening() {
         listeners.forEach(listener -> listener.close().syncUninterruptibly());
     }
 
-    /** Waits until every connection that was accepted is known: its event loop takes it on in a task. */
+    /** Waits until every accepted connection is registered, which happens in a task on its event loop. */
     private void awaitAccepted() {
         loops.keySet().stream().map(loop -> loop.submit(() -> {})).toList().forEach(Future::syncUninterruptibly);
     }
 
-    /** Ends all connections and the event loops. */
+    /** Closes all connections and stops the event loops. */
     @Override
     public void close() {
         stopListening();

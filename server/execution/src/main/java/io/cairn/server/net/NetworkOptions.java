@@ -3,11 +3,11 @@ package io.cairn.server.net;
 import java.util.function.IntSupplier;
 
 /**
- * Settings of sockets.
+ * Socket options.
  *
  * <p><i>Immutable.</i>
  *
- * @param backlog connections that the kernel keeps until they are accepted
- * @param keepAliveSeconds idle time after which the kernel probes a connection, read for each new one; 0 for never
+ * @param backlog length of the kernel's accept queue
+ * @param keepAliveSeconds idle time before TCP keepalive probes, read for each new connection; 0 disables them
  */
 public record NetworkOptions(int backlog, IntSupplier keepAliveSeconds) {}

@@ -4,8 +4,8 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * How much may wait for a client that does not read: never more than the hard limit, and not more than the soft limit
- * for longer than some seconds; 0 for no limit.
+ * The output buffer limit of a client class. Pending output must never reach the hard limit, nor stay at the soft limit
+ * for longer than {@code softSeconds}. A limit of 0 is disabled.
  *
  * <p><i>Immutable.</i>
  */
@@ -13,7 +13,7 @@ public record OutputLimit(long hardBytes, long softBytes, long softSeconds) {
     /** No limit. */
     public static final OutputLimit NONE = new OutputLimit(0, 0, 0);
 
-    /** The limit of a class in a value of {@code client-output-buffer-limit}. */
+    /** Extracts the limit of one class from a value of {@code client-output-buffer-limit}. */
     public static OutputLimit ofClass(String name, String value) {
         List<String> words = Arrays.asList(value.split(" "));
         int at = words.indexOf(name);
@@ -25,12 +25,12 @@ public record OutputLimit(long hardBytes, long softBytes, long softSeconds) {
                         Long.parseLong(words.get(at + 3)));
     }
 
-    /** Whether that many bytes are too many at once. */
+    /** Whether the size reaches the hard limit. */
     boolean isOver(long bytes) {
         return hardBytes > 0 && bytes >= hardBytes;
     }
 
-    /** Whether that many bytes are too many in the long run. */
+    /** Whether the size reaches the soft limit. */
     boolean isOverInTheLongRun(long bytes) {
         return softBytes > 0 && bytes >= softBytes;
     }

@@ -7,19 +7,19 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A request as its connection sent it, not yet admitted.
+ * A decoded request that has not yet passed admission.
  *
  * <p><i>Immutable.</i>
  *
- * @param entry the command, null if there is none of that name
- * @param heapBytes what the arguments take of the heap
+ * @param entry the command, or null if it is unknown
+ * @param heapBytes heap used by the arguments
  */
 record ParsedRequest(CommandTable.@Nullable Entry entry, byte[][] args, long heapBytes) {
     private static final Set<String> HTTP_WORDS = Set.of("post", "host:");
 
     /**
-     * Whether a line is one of HTTP. A browser sends what any web page has it send, also to its own machine, and the body could
-     * hold commands.
+     * Whether the request is a line of HTTP. Any web page can make a browser send a request, even to localhost, and its
+     * body could contain commands.
      */
     static boolean isHttp(byte[][] args) {
         return args[0].length <= 5

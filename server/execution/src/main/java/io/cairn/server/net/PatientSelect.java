@@ -4,10 +4,10 @@ import io.netty.channel.SelectStrategy;
 import io.netty.util.IntSupplier;
 
 /**
- * How an event loop waits for its sockets: before it sleeps it lets others run, and looks again, a few times.
+ * A select strategy that yields the CPU and polls again a few times before the event loop sleeps.
  *
- * <p>Under load the next requests are mostly there by then. Who sleeps has to be woken, which costs the client that sends, and both
- * sides' processors, more than to look.
+ * <p>Under load the next requests have usually arrived by then. Waking a sleeping thread costs the client and the
+ * server more CPU time than polling does.
  *
  * <p><i>Immutable.</i>
  */
@@ -15,7 +15,7 @@ final class PatientSelect implements SelectStrategy {
     private static final int LOOKS = 5;
 
     @Override
-    @SuppressWarnings("ThreadPriorityCheck") // where nobody else wants the processor it returns at once
+    @SuppressWarnings("ThreadPriorityCheck") // yield returns immediately if no other thread is runnable
     public int calculateStrategy(IntSupplier ready, boolean hasTasks) throws Exception {
         int found = ready.get();
         for (int looks = 0; found == 0 && !hasTasks && looks < LOOKS; looks++) {

@@ -7,10 +7,10 @@ import io.netty.channel.SingleThreadEventLoop;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * Messages to subscribers on one event loop: they come into its {@link PushQueue} from any thread, and go into the outboxes of those who
- * are still subscribed, in order with their replies.
+ * Delivers messages to the subscribers of one event loop. Any thread posts them to the {@link PushQueue}; the loop
+ * writes them, in order with the replies, to the clients that are still subscribed.
  *
- * <p><i>Confined to the event loop thread</i>, but for {@link #post}.
+ * <p><i>Confined to the event loop thread</i>, except for {@link #post}.
  */
 final class PushDelivery {
     private static final int MAX_MESSAGES_UNSENT = 1024;
@@ -19,19 +19,19 @@ final class PushDelivery {
     private final ReplyGate gate;
     private final PushQueue pushQueue;
 
-    /** No messages; {@code fullPushQueues} counts those of all loops. */
+    /** {@code fullPushQueues} counts the full queues of all loops. */
     PushDelivery(Loop loop, ReplyGate gate, AtomicInteger fullPushQueues) {
         this.loop = loop;
         this.gate = gate;
         this.pushQueue = new PushQueue(fullPushQueues);
     }
 
-    /** Takes a message to one of the loop's connections; from any thread. */
+    /** Queues a message for one of this loop's connections; may be called from any thread. */
     void post(PushQueue.Mail mail) {
         mail.to().share().awaits(mail.letter().heapBytes());
         if (pushQueue.post(mail)) {
-            // Behind all other tasks, and before sockets are read again: messages that come without end keep nobody
-            // waiting.
+            // Run after all other tasks and before sockets are read again, so that a flood of messages starves no
+            // client.
             loop.eventLoop()
                     .execute(() -> ((SingleThreadEventLoop) loop.eventLoop()).executeAfterEventLoopIteration(() -> {
                         pushQueue.awake();
@@ -40,7 +40,7 @@ final class PushDelivery {
         }
     }
 
-    /** What was published before a request was sent, or by it, comes before its reply. */
+    /** Delivers pending messages, so that those published before or by a request precede its reply. */
     void handFirst() {
         if (pushQueue.size() > MAX_MESSAGES_UNSENT) {
             loop.commit();
@@ -50,13 +50,13 @@ final class PushDelivery {
     }
 
     /**
-     * Hands over the messages that are there.
+     * Writes the queued messages to their clients.
      *
      * @param isCommitted whether all replies of this batch may be sent
      */
     void hand(boolean isCommitted) {
         long bytes = 0;
-        for (int left = pushQueue.size(); left > 0; left--) { // not what is posted meanwhile, or it might never end
+        for (int left = pushQueue.size(); left > 0; left--) { // excludes new messages, or the loop might never end
             PushQueue.Mail mail = pushQueue.next();
             if (mail == null) {
                 return;
@@ -73,7 +73,7 @@ final class PushDelivery {
         }
     }
 
-    /** Hands over what came while a disk thread had the session. */
+    /** Writes the messages that arrived while a pool thread owned the session. */
     void handKept(PushQueue.Receiver client) {
         ReplyQueue replyQueue = client.replyQueue();
         for (PushMessage message = replyQueue.kept(); message != null; message = replyQueue.kept()) {
@@ -83,7 +83,7 @@ final class PushDelivery {
         }
     }
 
-    /** Writes what is no reply behind everything that the client was answered; returns its bytes. */
+    /** Appends a push message to the client's replies and returns its size. */
     long write(PushQueue.Receiver client, Reply text) {
         loop.markDirty(client);
         long before = client.out().position();

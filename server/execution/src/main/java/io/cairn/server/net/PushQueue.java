@@ -10,27 +10,27 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Letters to subscribers of one event loop, in the order in which they were posted.
+ * A FIFO queue of messages for the subscribers of one event loop.
  *
- * <p>The loop empties it when it has committed, so what its own turns publish takes no detour; for others' letters it is
- * woken. While it holds more than {@value #FULL} letters it counts as full, and event loops run nothing that publishes.
+ * <p>The loop drains it after each commit, so its own messages need no wake-up; messages from other threads wake it.
+ * While it holds {@value #FULL} messages or more it is full, and event loops throttle commands that publish.
  *
- * <p><i>Thread-safe</i>, but for {@link #next}, which is the loop's.
+ * <p><i>Thread-safe</i>, except for {@link #next}, which only the loop calls.
  */
 final class PushQueue {
-    /** A client that hears messages. */
+    /** A client that receives messages. */
     interface Receiver extends Recipient {
-        /** What it has of the heap. */
+        /** The client's share of the heap budget. */
         HeapShare share();
 
-        /** What it is to be sent. */
+        /** The client's output. */
         ReplyQueue replyQueue();
 
         /** Whether a message is to be sent now. */
         boolean receives(PushMessage letter);
     }
 
-    /** A letter, its addressee, and the position of the log that must be durable before. */
+    /** A message, its receiver, and the WAL position that must be durable before it is sent. */
     record Mail(Receiver to, PushMessage letter, long durablePosition) {}
 
     private static final int FULL = 4096;
@@ -40,12 +40,12 @@ final class PushQueue {
     private final AtomicInteger full;
     private final AtomicBoolean woken = new AtomicBoolean();
 
-    /** An empty push queue; {@code full} counts those that are full. */
+    /** Creates an empty queue; {@code full} counts the full queues. */
     PushQueue(AtomicInteger full) {
         this.full = full;
     }
 
-    /** Adds a letter; returns whether the loop is to be woken. */
+    /** Adds a message and returns whether the loop must be woken. */
     boolean post(Mail posted) {
         mail.add(posted);
         if (size.incrementAndGet() == FULL) {
@@ -54,12 +54,11 @@ final class PushQueue {
         return woken.compareAndSet(false, true);
     }
 
-    /** Says that the loop looks into it from now on. */
+    /** Acknowledges the wake-up, so that the next message requests a new one. */
     void awake() {
         woken.set(false);
     }
 
-    /** How many letters are there. */
     int size() {
         return size.get();
     }

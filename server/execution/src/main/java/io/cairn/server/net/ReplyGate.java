@@ -10,28 +10,29 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * Sends what an event loop's connections were answered: at once, or when the log is durable as far as the replies tell of it.
+ * Sends the replies of an event loop's connections, either immediately or once the WAL position that they depend on is
+ * durable.
  *
  * <pre>
- *   written --the turn ends--> sent
- *                         \--the log is not durable so far--> held --it is--> sent
- *                                                                  \--it has failed--> the connection ends
+ *   written --end of iteration--> sent
+ *                            \--WAL not yet durable--> held --durable--> sent
+ *                                                          \--WAL failed--> connection closed
  * </pre>
  *
- * <p>On the way of a request {@link ReplyQueue} is next, and the last.
+ * <p>The last step in the request path is {@link ReplyQueue}.
  *
- * <p>Replies that wait are sent in their order, so one that need not wait does so behind others.
+ * <p>Held replies are sent in order, so a reply that needs no sync still waits for earlier ones.
  *
- * <p><i>Confined to the event loop thread</i>, but for {@link #durable} and {@link #undurable}.
+ * <p><i>Confined to the event loop thread</i>, except for {@link #durable} and {@link #undurable}.
  */
 final class ReplyGate {
-    /** What waits for the log. */
+    /** Output that waits for the WAL to be synced. */
     private interface Held {
         long position();
 
         void send();
 
-        /** It is never sent. */
+        /** Called instead of {@link #send} if the WAL has failed. */
         void drop();
     }
 
@@ -56,7 +57,7 @@ final class ReplyGate {
 
         @Override
         public void drop() {
-            send(); // whoever would be told is gone
+            send(); // the receivers have been disconnected
         }
     }
 
@@ -67,7 +68,7 @@ final class ReplyGate {
     private final List<CompletableFuture<?>> notices = new ArrayList<>();
     private final Queue<Held> held = new ArrayDeque<>();
     private final AtomicBoolean durableScheduled = new AtomicBoolean();
-    private boolean undurableForGood; // the log failed, and whoever waited for it was told
+    private boolean undurableForGood; // the WAL failed, and the waiting clients were disconnected
     private long position;
 
     ReplyGate(Durability durability, EventLoop eventLoop) {
@@ -75,30 +76,30 @@ final class ReplyGate {
         this.eventLoop = eventLoop;
     }
 
-    /** Notes that a client has something to be sent. */
+    /** Records that a client has output to send. */
     void add(ReplyQueue queue) {
         if (queue.markDirty()) {
             dirty.add(queue);
         }
     }
 
-    /** The same, and that it is sent before others are answered. */
+    /** Like {@link #add}, but the output is sent before the replies to other clients. */
     void addFirst(ReplyQueue queue) {
         queue.markDirty();
         first.add(queue);
     }
 
-    /** Completes {@code sent} when everything is sent that is written by now. */
+    /** Completes {@code sent} when everything written so far has been sent. */
     void whenSent(CompletableFuture<?> sent) {
         notices.add(sent);
     }
 
-    /** Says that what is sent next tells of the log up to a position. */
+    /** Records that the next output depends on the WAL up to the given position. */
     void reach(long upTo) {
         position = Math.max(position, upTo);
     }
 
-    /** Sends everything; all that it tells of is committed. */
+    /** Sends or holds all output. Everything that it depends on must be committed. */
     void send() {
         boolean waits = !held.isEmpty() || !(isUndurableForGood() || durability.isReached(position));
         if (!first.isEmpty()) {
@@ -133,19 +134,19 @@ final class ReplyGate {
         queues.clear();
     }
 
-    /** The same at the end of a batch: in the next one the log may be another, with lower positions. */
+    /** Sends the output and resets the position, because the next batch may use a new WAL with lower positions. */
     void endBatch() {
         send();
         position = 0;
     }
 
-    /** Nothing is committed from then on, so what is replied are reads and refusals, which need not wait for ever. */
+    /** After a WAL failure nothing is committed, so the remaining replies are reads and errors, which need not wait. */
     private boolean isUndurableForGood() {
-        undurableForGood &= durability.hasFailed(); // a full resynchronization may have brought another log
+        undurableForGood &= durability.hasFailed(); // a full resync may have replaced the WAL
         return undurableForGood;
     }
 
-    /** Sends the replies that the log's durable end has reached; from any thread. */
+    /** Sends the replies whose WAL position has become durable; may be called from any thread. */
     void durable() {
         if (durableScheduled.compareAndSet(false, true)) {
             eventLoop.execute(() -> {
@@ -157,13 +158,13 @@ final class ReplyGate {
         }
     }
 
-    /** The log failed: what waits for it was perhaps lost, so those clients get no answer; from any thread. */
+    /** Disconnects the clients waiting for a failed WAL, whose writes may be lost; may be called from any thread. */
     void undurable() {
         eventLoop.execute(() -> {
             held.forEach(Held::drop);
             held.clear();
             first.forEach(queue -> queue.owner().kill());
-            dirty.forEach(queue -> queue.owner().kill()); // they may have replies to what was committed, but not synced
+            dirty.forEach(queue -> queue.owner().kill()); // they may have replies to committed but unsynced writes
             undurableForGood = true;
         });
     }

@@ -12,41 +12,41 @@ import java.util.Queue;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a client is to be sent: replies and messages, in order.
+ * The output of one client: replies and messages, in order.
  *
  * <pre>
- *   buffer() --end of a batch--> the socket, as far as it takes them
- *                           \-> unsent, until it takes more
- *   buffer() --takeOut()--> the caller, until the log is durable --send()--> the same
- *   hold() --release()--> what is sent meanwhile is unsent, too
- *   keep() --kept()--> the caller, who writes it into buffer() when the session is back from a disk thread
+ *   buffer() --end of batch--> the socket, while it is writable
+ *                         \--> unsent, until it is writable again
+ *   buffer() --takeOut()--> the caller, until the WAL is durable --send()--> as above
+ *   hold() --release()--> output in between stays unsent
+ *   keep() --kept()--> the caller, which writes it to buffer() when the session returns from the pool
  * </pre>
  *
  * <p><i>Confined to the connection's event loop thread.</i>
  */
 final class ReplyQueue {
-    /** The client that is sent this. */
+    /** The client that receives this output. */
     interface Owner {
-        /** The socket was given something. */
+        /** Called after output was passed to the socket. */
         void sent();
 
         /** The client's session. */
         Session session();
 
-        /** Runs what the replies have held up. */
+        /** Resumes the requests that were blocked by pending output. */
         void resume();
 
-        /** There is no memory to send this from. */
+        /** Called when no send buffer can be allocated. */
         void failed(OutOfMemoryError failure);
 
-        /** Ends the connection. */
+        /** Closes the connection. */
         void kill();
     }
 
     private static final int SEND_BYTES = 64 << 10;
     private static final byte[] NOTHING = new byte[0];
 
-    /** In front of what waits for something else than the socket. */
+    /** A marker at the head of the unsent output that suspends sending. */
     private static final ReplyBuffer.Piece HOLD = new ReplyBuffer.Piece(NOTHING, 0, 0, false);
 
     private final Owner owner;
@@ -57,11 +57,11 @@ final class ReplyQueue {
     private final ReplyBuffer buffer = new ReplyBuffer(NOTHING);
     private boolean hasBuffer;
     private boolean isDirty;
-    private int taken; // how often replies were taken that are not sent yet
+    private int taken; // calls of takeOut() whose output is not yet sent
     private long takenBytes;
     private final ArrayDeque<ReplyBuffer.Piece> unsent = new ArrayDeque<>();
     private long unsentBytes;
-    private long sentBytes; // given to the channel
+    private long sentBytes; // passed to the channel
     private final ArrayDeque<PushMessage> kept = new ArrayDeque<>(0);
     private long keptBytes;
 
@@ -78,14 +78,17 @@ final class ReplyQueue {
 
     // ---- replies of the batch
 
-    /** Notes that there is something to be sent; whether that is new since the last {@link #flush} or {@link #takeOut}. */
+    /**
+     * Marks the queue as having output. Returns false if it was marked since the last {@link #flush} or
+     * {@link #takeOut}.
+     */
     boolean markDirty() {
         boolean isNew = !isDirty;
         isDirty = true;
         return isNew;
     }
 
-    /** Where replies go. */
+    /** The buffer for the replies of the current batch. */
     ReplyBuffer buffer() {
         if (!hasBuffer) {
             hasBuffer = true;
@@ -101,7 +104,7 @@ final class ReplyQueue {
 
     // ---- messages
 
-    /** Keeps a message for later: who is subscribed to it may be changing. */
+    /** Keeps a message for later, because the client's subscriptions may be changing. */
     void keep(PushMessage message) {
         kept.add(message);
         keptBytes += message.bytes();
@@ -115,7 +118,7 @@ final class ReplyQueue {
         return next;
     }
 
-    // ---- to the socket
+    // ---- sending
 
     /** Takes what was written in this batch, to be {@linkplain #send sent} later. */
     Queue<ReplyBuffer.Piece> takeOut() {
@@ -131,7 +134,7 @@ final class ReplyQueue {
         if (single == null || bytes > single.length / 2) {
             return buffer.pieces();
         }
-        // A client that is slow, or a log that is, would keep a large array for each small reply.
+        // Copy small replies, or a slow client or WAL would pin a large array for each of them.
         Queue<ReplyBuffer.Piece> small = new ArrayDeque<>(1);
         if (bytes > 0) {
             small.add(new ReplyBuffer.Piece(Arrays.copyOf(single, bytes), 0, bytes, false));
@@ -140,12 +143,12 @@ final class ReplyQueue {
         return small;
     }
 
-    /** Sends what {@link #takeOut} gave, behind everything that waits. */
+    /** Sends the result of {@link #takeOut} after all pending output. */
     void send(Queue<ReplyBuffer.Piece> pieces) {
         try {
             put(pieces);
         } catch (OutOfMemoryError e) {
-            owner.failed(e); // nobody else's batch may end with it
+            owner.failed(e); // must not abort the batch of other clients
         }
         owner.sent();
     }
@@ -191,16 +194,16 @@ final class ReplyQueue {
         arrays.recycle(single);
     }
 
-    /** Sends nothing more until {@link #release}, once for each time. */
+    /** Suspends sending until {@link #release} has been called as many times. */
     void hold() {
         unsent.addFirst(HOLD);
     }
 
     void release() {
-        unsent.removeFirstOccurrence(HOLD); // there is none any more if nobody reads
+        unsent.removeFirstOccurrence(HOLD); // already gone if the queue was cleared
     }
 
-    /** Gives the socket as much of what waits as it takes. */
+    /** Writes pending output while the socket is writable. */
     void pump() {
         try {
             pumpOut();
@@ -237,44 +240,44 @@ final class ReplyQueue {
         owner.session().sent(bytes);
     }
 
-    /** Whether the socket takes no more for now, and something waits for that. */
+    /** Whether output is pending because the socket is not writable. */
     boolean isBlocked() {
         return !unsent.isEmpty();
     }
 
-    /** Whether nothing is to be sent that the socket has not got. */
+    /** Whether all output has been passed to the socket. */
     boolean isDone() {
         return !hasBuffer && taken == 0 && unsent.isEmpty();
     }
 
-    /** Bytes that wait for the client to read. */
+    /** Bytes waiting for the client to read. */
     long waitingBytes() {
         return unsentBytes + writtenBytes() + keptBytes;
     }
 
-    /** The same, with what the channel was given and the socket has not taken; any thread. */
+    /** {@link #waitingBytes} plus the bytes buffered in the channel; may be called from any thread. */
     long unreadBytes() {
         ChannelOutboundBuffer pending = channel.unsafe().outboundBuffer();
         return Math.max(0, waitingBytes()) + (pending == null ? 0 : pending.totalPendingWriteBytes());
     }
 
-    /** The bytes that wait for the client, and those that wait for the log. */
+    /** Bytes waiting for the client or for the WAL. */
     long heapBytes() {
         return heldBytes() + writtenBytes();
     }
 
-    /** The same without those of this batch, which are on their way. */
+    /** {@link #heapBytes} without the output of the current batch. */
     long heldBytes() {
         return unsentBytes + keptBytes + takenBytes;
     }
 
-    /** A number that changes whenever the socket has taken something. */
+    /** A number that changes whenever the socket accepts data. */
     long progress() {
         ChannelOutboundBuffer pending = channel.unsafe().outboundBuffer();
         return pending == null ? sentBytes : sentBytes - pending.totalPendingWriteBytes() + pending.currentProgress();
     }
 
-    /** Forgets what waits: nobody reads it any more. */
+    /** Discards pending output after the client has disconnected. */
     void clear() {
         unsent.clear();
         unsentBytes = 0;

@@ -9,40 +9,39 @@ import io.cairn.server.session.Session;
 import java.util.Collection;
 
 /**
- * Has the rows that requests will ask for brought near, all at once: one by one, each would have to wait for main memory,
- * which is what reading a row costs.
+ * Prefetches the rows of pending requests into the CPU cache, all at once. Read one by one, each row would wait for
+ * main memory, which dominates the cost of a read.
  *
- * <p>Keys come first, elements second: a key's row tells where its elements are.
+ * <p>Keys are fetched before elements, because a key's row locates its elements.
  *
  * <p><i>Confined to the event loop thread.</i>
  */
 final class RequestFetch {
     /** A client that has sent requests. */
     interface Source {
-        /** Its session. */
         Session session();
 
-        /** Requests that are decoded and wait to be run. */
+        /** Decoded requests that are waiting to run. */
         Iterable<ParsedRequest> ahead();
     }
 
-    /** Who names more elements in one request waits for them one by one. */
+    /** Elements of one request beyond this number are not prefetched. */
     private static final int ELEMENTS_MOST = 64;
 
-    /** No more are run in one turn. */
+    /** No more requests than this run in one iteration. */
     private static final int REQUESTS_MOST = Loop.MAX_COMMANDS_PER_TURN;
 
     private final RowFetch keys;
     private final ElementFetch elements;
     private boolean anyElements;
-    private int requests; // whose keys were looked at, and their elements not yet
+    private int requests; // whose keys were fetched, but not yet their elements
 
     RequestFetch(EngineContext handle) {
         keys = new RowFetch(handle);
         elements = new ElementFetch(handle);
     }
 
-    /** Looks at what the decoded requests of clients name, of the first ones if they have sent many. */
+    /** Prefetches for the clients' decoded requests, up to the request limit. */
     void run(Collection<? extends Source> clients) {
         keys.begin(0);
         elements.begin(0);

@@ -9,21 +9,22 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a client has sent and the server has not run yet: the next requests, and the bytes behind them.
+ * A client's unexecuted input: the decoded requests and the bytes after them.
  *
  * <pre>
- *   CLOSED --{@link #open}: requests are run--> OPEN --{@link #close}--> CLOSED
+ *   CLOSED --{@link #open}: requests run--> OPEN --{@link #close}--> CLOSED
  * </pre>
  *
- * <p>While it is closed and nothing waits, what comes is decoded from the event loop's own array ({@link #receive}), a few dozen requests
- * ahead. Else it is kept as it came ({@link #keep}), in blocks, and decoded while it is open.
+ * <p>While the queue is closed and the client is not waiting, up to a few dozen requests are decoded directly from the
+ * event loop's scratch array ({@link #receive}). Otherwise input is buffered in blocks ({@link #keep}) and decoded
+ * while the queue is open.
  *
- * <p>On the way of a request {@link ClientRun} is next, when all sockets that are ready have been read.
+ * <p>The next step in the request path is {@link ClientRun}, after all ready sockets have been read.
  *
  * <p><i>Confined to the connection's event loop thread.</i>
  */
 final class RequestQueue {
-    /** Bytes of a block; so many are kept of a client that only waits for the server. */
+    /** Size of a block, and the amount of input buffered for a client that is waiting for the server. */
     static final int BLOCK_BYTES = 64 << 10;
 
     private static final int AHEAD_REQUESTS = 32;
@@ -36,14 +37,14 @@ final class RequestQueue {
 
     private final ArrayDeque<ParsedRequest> ahead = new ArrayDeque<>();
     private long aheadBytes;
-    private @Nullable ProtocolException error; // behind what is ahead
+    private @Nullable ProtocolException error; // follows the decoded requests
 
-    private byte[] front = NOTHING; // the first bytes that are not decoded
+    private byte[] front = NOTHING; // the first undecoded bytes
     private int from;
     private int to;
     private boolean open; // the decoder reads `front`
-    private final ArrayDeque<byte[]> blocks = new ArrayDeque<>(0); // behind it
-    private int lastTo; // end of what the last block holds
+    private final ArrayDeque<byte[]> blocks = new ArrayDeque<>(0); // the bytes after `front`
+    private int lastTo; // end of the data in the last block
     private long blockBytes;
 
     RequestQueue(CommandTable table) {
@@ -54,29 +55,29 @@ final class RequestQueue {
         return decoder;
     }
 
-    /** Whether nothing is here that could be run, or told the client. */
+    /** Whether there is no input to run and no error to report. */
     boolean isEmpty() {
         return from == to && ahead.isEmpty() && error == null && decoder.excessBytes() == 0 && blocks.isEmpty();
     }
 
-    /** Whether the next request, or an error, is known. */
+    /** Whether the next request or an error has been decoded. */
     boolean isReady() {
         return !ahead.isEmpty() || error != null || decoder.excessBytes() > 0;
     }
 
-    /** What it takes of the heap, but for a large request under way. */
+    /** Size of the buffered input, excluding a large request that is still arriving. */
     long heapBytes() {
         return to - from + blockBytes + aheadBytes;
     }
 
-    /** The same with what its arrays have besides. */
+    /** {@link #heapBytes} plus the unused capacity of the arrays. */
     long arrayBytes() {
         return front.length + (long) blocks.size() * BLOCK_BYTES + aheadBytes;
     }
 
     // ---- bytes in
 
-    /** Decodes the first requests of what came, up to {@code most}; nothing must wait in blocks. */
+    /** Decodes the first requests of new input and keeps the rest. No blocks may be buffered. */
     void receive(ByteBuf in, ReusableArrays arrays, boolean authenticated) {
         int kept = to - from;
         int end = kept + in.readableBytes();
@@ -97,7 +98,7 @@ final class RequestQueue {
         return !open && blocks.isEmpty();
     }
 
-    /** Keeps what came for later. */
+    /** Buffers input without decoding it. */
     void keep(ByteBuf in) {
         int bytes = in.readableBytes();
         if (canReceive() && to - from + bytes <= BLOCK_BYTES) {
@@ -133,13 +134,13 @@ final class RequestQueue {
 
     // ---- requests out
 
-    /** Begins to decode what was kept; until {@link #close()} everything that comes is kept. */
+    /** Starts decoding the buffered input. Until {@link #close()}, all new input is buffered. */
     void open() {
         open = true;
         decoder.window(front, from, to);
     }
 
-    /** Ends what {@link #open()} began. */
+    /** Stops decoding the buffered input. */
     void close() {
         open = false;
         from = decoder.position();
@@ -151,14 +152,14 @@ final class RequestQueue {
         }
     }
 
-    /** Whether requests wait that {@link #peek} finds without decoding. */
+    /** Whether {@link #peek} finds a request without decoding. */
     boolean isDecoded() {
         return !ahead.isEmpty() || error != null;
     }
 
-    /** Decodes what is pipelined, so that the loop can have the rows of several requests fetched at once. */
+    /** Decodes pipelined requests, so that the loop can prefetch the rows of several at once. */
     void lookAhead(boolean authenticated) {
-        // How much a request may have depends on whether the one before it logged in.
+        // The size limit of a request depends on whether the previous one authenticated.
         int most = authenticated ? AHEAD_REQUESTS : 1;
         decoder.authenticated(authenticated);
         try {
@@ -173,11 +174,11 @@ final class RequestQueue {
                 }
             }
         } catch (ProtocolException e) {
-            error = e; // told when its turn comes
+            error = e; // reported after the preceding requests
         }
     }
 
-    /** Has the decoder go on in the next block, behind what it left of the last one: never more than a line. */
+    /** Moves the decoder to the next block, prefixed with the undecoded rest of the last one (at most a line). */
     private boolean nextBlock() {
         byte[] next = blocks.pollFirst();
         if (next == null) {
@@ -199,13 +200,13 @@ final class RequestQueue {
         return true;
     }
 
-    /** The next request if it is decoded, which stays the next. */
+    /** Returns the next decoded request without removing it, or null. */
     @Nullable
     ParsedRequest peek() {
         return ahead.peekFirst();
     }
 
-    /** Takes what {@link #peek} returned; an error of the protocol is thrown when its turn comes. */
+    /** Removes the request that {@link #peek} returned, or throws the protocol error if that is next. */
     void take() {
         ParsedRequest request = ahead.pollFirst();
         if (request != null) {
@@ -219,23 +220,23 @@ final class RequestQueue {
         }
     }
 
-    /** Puts a request back before the others. */
+    /** Returns a request to the head of the queue. */
     void putBack(ParsedRequest request) {
         aheadBytes += request.heapBytes();
         ahead.addFirst(request);
     }
 
-    /** How many requests are decoded. */
+    /** Number of decoded requests. */
     int aheadCount() {
         return ahead.size();
     }
 
-    /** Requests that are decoded and wait to be run. */
+    /** Decoded requests that are waiting to run. */
     Iterable<ParsedRequest> ahead() {
         return ahead;
     }
 
-    /** Forgets everything, and the request that has come in part. */
+    /** Discards all input, including a partially received request. */
     void abandon() {
         clear();
         if (!open) {
@@ -243,7 +244,7 @@ final class RequestQueue {
         }
     }
 
-    /** Forgets everything: nothing more is run. */
+    /** Discards the buffered input, so that nothing more runs. */
     void clear() {
         ahead.clear();
         aheadBytes = 0;

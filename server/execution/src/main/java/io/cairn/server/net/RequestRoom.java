@@ -10,13 +10,13 @@ import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The room in the heap for one client's next request and its reply, if they are large: asked for before the request is read to its end, and
- * before it goes to the pool; kept until the reply is sent.
+ * The heap reservation for one client's next request and its reply, if they are large. It is requested before the rest
+ * of the request is read and before the request goes to the pool, and is held until the reply is sent.
  *
  * <p><i>Confined to the connection's event loop thread.</i>
  */
 final class RequestRoom {
-    /** A large argument is in the heap twice: as it came, and as the rows that are made of it. */
+    /** A large argument is on the heap twice: as received, and in the rows built from it. */
     private static final int REQUEST_COPIES = 2;
 
     private final Consumer<Runnable> eventLoop;
@@ -24,54 +24,57 @@ final class RequestRoom {
     private final HeapShare share;
 
     private long wantedBytes; // for the reply to the next request
-    private long grantedBytes; // for the reply to the one that was tried last
-    private boolean hasNextItsShare; // the next request is decoded, and large
+    private long grantedBytes; // for the reply to the request last attempted
+    private boolean hasNextItsShare; // the next request is decoded and large
     private boolean waitsToWrite;
 
-    /** No room yet; {@code eventLoop} runs tasks. */
+    /** Creates an empty reservation; {@code eventLoop} runs the callbacks. */
     RequestRoom(Consumer<Runnable> eventLoop, RequestQueue requestQueue, HeapShare share) {
         this.eventLoop = eventLoop;
         this.requestQueue = requestQueue;
         this.share = share;
     }
 
-    /** Bytes of the largest request that there can ever be room for. */
+    /** Size of the largest request that the budget can ever admit. */
     static long largestRequest(HeapBudget heapBudget) {
         return heapBudget.mostBytes() / REQUEST_COPIES;
     }
 
-    /** Whether the next request has to do with anything large. */
+    /** Whether the next request has or needs a reservation. */
     boolean isLarge() {
         return !share.isEmpty() || wantedBytes > 0;
     }
 
-    /** Whether there is nothing to give back. */
+    /** Whether there is nothing to release. */
     boolean isEmpty() {
         return share.isEmpty();
     }
 
     // ---- the request
 
-    /** Says that requests were decoded; {@code isLarge}: the first of them had asked for its share of the heap. */
+    /** Called after decoding; {@code isLarge} means that the first request has a reservation. */
     void noteShare(boolean isLarge) {
         hasNextItsShare |= isLarge && requestQueue.aheadCount() > 0;
     }
 
-    /** Says that the request was taken that may have had a share. */
+    /** Called when the next request is taken from the queue. */
     void taken() {
         hasNextItsShare = false;
     }
 
-    /** Says that the request that was taken last is the next again. */
+    /** Called when the last request taken is returned to the queue. */
     void putBack() {
         hasNextItsShare = true;
     }
 
-    /** Lets the request go on before whose next argument the decoder has stopped; else {@code again} is run when there is room for it. */
+    /**
+     * Reserves heap for the argument at which the decoder has stopped. Returns true if it is granted immediately;
+     * otherwise {@code again} runs when it is.
+     */
     boolean letIn(boolean isTight, Runnable again) {
         waitsToWrite = false;
         RequestDecoder decoder = requestQueue.decoder();
-        // Not to ask for each small argument: who has a part and waits for more keeps others waiting.
+        // Reserve ahead instead of per argument: a client that holds a reservation and waits for more blocks others.
         int ahead = isTight ? Math.min(RequestQueue.BLOCK_BYTES, RequestDecoder.FREE_BYTES) : RequestDecoder.FREE_BYTES;
         long bytes = decoder.excessBytes() + Math.max(ahead, decoder.allowedBytes());
         boolean now = share.take(
@@ -88,7 +91,7 @@ final class RequestRoom {
 
     // ---- the reply
 
-    /** Notes what the next request lacks, if that is room. */
+    /** Records the need of the next request if it is heap. */
     void wants(@Nullable Need missing) {
         if (missing instanceof BatchNeeds.Heap heap) {
             wantedBytes = Math.max(wantedBytes, heap.bytes());
@@ -96,11 +99,11 @@ final class RequestRoom {
     }
 
     /**
-     * Says that requests have come back from the pool.
+     * Called when requests return from the pool.
      *
      * @param isLeft whether some have not run
-     * @param isAgain whether none has: the first still has what it was given
-     * @param missing what the first of them lacks
+     * @param isAgain whether none has run, so that the first keeps its reservation
+     * @param missing what the first unexecuted request needs
      */
     void cameBack(boolean isLeft, boolean isAgain, @Nullable Need missing) {
         hasNextItsShare = isLeft;
@@ -109,8 +112,9 @@ final class RequestRoom {
     }
 
     /**
-     * Hands over what the reply to the next request and its changes may take, as soon as there is room for it; {@code writes}: although the
-     * client leaves. A large request has asked for its rows, too.
+     * Reserves heap for the reply and the changes of the next request, and passes the amount to {@code next} once it is
+     * granted. If {@code writes} is set, a disconnect does not cancel the wait. The reservation of a large request
+     * already covers its rows.
      */
     void whenLetIn(boolean writes, LongConsumer next) {
         long rowBytes = Math.max(0, share.takenBytes() - grantedBytes) / REQUEST_COPIES;
@@ -124,7 +128,7 @@ final class RequestRoom {
         }
     }
 
-    /** Gives back what was for requests that are done, and whose replies are sent. */
+    /** Releases the reservation of completed requests whose replies have been sent. */
     void settle() {
         if (!hasNextItsShare) {
             grantedBytes = 0;
@@ -132,7 +136,7 @@ final class RequestRoom {
         }
     }
 
-    /** Waits for room no more, but for a request that writes; returns whether anything did. */
+    /** Cancels a pending reservation unless the request writes; returns whether one was cancelled. */
     boolean withdraw() {
         return !waitsToWrite && share.withdraw();
     }

@@ -4,7 +4,7 @@ import io.cairn.server.resp.ReplyBuffer;
 import java.util.ArrayDeque;
 
 /**
- * Arrays that an event loop uses again and again: one for what is read, and first pieces of replies.
+ * The arrays that an event loop reuses: a scratch array for input, and the first chunks of reply buffers.
  *
  * <p><i>Confined to the event loop thread.</i>
  */
@@ -16,7 +16,7 @@ final class ReusableArrays {
     private final ArrayDeque<byte[]> pieces = new ArrayDeque<>();
     private byte[] scratch = new byte[SCRATCH_BYTES];
 
-    /** An array of at least {@code bytes}, whose contents last until the next call. */
+    /** Returns an array of at least {@code bytes}, valid until the next call. */
     byte[] scratch(int bytes) {
         if (scratch.length < bytes) {
             byte[] larger = new byte[Math.max(bytes, scratch.length * 2)];
@@ -28,13 +28,13 @@ final class ReusableArrays {
         return scratch;
     }
 
-    /** An array for the first piece of a reply. */
+    /** Returns an array for the first chunk of a reply buffer. */
     byte[] piece() {
         byte[] known = pieces.pollLast();
         return known == null ? new byte[ReplyBuffer.PIECE_BYTES] : known;
     }
 
-    /** Takes back a piece that was sent. */
+    /** Returns a sent chunk to the pool. */
     void recycle(byte[] piece) {
         if (piece.length == ReplyBuffer.PIECE_BYTES && pieces.size() < PIECES_KEPT) {
             pieces.addLast(piece);

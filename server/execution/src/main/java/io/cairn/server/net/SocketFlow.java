@@ -3,17 +3,18 @@ package io.cairn.server.net;
 import io.netty.channel.Channel;
 
 /**
- * How far a client's socket is read while its requests wait, and whether anything moves on it.
+ * Read flow control and idle detection for a client socket. How much input is buffered while requests wait depends on
+ * the reason:
  *
  * <ul>
- *   <li>While the server is at work for the client, {@value RequestQueue#BLOCK_BYTES} bytes: the client can wait, too.
- *   <li>While the client takes no replies, ever further: most clients write all that they have to say before they read.
- *       But what a client sends that does read, only slowly, need not be kept in memory.
- *   <li>While the client waits for others (a blocking command), without such a bound: its leaving stands behind all that it sent.
+ *   <li>While the server is working for the client: {@value RequestQueue#BLOCK_BYTES} bytes.
+ *   <li>While the client reads no replies: a growing amount, because most clients write an entire pipeline before they
+ *       read. The input of a client that reads slowly need not be buffered.
+ *   <li>While the client is blocked: no such limit, because a disconnect is only seen after all its input.
  * </ul>
  *
  * <pre>
- *   reads --more waits than that--> stopped --requests were run, or more may wait--> reads
+ *   reading --limit exceeded--> stopped --requests have run, or the limit has grown--> reading
  * </pre>
  *
  * <p><i>Confined to the connection's event loop thread.</i>
@@ -29,11 +30,11 @@ final class SocketFlow {
     private final RequestQueue requestQueue;
 
     private boolean stopped;
-    private boolean watched; // whether the client reads
-    private long patienceBytes; // that are read although the client takes no replies
-    private long stuckMillis; // in which it could not be read further
+    private boolean watched; // a progress check is scheduled
+    private long patienceBytes; // extra input allowed while the client reads no replies
+    private long stuckMillis; // time during which no more input could be allowed
     private long progress;
-    private boolean moved; // something came or went since the last look at whether it is idle
+    private boolean moved; // there was traffic since the last idle check
     private long movedMillis;
 
     SocketFlow(Connection connection, Loop loop, Channel channel, RequestQueue requestQueue) {
@@ -43,17 +44,19 @@ final class SocketFlow {
         this.requestQueue = requestQueue;
     }
 
-    /** Says that bytes came. */
+    /** Records received bytes. */
     void received(int bytes) {
         connection.share().moved(bytes);
         moved = true;
     }
 
-    /** Stops reading if more waits than makes sense; ends a client that has sent too much by then. */
+    /** Stops reading above the flow control limit, and closes the connection above the query buffer limit. */
     void limit() {
         long bytes = requestQueue.heapBytes();
         if (bytes > loop.clients().maxRequestBytes()) {
-            connection.end("more input waits than client-query-buffer-limit", loop.counters().queryLimitDisconnections);
+            connection.end(
+                    "query buffer limit exceeded (client-query-buffer-limit)",
+                    loop.counters().queryLimitDisconnections);
             return;
         }
         connection.account();
@@ -62,7 +65,7 @@ final class SocketFlow {
         }
     }
 
-    /** Reads no further for now. */
+    /** Suspends reading. */
     void stop() {
         if (!stopped) {
             stopped = true;
@@ -78,7 +81,7 @@ final class SocketFlow {
         return RequestQueue.BLOCK_BYTES + (connection.replyQueue().isBlocked() ? patienceBytes : 0);
     }
 
-    /** Looks now and then whether a client reads that is not read. */
+    /** Periodically checks whether a client whose input is suspended is reading its replies. */
     void watch() {
         if (!watched && stopped && connection.replyQueue().isBlocked() && connection.isOpen()) {
             watched = true;
@@ -86,7 +89,9 @@ final class SocketFlow {
         }
     }
 
-    /** Lets a client send more that has taken nothing since the last look; it may be unable to read before it has written. */
+    /**
+     * Allows more input from a client that has read nothing since the last check; it may have to finish writing first.
+     */
     private void readFurther() {
         watched = false;
         if (hasProgressed()) {
@@ -96,8 +101,7 @@ final class SocketFlow {
             patienceBytes += PATIENCE_BYTES;
         } else if ((stuckMillis += LOOK_MILLIS) > MOST_STUCK_MILLIS) {
             connection.end(
-                    "clients hold much of the heap, and this one sends but does not read",
-                    loop.counters().evictedClients);
+                    "client sends without reading while client heap usage is high", loop.counters().evictedClients);
             return;
         }
         if (requestQueue.heapBytes() <= mostBytes()) {
@@ -106,7 +110,7 @@ final class SocketFlow {
         watch();
     }
 
-    /** Whether the socket has taken anything since this was asked last. */
+    /** Whether the socket has accepted output since the last call. */
     boolean hasProgressed() {
         long before = progress;
         progress = connection.replyQueue().progress();
@@ -115,7 +119,7 @@ final class SocketFlow {
         return progress != before;
     }
 
-    /** Requests do not wait any more. */
+    /** Resumes reading when requests are no longer waiting. */
     void reset() {
         patienceBytes = 0;
         readOn();
@@ -129,9 +133,9 @@ final class SocketFlow {
     }
 
     /**
-     * For how long nothing has come or gone; to be asked now and then.
+     * Returns the time without traffic; must be called periodically.
      *
-     * @param excused whether that means nothing now
+     * @param excused whether the client is currently exempt from the idle timeout
      */
     long idleMillis(long nowMillis, boolean excused) {
         if (moved || excused) {

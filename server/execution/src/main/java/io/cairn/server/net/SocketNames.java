@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 final class SocketNames {
     private SocketNames() {}
 
-    /** An address; where a socket in the file system has none, that of the {@code other} end. */
+    /** Formats an address. An unnamed Unix domain socket is shown with the path of the {@code other} end. */
     static String of(@Nullable SocketAddress address, @Nullable SocketAddress other) {
         if (address instanceof InetSocketAddress internet && internet.getAddress() != null) {
             String host = NetUtil.toAddressString(internet.getAddress());

@@ -3,7 +3,7 @@ package io.cairn.server.net;
 import io.cairn.server.stats.Counters;
 
 /**
- * What has come and gone on the sockets of one event loop since {@link #tell}.
+ * Counts the socket traffic of one event loop since the last {@link #tell}.
  *
  * <p><i>Confined to the event loop thread.</i>
  */
@@ -35,7 +35,7 @@ final class Traffic {
         writes++;
     }
 
-    /** Adds it all to the counters of the server. */
+    /** Adds the counts to the server's counters and resets them. */
     void tell() {
         counters.netInputBytes.add(bytesReceived);
         counters.netOutputBytes.add(bytesSent);

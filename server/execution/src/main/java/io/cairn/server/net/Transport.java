@@ -26,7 +26,7 @@ import jdk.net.ExtendedSocketOptions;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How event loops wait for sockets.
+ * The I/O multiplexing mechanism of the event loops.
  *
  * <p><i>Immutable.</i>
  */
@@ -38,7 +38,7 @@ public enum Transport {
     private static final int MAX_KEEPALIVE_SECONDS = 32_767; // the limit of Linux
     private static final int KEEPALIVE_PROBES = 3;
 
-    /** The transport of that name; {@code auto} is epoll where there is one (the common one), else NIO. */
+    /** Returns the named transport; {@code auto} means epoll if available, otherwise NIO. */
     public static Transport of(String name) {
         return switch (name) {
             case "epoll" -> EPOLL;
@@ -48,7 +48,7 @@ public enum Transport {
         };
     }
 
-    /** Why it cannot be used here, or null. */
+    /** The reason why the transport is unavailable, or null. */
     public @Nullable Throwable unavailability() {
         return switch (this) {
             case EPOLL -> Epoll.unavailabilityCause();
@@ -79,12 +79,14 @@ public enum Transport {
     Class<? extends ServerChannel> domainServerChannel() {
         return switch (this) {
             case EPOLL -> EpollServerDomainSocketChannel.class;
-            case IO_URING -> throw new IllegalArgumentException("io_uring serves no unix sockets: use epoll");
+            case IO_URING -> throw new IllegalArgumentException("io_uring does not support unix sockets: use epoll");
             case NIO -> NioServerDomainSocketChannel.class;
         };
     }
 
-    /** Enables TCP keepalive as Redis does, unless {@code seconds} is 0: a dead peer is detected after twice that time. */
+    /**
+     * Enables TCP keepalive as Redis does, unless {@code seconds} is 0: a dead peer is detected after twice that time.
+     */
     void keepAlive(SocketChannel channel, int seconds) {
         if (seconds == 0) {
             return;
@@ -120,7 +122,7 @@ public enum Transport {
         };
     }
 
-    /** The address of a socket in the file system, as {@link #domainServerChannel} takes it. */
+    /** The address of a Unix domain socket, in the form that {@link #domainServerChannel} expects. */
     SocketAddress domainAddress(Path path) {
         return this == NIO ? UnixDomainSocketAddress.of(path) : new DomainSocketAddress(path.toFile());
     }

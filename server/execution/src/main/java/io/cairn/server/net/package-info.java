@@ -1,8 +1,9 @@
 /**
- * Sockets: {@link io.cairn.server.net.Network} listens and accepts, a {@code Connection} is one of them, its {@code ClientRun} has its requests run,
- * a {@code Loop} commits and sends for all connections of one event loop, in turns.
+ * The network layer. {@link io.cairn.server.net.Network} listens and accepts. Each client socket has a
+ * {@code Connection}, whose {@code ClientRun} executes its requests. A {@code Loop} commits and sends the replies for
+ * all connections of one event loop, once per iteration.
  *
- * <p>The only package that knows how Netty is driven.
+ * <p>This is the only package that drives Netty's event loops.
  */
 @NullMarked
 package io.cairn.server.net;

@@ -23,11 +23,11 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 
 /**
- * Has all subscriptions, and hands over what committed batches tell.
+ * Holds all subscriptions and delivers the events of committed batches.
  *
- * <p>Letters are handed over under one lock, so all subscribers get the same messages in the same order, and before the
- * batch's stripes are released, so events of a key come in the order of its changes. A session is in here with exactly
- * the topics of its own {@link Subscriptions}.
+ * <p>Messages are delivered under one lock, so all subscribers see them in the same order. They are delivered before
+ * the batch releases its lock stripes, so the events of a key follow the order of its changes. A session is registered
+ * here for exactly the topics in its {@link Subscriptions}.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -42,16 +42,19 @@ public final class Broker implements Announcements {
     private final Object lock = new Object();
     private final Map<Topic, Audience> named = new LinkedHashMap<>();
     private final Map<Topic, Audience> patterns = new LinkedHashMap<>();
-    private volatile int topics; // of any kind
+    private volatile int topics; // of all kinds
     private volatile Consumer<Boolean> monitored = on -> {};
     private volatile EventClasses events = new EventClasses(0, false, false);
 
-    /** Nobody is subscribed. */
+    /** Creates a broker without subscriptions. */
     public Broker() {}
 
     // ---- subscribers
 
-    /** Subscribes a session; from when this returns it gets what is published. False if it was subscribed. */
+    /**
+     * Subscribes a session, which receives everything published after this returns. Returns false if it was already
+     * subscribed.
+     */
     public boolean subscribe(Session session, Topic topic) {
         if (!session.subscriptions().add(topic)) {
             return false;
@@ -64,13 +67,13 @@ public final class Broker implements Announcements {
             counted();
         }
         classify(session);
-        if (!session.mayHear(topic)) { // its user's rights have changed meanwhile
+        if (!session.mayHear(topic)) { // the user's permissions have changed since admission
             session.wire().kill();
         }
         return true;
     }
 
-    /** Has somebody told whether anybody wants to hear of {@linkplain Topic#COMMANDS commands}. */
+    /** Sets the listener that is notified whether any client monitors {@linkplain Topic#COMMANDS commands}. */
     public void monitored(Consumer<Boolean> told) {
         monitored = told;
     }
@@ -80,7 +83,7 @@ public final class Broker implements Announcements {
         monitored.accept(named.containsKey(Topic.COMMANDS));
     }
 
-    /** Ends a subscription; false if there was none. */
+    /** Removes a subscription; returns false if there was none. */
     public boolean unsubscribe(Session session, Topic topic) {
         if (!session.subscriptions().remove(topic)) {
             return false;
@@ -99,7 +102,7 @@ public final class Broker implements Announcements {
         return true;
     }
 
-    /** Ends subscriptions to shard channels that this node does not serve any more, and tells their subscribers. */
+    /** Removes the subscriptions to shard channels that this node no longer serves, and notifies their subscribers. */
     public void leaveShards(Predicate<byte[]> isServed) {
         if (topics == 0) {
             return;
@@ -128,7 +131,7 @@ public final class Broker implements Announcements {
         }
     }
 
-    /** Ends all subscriptions of a session. */
+    /** Removes all subscriptions of a session. */
     public void forget(Session session) {
         if (!session.subscriptions().isEmpty()) {
             for (Topic.Kind kind : Topic.Kind.values()) {
@@ -137,7 +140,7 @@ public final class Broker implements Announcements {
         }
     }
 
-    /** Ends the connections of subscribers of whom that is true for one of their topics. */
+    /** Disconnects the subscribers that have a topic matching the predicate. */
     public void endWhere(BiPredicate<Session, Topic> ends) {
         synchronized (lock) {
             for (Map<Topic, Audience> audiences : List.of(named, patterns)) {
@@ -165,9 +168,9 @@ public final class Broker implements Announcements {
         return kind == Topic.Kind.PATTERN ? patterns : named;
     }
 
-    // ---- what there is
+    // ---- introspection
 
-    /** Names of topics of a kind that somebody is subscribed to. */
+    /** Names of the topics of a kind that have subscribers. */
     public List<byte[]> names(Topic.Kind kind) {
         synchronized (lock) {
             List<byte[]> names = new ArrayList<>();
@@ -180,7 +183,7 @@ public final class Broker implements Announcements {
         }
     }
 
-    /** Number of topics of a kind that somebody is subscribed to. */
+    /** Number of topics of a kind that have subscribers. */
     public int count(Topic.Kind kind) {
         return kind == Topic.Kind.PATTERN && topics == 0 ? 0 : names(kind).size();
     }
@@ -193,7 +196,7 @@ public final class Broker implements Announcements {
         }
     }
 
-    /** How often a message to a channel would be delivered, subscriptions to patterns included. */
+    /** Number of deliveries of a message to the channel, including pattern subscriptions. */
     public int receivers(Topic channel) {
         if (topics == 0) {
             return 0;
@@ -213,7 +216,7 @@ public final class Broker implements Announcements {
 
     // ---- delivery
 
-    /** Says which key events are published. */
+    /** Sets which keyspace events are published. */
     public void events(EventClasses next) {
         events = next;
     }

@@ -4,7 +4,7 @@ import io.cairn.engine.keyspace.Announcement;
 import io.cairn.server.session.Topic;
 
 /**
- * What a client published.
+ * A published message.
  *
  * <p><i>Immutable.</i>
  *

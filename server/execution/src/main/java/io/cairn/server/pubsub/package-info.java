@@ -1,7 +1,8 @@
 /**
- * Messages to subscribers: what clients publish, and what happens to keys.
+ * Delivers published messages and keyspace notifications to subscribers.
  *
- * <p>{@link io.cairn.server.pubsub.Broker} is told by committed batches and hands letters to the subscribers' connections.
+ * <p>{@link io.cairn.server.pubsub.Broker} receives the events of committed batches and passes them to the subscribers'
+ * connections.
  */
 @NullMarked
 package io.cairn.server.pubsub;

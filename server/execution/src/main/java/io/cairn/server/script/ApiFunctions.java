@@ -12,7 +12,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Functions of {@code redis} that run no command. They throw what they fail with.
+ * The functions of the {@code redis} table that run no command. They report failures by throwing.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -22,7 +22,7 @@ final class ApiFunctions {
 
     private ApiFunctions() {}
 
-    /** What code sees also while it registers functions. */
+    /** Adds the API that is also available while a library registers its functions. */
     static void addEarly(LuaTable api) {
         Sandbox.add(api, "log", ApiFunctions::log);
         String[] levels = {"LOG_DEBUG", "LOG_VERBOSE", "LOG_NOTICE", "LOG_WARNING"};
@@ -46,7 +46,9 @@ final class ApiFunctions {
         api.put(LuaString.of("REPL_ALL"), 3.0);
     }
 
-    /** What only scripts have, not functions. There is no debugger, and effects are always what is replicated. */
+    /**
+     * Adds the API that scripts have but functions do not. There is no debugger, and replication is always by effects.
+     */
     static void addForScripts(LuaTable api) {
         Sandbox.add(api, "replicate_commands", (lua, args) -> true);
         Sandbox.add(api, "breakpoint", (lua, args) -> false);
@@ -101,7 +103,7 @@ final class ApiFunctions {
         return Builtin.NOTHING;
     }
 
-    /** As a C program on x86-64 casts it: what does not fit becomes the least of all. */
+    /** Converts like a C cast on x86-64, where a value out of range becomes the minimum. */
     private static int cut(double number) {
         return number > Integer.MIN_VALUE - 1.0 && number < Integer.MAX_VALUE + 1.0 ? (int) number : Integer.MIN_VALUE;
     }
@@ -114,7 +116,7 @@ final class ApiFunctions {
         return LuaString.of(Script.digest(text == null ? new byte[0] : text.bytes()));
     }
 
-    /** The protocol version that a script asks for. */
+    /** Parses the argument of {@code redis.setresp}. */
     static int protocol(@Nullable Object[] args) {
         if (args.length != 1) {
             throw new CommandException("ERR redis.setresp() requires one argument.");
@@ -126,7 +128,9 @@ final class ApiFunctions {
         return (int) (double) version;
     }
 
-    /** Effects are replicated whatever a script says, since the log is the data. */
+    /**
+     * Only validates the flags. Effects are always replicated, because the WAL is the authoritative copy of the data.
+     */
     private static Object setReplication(Lua lua, @Nullable Object[] args) {
         if (args.length != 1) {
             throw new CommandException("ERR redis.set_repl() requires one argument.");

@@ -40,7 +40,7 @@ final class CompiledLibraries {
         return current != null && current.code == compiled.code;
     }
 
-    /** Drops all libraries but these. */
+    /** Drops all libraries except the named ones. */
     void retain(Set<String> names) {
         byName.keySet().retainAll(names);
     }

@@ -6,10 +6,11 @@ import org.jspecify.annotations.Nullable;
 /**
  * A function that a library registers.
  *
+ * <p><i>Immutable.</i>
+ *
  * @param name letters, digits and underscores
- * @param description what the library says of it
- * @param flags what it has declared
- * @param library where it is from
- *     <p><i>Immutable.</i>
+ * @param description the description given at registration
+ * @param flags the declared flags
+ * @param library the library that registered it
  */
 record Function(String name, byte @Nullable [] description, ScriptFlags flags, FunctionLibrary library) {}

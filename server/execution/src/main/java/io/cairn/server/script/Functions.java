@@ -19,11 +19,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The functions of all libraries, as they stand beside the keyspace at the moment.
+ * An index of the functions of all libraries currently stored with the keyspace.
  *
- * <p>Libraries are rows, which change by commands, a primary's stream, or as a whole with a full synchronisation. So what is found
- * here holds for one state of them, and is found anew when they have changed. A function is called by its name in whatever
- * case.
+ * <p>Libraries are stored as rows, which change through commands, the replication stream or a full resync. The index is
+ * valid for one version of these rows and is rebuilt after a change. Function names are case-insensitive.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -64,7 +63,7 @@ final class Functions implements FunctionEngine {
         return now;
     }
 
-    /** Counts them; without a batch as they were when somebody last looked. */
+    /** Counts the libraries and functions. Without a batch, it uses the index as last built. */
     Scripts.FunctionCounts counts(@Nullable CommandBatch batch) {
         State now = batch == null ? state : state(batch);
         return new Scripts.FunctionCounts(now.libraries(), now.byName().size(), now.textBytes());
@@ -92,9 +91,9 @@ final class Functions implements FunctionEngine {
     }
 
     /**
-     * The functions that a library registers.
+     * Runs a library's code and returns the functions that it registers.
      *
-     * @throws CommandException if its code fails
+     * @throws CommandException if the code fails
      */
     private List<Function> register(FunctionLibrary library) {
         return interpreters.with(interpreter -> interpreter.functions(library));
@@ -104,12 +103,15 @@ final class Functions implements FunctionEngine {
         return name.toLowerCase(Locale.ROOT);
     }
 
-    /** Functions of a library that is kept. The server that gave it found it sound, perhaps with an engine that knows more. */
+    /**
+     * Returns the functions of a stored library, or none if it fails to load. The server that it came from accepted it,
+     * but may have a more capable engine.
+     */
     private List<Function> load(FunctionLibrary library) {
         try {
             return register(library);
         } catch (CommandException e) {
-            LOG.warn("library of functions cannot be loaded name={} reason=\"{}\"", library.name(), e.reply());
+            LOG.warn("cannot load function library name={} reason=\"{}\"", library.name(), e.reply());
             return List.of();
         }
     }

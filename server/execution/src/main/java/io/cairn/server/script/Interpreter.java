@@ -21,16 +21,16 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One state of Lua, with what scripts see in it: runs one at a time.
+ * One sandboxed Lua state, which runs one script at a time.
  *
- * <p>A script is ended by an exception that no function of Lua's catches.
+ * <p>A script is aborted with an exception that no Lua function can catch.
  *
- * <p><i>Confined to the thread that has borrowed it</i>, but for what says otherwise.
+ * <p><i>Confined to the thread that has borrowed it</i>, unless a method says otherwise.
  */
 final class Interpreter implements Watch {
     private static final String BAD_ARGUMENTS = "ERR Lua redis lib command arguments must be strings or integers";
     private static final long LOAD_NANOS = 500_000_000;
-    /** What a script may have made or gone through on an event loop, which others wait for. */
+    /** Bytes that a script may allocate or process on an event loop before it is moved to the worker pool. */
     private static final long MOST_HASTY_BYTES = 1 << 20;
 
     private static final int VALUE_BYTES = 40;
@@ -52,7 +52,7 @@ final class Interpreter implements Watch {
     private final LuaMemory memory = new LuaMemory();
     private final Map<String, Registration> libraries = new HashMap<>();
     private long measured;
-    private long hasty; // bytes that were made or gone through
+    private long hasty; // bytes allocated or processed in this run
     private volatile @Nullable ScriptRun current;
     private @Nullable Registration loading;
 
@@ -80,9 +80,9 @@ final class Interpreter implements Watch {
         });
     }
 
-    // ---- what the server calls
+    // ---- called by the server
 
-    /** Runs a little of most that scripts use; returns how much that takes. */
+    /** Runs a warm-up script that uses most features; returns the memory used, in KiB. */
     int prepare() {
         byte[] text = REHEARSAL.getBytes(StandardCharsets.US_ASCII);
         lua.call(sandbox.script(Script.compile(text, "@rehearsal", "", this)));
@@ -90,20 +90,20 @@ final class Interpreter implements Watch {
         return kibibytes();
     }
 
-    /** What runs here, or null; from any thread. */
+    /** The current run, or null; may be called from any thread. */
     @Nullable
     ScriptRun running() {
         return current;
     }
 
     /**
-     * Runs a script. If it fails, what it did before stands, as in Redis.
+     * Runs a script. If it fails, its earlier writes remain, as in Redis.
      *
-     * @throws RuntimeException what {@link ScriptRun#abandoned} says, if it was ended before its time
+     * @throws RuntimeException the reason from {@link ScriptRun#abandoned} if the script was aborted
      */
     Reply run(ScriptRun script, Prototype code, List<byte[]> keys, List<byte[]> args) {
         if (script.isReplayed()) {
-            MathLibrary.seed(lua, 0); // as the server did that logged the script instead of its effects
+            MathLibrary.seed(lua, 0); // like the server that logged the script instead of its effects
         }
         sandbox.give(LuaConversions.list(lua, keys), LuaConversions.list(lua, args));
         try {
@@ -113,7 +113,7 @@ final class Interpreter implements Watch {
         }
     }
 
-    /** As {@link #run(ScriptRun, Prototype, List, List)}, for a function. */
+    /** Like {@link #run(ScriptRun, Prototype, List, List)}, for a function. */
     Reply run(ScriptRun script, Function function, List<byte[]> keys, List<byte[]> args) {
         LuaFunction callback = loaded(function.library()).callback(function.name());
         sandbox.enterFunction();
@@ -122,7 +122,7 @@ final class Interpreter implements Watch {
 
     private Reply outcome(ScriptRun script, LuaFunction function, LuaTable... args) {
         hasty = 0;
-        current = script; // not before: it may be ended wherever Lua runs, and only there may it be
+        current = script; // not earlier: a script may only be aborted while Lua code runs
         try {
             @Nullable Object[] results = lua.call(function, (Object[]) args);
             current = null;
@@ -131,7 +131,7 @@ final class Interpreter implements Watch {
             current = null;
             return error(script, e);
         } catch (Ended e) {
-            throw Objects.requireNonNull(script.abandoned(), "a script ends without a reason");
+            throw Objects.requireNonNull(script.abandoned(), "script was aborted without a reason");
         } catch (LuaConversions.ConversionException e) {
             return Reply.error(String.valueOf(e.getMessage()));
         } catch (StackOverflowError e) {
@@ -149,7 +149,7 @@ final class Interpreter implements Watch {
     }
 
     /**
-     * The functions that a library registers.
+     * Returns the functions that a library registers.
      *
      * @throws CommandException if its code fails
      */
@@ -199,19 +199,19 @@ final class Interpreter implements Watch {
         }
     }
 
-    // ---- how much it holds
+    // ---- memory accounting
 
-    /** Frees what nobody has any more. */
+    /** Releases unreachable values. */
     void collect() {
         lua.measure();
     }
 
-    /** Kibibytes of heap that its values take, garbage included. */
+    /** Heap used by the Lua values, including garbage, in KiB. */
     int kibibytes() {
         return (int) (lua.bytes() >> 10);
     }
 
-    /** By how much {@link #kibibytes} has grown since this was asked before. */
+    /** Growth of {@link #kibibytes} since the previous call. */
     int growth() {
         long now = kibibytes();
         int growth = (int) (now - measured);
@@ -220,12 +220,12 @@ final class Interpreter implements Watch {
         return growth;
     }
 
-    /** Takes no memory any more. */
+    /** Removes this interpreter from the memory accounting. */
     void close() {
         memory.count(0);
     }
 
-    // ---- what Lua asks again and again
+    // ---- periodic callbacks from Lua
 
     @Override
     public void look() {
@@ -262,19 +262,19 @@ final class Interpreter implements Watch {
         return LuaMemory.next(bytes);
     }
 
-    /** Leads out of a script that must end, past whatever catches errors. */
+    /** Unwinds an aborted script, bypassing all Lua error handlers. */
     private static final class Ended extends RuntimeException {
         private static final long serialVersionUID = 1;
 
         private Ended() {
-            super("a script has ended before its time", null, false, false);
+            super("script aborted", null, false, false);
         }
     }
 
-    // ---- what scripts call
+    // ---- called by scripts
 
     private ScriptRun current() {
-        return Objects.requireNonNull(current, "a script's function was called while no script runs");
+        return Objects.requireNonNull(current, "script API called while no script is running");
     }
 
     private @Nullable Object call(@Nullable Object[] args, boolean raises) {
@@ -294,7 +294,7 @@ final class Interpreter implements Watch {
         } catch (CommandException e) {
             reply = Reply.error(e.reply());
         } catch (RuntimeException | Error e) {
-            // The command may have broken down halfway, and only all of the script can be taken back.
+            // The command may have failed halfway, and only the entire script can be rolled back.
             script.abandon(e instanceof RuntimeException known ? known : new IllegalStateException(e));
             reply = null;
         }

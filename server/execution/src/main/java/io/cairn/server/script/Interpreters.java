@@ -10,7 +10,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Interpreters, as many as threads have used them at a time.
+ * A pool of interpreters that grows to the number of threads that use them concurrently.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -19,7 +19,7 @@ final class Interpreters {
     private static final int MOST_GROWTH_KIB = 1 << 10;
     private static final int MOST_IDLE = 64;
 
-    /** Those that nobody uses, each where the thread looks first that has used it: its processor has that one's memory at hand. */
+    /** Idle interpreters. A thread first tries the slot that it last returned one to, for CPU cache locality. */
     private final AtomicReferenceArray<@Nullable Interpreter> idle = new AtomicReferenceArray<>(MOST_IDLE);
 
     private final LongAdder luaKibibytes = new LongAdder();
@@ -31,7 +31,7 @@ final class Interpreters {
         this.factory = factory;
     }
 
-    /** What is done with an interpreter. */
+    /** An action that uses a borrowed interpreter. */
     interface Work<T> {
         T with(Interpreter interpreter);
     }
@@ -66,7 +66,7 @@ final class Interpreters {
     private void giveBack(Interpreter interpreter, int place) {
         int growth = interpreter.growth();
         if (growth > MOST_GROWTH_KIB) {
-            // The next script would find room for as much again before it is asked to leave an event loop.
+            // Otherwise the next script could allocate as much again before it is moved off the event loop.
             interpreter.collect();
             growth += interpreter.growth();
         }
@@ -91,7 +91,7 @@ final class Interpreters {
         interpreter.close();
     }
 
-    /** Forgets what libraries of functions have kept in variables. */
+    /** Discards the idle interpreters, and with them the variables of function libraries. */
     void flush() {
         for (int i = 0; i < MOST_IDLE; i++) {
             Interpreter old = idle.getAndSet(i, null);
@@ -101,7 +101,10 @@ final class Interpreters {
         }
     }
 
-    /** Has the idle interpreters release the libraries that were deleted or replaced. Libraries change only while no script runs. */
+    /**
+     * Has the idle interpreters release the libraries that were deleted or replaced. Libraries change only while no
+     * script runs.
+     */
     void dropStaleLibraries() {
         for (int i = 0; i < MOST_IDLE; i++) {
             Interpreter interpreter = idle.getAndSet(i, null);
@@ -112,12 +115,12 @@ final class Interpreters {
         }
     }
 
-    /** What runs. */
+    /** The runs in progress. */
     Stream<ScriptRun> running() {
         return all.stream().map(Interpreter::running).filter(Objects::nonNull);
     }
 
-    /** Bytes that Lua has allocated, garbage included, as of the last run of each. */
+    /** Bytes allocated by Lua, including garbage, as of the last run of each interpreter. */
     long luaBytes() {
         return luaKibibytes.sum() << 10;
     }

@@ -10,11 +10,11 @@ import java.util.concurrent.atomic.AtomicReferenceArray;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Scripts that EVALSHA finds.
+ * The script cache for EVALSHA.
  *
- * <p>Both kinds are bounded by the heap that their texts and compiled forms take. Scripts that came by EVAL are evicted, the least recently used
- * first. Those of SCRIPT LOAD stay until SCRIPT FLUSH, so further ones are refused. None outlives the process: clients load what EVALSHA does not
- * find.
+ * <p>It has two parts, each bounded by the heap used for source and compiled code. Scripts from EVAL are evicted in LRU
+ * order. Scripts from SCRIPT LOAD stay until SCRIPT FLUSH, so further ones are rejected at the limit. The cache is not
+ * persisted; clients reload a script after NOSCRIPT.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -32,7 +32,7 @@ final class KnownScripts {
     private long loadedBytes; // guarded by this
     private long evaluatedBytes; // guarded by this
     private long evicted; // guarded by this
-    private volatile long additions; // the clock by which uses are compared
+    private volatile long additions; // the logical clock for LRU
 
     private record Digested(byte[] text, String digest) {}
 
@@ -47,7 +47,7 @@ final class KnownScripts {
 
         Script use(long now) {
             if (used != now) {
-                used = now; // hardly ever: what all loops write would pass between their processors
+                used = now; // write rarely, to avoid cache-line contention between event loops
             }
             return script;
         }
@@ -58,7 +58,7 @@ final class KnownScripts {
         this.maxEvaluatedBytes = maxEvaluatedBytes;
     }
 
-    /** As {@link Script#digest}, which takes longer than to compare a text with one that was there before. */
+    /** Returns {@link Script#digest}, from a small cache if possible: comparing a text is faster than hashing it. */
     String digest(byte[] text) {
         int at = text.length % DIGESTED;
         Digested before = digested.get(at);

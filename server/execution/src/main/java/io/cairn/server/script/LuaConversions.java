@@ -14,12 +14,12 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Values on their way between Lua and the server, by the conversions that Redis documents for scripts.
+ * Converts between Lua values and replies, by the rules that Redis documents for scripts.
  *
- * <p><i>Thread-safe</i>, but for the state of Lua that it is given.
+ * <p><i>Thread-safe</i>, except for the Lua state passed in.
  */
 final class LuaConversions {
-    /** The field of an error that is not to be counted again, under Redis's name for it. */
+    /** The Redis field that marks an error as already counted. */
     static final LuaString COUNTED = LuaString.of("ignore_error_stats_update");
 
     static final LuaString ERR = LuaString.of("err");
@@ -34,12 +34,12 @@ final class LuaConversions {
     private static final LuaString STRING = LuaString.of("string");
 
     private static final int MOST_DEPTH = 1000;
-    private static final int FORMAT_CHARS = 3; // of a verbatim string, always
+    private static final int FORMAT_CHARS = 3; // fixed length of a verbatim string's format
     private static final double TWO_TO_63 = 0x1p63;
 
     private LuaConversions() {}
 
-    /** A value is nested too deep for a reply. */
+    /** A value cannot be converted, for example because it is nested too deeply. */
     static final class ConversionException extends RuntimeException {
         private static final long serialVersionUID = 1;
 
@@ -59,7 +59,7 @@ final class LuaConversions {
         return list;
     }
 
-    /** A command's reply as it comes in the protocol version that the script has chosen. */
+    /** Converts a command's reply, using the protocol version that the script has chosen. */
     static @Nullable Object of(Lua lua, Reply reply, int protocol) {
         boolean old = protocol == 2;
         if (reply instanceof Reply.Bulk bulk) {
@@ -95,7 +95,8 @@ final class LuaConversions {
             parts.put(STRING, text);
             return field(lua, VERBATIM, parts);
         }
-        throw new ConversionException("no value of Lua for " + reply.getClass().getSimpleName());
+        throw new ConversionException(
+                "no Lua conversion for " + reply.getClass().getSimpleName());
     }
 
     private static LuaTable field(Lua lua, LuaString name, Object value) {
@@ -138,14 +139,14 @@ final class LuaConversions {
         return old ? lua.string(digits) : field(lua, DOUBLE, value);
     }
 
-    /** What Lua sees of a command's error, which was counted when the command failed. */
+    /** Converts a command's error, marked as already counted. */
     static LuaTable commandError(Lua lua, String text) {
         LuaTable error = error(lua, text);
         error.put(COUNTED, true);
         return error;
     }
 
-    /** What Lua sees of an error. */
+    /** Creates an error table. */
     static LuaTable error(Lua lua, String text) {
         return field(lua, ERR, lua.string(TextBytes.bytes(text)));
     }
@@ -168,15 +169,15 @@ final class LuaConversions {
         return Doubles.format(number == 0 ? 0 : number);
     }
 
-    /** The text of a string of Lua's. */
+    /** Decodes a Lua string. */
     static String text(LuaString string) {
         return TextBytes.text(string.bytes());
     }
 
     /**
-     * A value as a reply, by the protocol version that the script has chosen.
+     * Converts a value to a reply, using the protocol version that the script has chosen.
      *
-     * @param gathered is told of each part
+     * @param gathered accounts for the heap of each part
      */
     static Reply reply(@Nullable Object value, int protocol, Gathered gathered) {
         return reply(value, protocol, gathered, 0);
@@ -196,7 +197,7 @@ final class LuaConversions {
         return Reply.NULL;
     }
 
-    /** As a C program on x86-64 casts it. */
+    /** Converts like a C cast on x86-64. */
     private static long truncated(double value) {
         return value >= -TWO_TO_63 && value < TWO_TO_63 ? (long) value : Long.MIN_VALUE;
     }
@@ -219,7 +220,7 @@ final class LuaConversions {
         }
     }
 
-    /** What a table with a field of a certain name stands for, or null. */
+    /** Converts a table with a special field such as {@code err} or {@code ok}; returns null for other tables. */
     private static @Nullable Reply special(LuaTable table, int protocol, Gathered gathered, int depth) {
         if (table.get(ERR) instanceof LuaString error) {
             return new Reply.Error(text(error), Boolean.TRUE.equals(table.get(COUNTED)));

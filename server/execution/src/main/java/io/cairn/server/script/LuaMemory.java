@@ -4,14 +4,15 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What one interpreter has of the heap that scripts may take: no script may end the server, nor may several at once.
+ * Accounts one interpreter's memory against the heap limit for scripts, so that neither one script nor several together
+ * can exhaust the heap.
  *
- * <p>An interpreter that has little counts nothing, and is never refused.
+ * <p>An interpreter that uses little memory is not counted and never rejected.
  *
- * <p><i>Confined to the thread that has borrowed the interpreter</i>, but for what all have.
+ * <p><i>Confined to the thread that has borrowed the interpreter</i>, except for the global total.
  */
 final class LuaMemory {
-    /** Half of the heap is for what clients send and are sent. */
+    /** A quarter of the heap; half of it is reserved for client requests and replies. */
     private static final long MOST_OF_ALL_KIB = Runtime.getRuntime().maxMemory() / 4 >> 10;
 
     private static final long MOST_KIB = Math.min(1 << 20, MOST_OF_ALL_KIB);
@@ -21,27 +22,27 @@ final class LuaMemory {
 
     private long counted;
 
-    /** Why it must not have so much, or null. */
+    /** Returns the error reply if this usage exceeds a limit, otherwise null. */
     @Nullable
     String refuses(long kibibytes) {
         if (kibibytes > MOST_KIB) {
-            return "ERR a script that used more than " + (MOST_KIB >> 10) + " MiB was ended";
+            return "ERR a script that used more than " + (MOST_KIB >> 10) + " MiB was aborted";
         }
         return count(kibibytes) > MOST_OF_ALL_KIB && counted > 0
-                ? "ERR a script was ended, for all together used more than " + (MOST_OF_ALL_KIB >> 10) + " MiB"
+                ? "ERR script aborted because all scripts together used more than " + (MOST_OF_ALL_KIB >> 10) + " MiB"
                 : null;
     }
 
-    /** How much an interpreter may have before it is asked again that has so many bytes. */
+    /** Returns the usage at which an interpreter that now uses {@code bytes} is checked again. */
     static long next(long bytes) {
         long most = MOST_KIB << 10;
-        if (most < SMALL_BYTES) { // many scripts at once must not take all of the heap between two questions
+        if (most < SMALL_BYTES) { // many concurrent scripts must not exhaust the heap between two checks
             return bytes + Math.max(bytes / 4, most / 32);
         }
         return Math.max(Math.min(bytes * 2, most), bytes + most / 16);
     }
 
-    /** Says what it has now; returns what all have. */
+    /** Sets this interpreter's usage and returns the total of all interpreters. */
     long count(long kibibytes) {
         long now = kibibytes > LITTLE_KIB ? kibibytes : 0;
         long more = now - counted;

@@ -17,7 +17,7 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A library in one interpreter: what its code registered when it was run, by calls of {@code redis.register_function}.
+ * The functions that a library registered with {@code redis.register_function} in one interpreter.
  *
  * <p><i>Confined to the thread that has borrowed the interpreter.</i>
  */
@@ -37,13 +37,13 @@ final class Registration {
         this.deadlineNanos = deadlineNanos;
     }
 
-    /** Whether the code has had its time: it must end then. */
+    /** Checks the load deadline. After it has passed, the library's code must be aborted. */
     boolean isLate() {
         over |= System.nanoTime() - deadlineNanos > 0;
         return over;
     }
 
-    /** Whether it was found late. */
+    /** Whether {@link #isLate} has returned true. */
     boolean isOver() {
         return over;
     }
@@ -56,24 +56,25 @@ final class Registration {
         return List.copyOf(functions.values());
     }
 
-    /** What it keeps in the heap: the callbacks, names and descriptions of its functions. */
+    /** The Lua values to keep alive: the callbacks, names and descriptions of the functions. */
     List<Object> values() {
         return values;
     }
 
-    /** A function by its name. */
+    /** Returns the callback of a function. */
     LuaFunction callback(String function) {
         LuaFunction callback = callbacks.get(function);
         if (callback == null) {
-            throw new CommandException("ERR Function not found"); // its code registers one thing here, another there
+            // The library registered different functions in another interpreter.
+            throw new CommandException("ERR Function not found");
         }
         return callback;
     }
 
     /**
-     * Adds the function that a call describes.
+     * Registers the function described by the arguments of a call.
      *
-     * @throws CommandException if it does not describe one
+     * @throws CommandException if the arguments are invalid
      */
     void add(@Nullable Object[] args) {
         if (args.length < 1 || args.length > 2) {

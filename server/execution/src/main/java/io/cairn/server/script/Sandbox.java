@@ -25,9 +25,11 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What scripts and functions see in a state of Lua. They can change none of it, because others would find what they leave behind.
+ * The global environment of scripts and functions in one Lua state. It is read-only, because later scripts would see
+ * any modification.
  *
- * <p>{@code server} is another name for {@code redis}, as in Valkey. It is found where it is asked for, and not listed.
+ * <p>{@code server} is an alias of {@code redis}, as in Valkey. It is resolved on access and does not appear in
+ * iteration.
  *
  * <p><i>Confined to the thread that has borrowed the interpreter.</i>
  */
@@ -48,7 +50,7 @@ final class Sandbox {
     private final Globals scripts;
     private final Globals functions;
 
-    /** A sandbox in a state, with functions that {@code own} adds to those of {@code redis}. */
+    /** Creates the sandbox in a Lua state; {@code own} adds further functions to the {@code redis} table. */
     Sandbox(Lua lua, boolean hasDeprecatedApi, Consumer<LuaTable> own) {
         this.lua = lua;
         LuaTable standard = lua.table();
@@ -90,12 +92,15 @@ final class Sandbox {
         lua.hold(ofFunctions);
     }
 
-    /** Elapsed time stands in for CPU time: a script keeps its thread busy, and the CPU time of the process includes other threads. */
+    /**
+     * Elapsed time stands in for CPU time: a script keeps its thread busy, and the CPU time of the process includes
+     * other threads.
+     */
     private static double clockSeconds() {
         return TimeUnit.NANOSECONDS.toMicros(System.nanoTime() - START_NANOS) / 1e6;
     }
 
-    /** Adds a library; the room that there is for its functions decides in which order a script sees them. */
+    /** Adds a library. The initial capacity of its table determines the iteration order that scripts see. */
     private LuaTable add(LuaTable standard, String name, int room, Consumer<LuaTable> library) {
         LuaTable table = lua.table(0, room);
         library.accept(table);
@@ -117,7 +122,9 @@ final class Sandbox {
         return environment.readOnly(true);
     }
 
-    /** A metatable that has a field looked for elsewhere, and refuses what is not there. */
+    /**
+     * Returns a metatable that resolves missing fields through {@code elsewhere}, and raises an error if that fails.
+     */
     private LuaTable missing(UnaryOperator<@Nullable Object> elsewhere) {
         LuaTable metatable = lua.table();
         metatable.put(INDEX, new Builtin((state, args) -> {
@@ -132,7 +139,7 @@ final class Sandbox {
         return metatable.readOnly(true);
     }
 
-    /** Adds a function of the server's, whose failures are errors of the script's. */
+    /** Adds a server function whose exceptions become Lua errors. */
     static void add(LuaTable api, String name, Builtin.Body body) {
         StandardFunctions.add(api, name, (lua, args) -> {
             try {
@@ -145,9 +152,9 @@ final class Sandbox {
         });
     }
 
-    // ---- what runs
+    // ---- execution
 
-    /** Gives scripts what the next one is called with. */
+    /** Sets KEYS and ARGV for the next script. */
     void give(LuaTable keys, LuaTable args) {
         ofScripts.put(KEYS, keys);
         ofScripts.put(ARGV, args);
@@ -159,18 +166,20 @@ final class Sandbox {
         ofScripts.put(ARGV, false);
     }
 
-    /** A script as a function. */
+    /** Returns a script as a Lua function. */
     LuaFunction script(Prototype code) {
         lua.globals(scripts);
         return lua.closure(code, scripts);
     }
 
-    /** A function of a library is about to run. */
+    /** Switches to the environment of library functions. */
     void enterFunction() {
         lua.globals(functions);
     }
 
-    /** Runs the code of a library, which sees nothing but what registers functions; those see more. */
+    /**
+     * Runs the code of a library with only the registration API visible. Its functions later see the full environment.
+     */
     void load(Prototype code) {
         functions.show(whileLoading);
         lua.globals(functions);
@@ -184,10 +193,10 @@ final class Sandbox {
     // ---- errors
 
     /**
-     * What an error says that nobody has caught.
+     * An uncaught error.
      *
-     * @param source the text that is to blame, with its line; null if there is none
-     * @param isCounted whether it was counted when a command has failed
+     * @param source the chunk that raised it at {@code line}, or null if unknown
+     * @param isCounted whether it was already counted as a command error
      */
     record Failure(String text, @Nullable String source, long line, boolean isCounted) {}
 
@@ -208,7 +217,7 @@ final class Sandbox {
         return new Failure(text, source, line, Boolean.TRUE.equals(table.get(LuaConversions.COUNTED)));
     }
 
-    /** Makes a table of an error that a script handles, with the line that is to blame. */
+    /** Converts an error that a script handles into a table with its source and line. */
     private static Object described(Lua lua, @Nullable Object[] args) {
         Object given = args.length == 0 ? null : args[0];
         LuaTable table = given instanceof LuaTable known

@@ -18,27 +18,28 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * A script that was loaded.
+ * A compiled script.
  *
- * @param digest SHA-1 of the whole text, forty hexadecimal digits in lower case
- * @param text the whole text
- * @param code what Lua runs: the text from the end of its first line on, if that is a declaration
- * @param flags what it has declared
- *     <p><i>Immutable.</i>
+ * <p><i>Immutable.</i>
+ *
+ * @param digest SHA-1 of the complete text, as 40 lowercase hexadecimal digits
+ * @param text the complete text
+ * @param code the compiled text, without the shebang line
+ * @param flags the flags declared in the shebang line
  */
 record Script(String digest, byte[] text, Prototype code, ScriptFlags flags) {
     private static final String FLAGS = "flags=";
     private static final byte BINARY_CHUNK = 0x1B;
 
-    /** A text of so many bytes may take a tenth of a second to compile, if it is meant to. */
+    /** A crafted script of this size can take 100 ms to compile. */
     private static final int MOST_HASTY_BYTES = 64 << 10;
 
     /**
-     * The script of that text.
+     * Compiles a script.
      *
-     * @param mayLast whether nobody waits for this thread
-     * @throws CommandException if its first line is a declaration that is not understood, or it is no Lua
-     * @throws WouldBlockException if it is too large for a thread that others wait for
+     * @param mayLast whether this thread may run for a long time
+     * @throws CommandException if the shebang line or the Lua code is invalid
+     * @throws WouldBlockException if the script is too large to compile on an event loop
      */
     static Script of(byte[] text, boolean mayLast) {
         ScriptFlags flags = flags(text);
@@ -50,7 +51,7 @@ record Script(String digest, byte[] text, Prototype code, ScriptFlags flags) {
         return new Script(digest(text), text, compile(code, "@user_script", failure), flags);
     }
 
-    /** An estimate of the heap that it takes. */
+    /** Estimated heap usage. */
     long bytes() {
         return text.length + code.bytes();
     }
@@ -79,10 +80,10 @@ record Script(String digest, byte[] text, Prototype code, ScriptFlags flags) {
         }
     }
 
-    /** Compiles a text that messages call {@code source}; begins with {@code failure} what it fails with. */
+    /** Compiles a chunk with the name {@code source}; error messages start with {@code failure}. */
     static Prototype compile(byte[] code, String source, String failure, Watch watch) {
         if (code.length > 0 && code[0] == BINARY_CHUNK) {
-            throw new CommandException(failure + "compiled chunks are not run");
+            throw new CommandException(failure + "binary chunks are not supported");
         }
         try {
             return Compiler.compile(code, source, watch);
@@ -100,9 +101,9 @@ record Script(String digest, byte[] text, Prototype code, ScriptFlags flags) {
     }
 
     /**
-     * What a script declares in its first line.
+     * Parses the flags of the shebang line.
      *
-     * @throws CommandException if that is not understood
+     * @throws CommandException if the line is invalid
      */
     static ScriptFlags flags(byte[] text) {
         if (text.length < 2 || text[0] != '#' || text[1] != '!') {
@@ -144,7 +145,7 @@ record Script(String digest, byte[] text, Prototype code, ScriptFlags flags) {
         try {
             return HexFormat.of().formatHex(MessageDigest.getInstance("SHA-1").digest(text));
         } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("every Java platform has SHA-1", e);
+            throw new IllegalStateException("SHA-1 is not available", e);
         }
     }
 }

@@ -39,12 +39,11 @@ public final class ScriptCommands {
 
     private final Scripts scripts;
 
-    /** Commands that run scripts. */
     public ScriptCommands(Scripts scripts) {
         this.scripts = scripts;
     }
 
-    /** The declarations. */
+    /** The command definitions. */
     public List<Command> commands() {
         return List.of(
                 writing("eval", call -> eval(call, false))
@@ -75,9 +74,9 @@ public final class ScriptCommands {
                                         "EXISTS <sha1> [<sha1> ...]",
                                         "    Return for each script whether it is loaded.",
                                         "FLUSH [ASYNC|SYNC]",
-                                        "    Forget all loaded scripts.",
+                                        "    Remove all scripts from the script cache.",
                                         "KILL",
-                                        "    End scripts that run for longer than busy-reply-threshold. What they wrote is undone.",
+                                        "    Kill scripts that exceed busy-reply-threshold. Their writes are rolled back.",
                                         "LOAD <script>",
                                         "    Load a script without running it.",
                                         "SHOW <sha1>",
@@ -145,7 +144,7 @@ public final class ScriptCommands {
         return new String(arg, StandardCharsets.ISO_8859_1).toLowerCase(Locale.ROOT);
     }
 
-    /** Number of keys that the call names. */
+    /** Parses and validates the number of keys. */
     static int keyCount(Call call) {
         long keys = call.integer(KEY_COUNT);
         if (keys > call.count() - KEY_COUNT - 1) {

@@ -10,13 +10,13 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * What a script has declared of itself, if {@code declared}: one without a first line {@code #!lua} is held to nothing until
- * it calls a command.
+ * The flags that a script declares. A script without a {@code #!lua} line is not {@code declared}, and is only checked
+ * when it calls a command.
  *
  * <p><i>Immutable.</i>
  */
 public record ScriptFlags(boolean declared, Set<Flag> flags) {
-    /** A promise or a permission, under the name that scripts use. */
+    /** A script flag, named as in scripts. */
     public enum Flag {
         NO_WRITES,
         ALLOW_OOM,
@@ -31,7 +31,7 @@ public record ScriptFlags(boolean declared, Set<Flag> flags) {
 
     static final ScriptFlags NONE = new ScriptFlags(false, Set.of());
 
-    /** Of a script or function that has declared these. */
+    /** Copies the set of flags. */
     public ScriptFlags {
         flags = Set.copyOf(flags);
     }
@@ -43,12 +43,12 @@ public record ScriptFlags(boolean declared, Set<Flag> flags) {
                 .findAny();
     }
 
-    /** Whether it has the flag. */
+    /** Whether the flag is set. */
     public boolean has(Flag flag) {
         return flags.contains(flag);
     }
 
-    /** Whether the script writes, as far as it has said. */
+    /** Whether the script writes, according to its flags. */
     MayWrite.Answer writes() {
         if (has(Flag.NO_WRITES)) {
             return MayWrite.Answer.NO;

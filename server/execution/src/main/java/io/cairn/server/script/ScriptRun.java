@@ -15,28 +15,28 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One run of a script or function.
+ * One execution of a script or function.
  *
- * <p>It is one unit of its turn: it can be abandoned wherever it stands, to be run again from the start where waiting is
- * allowed, and so can be ended by SCRIPT KILL even when it has written: nothing of it was seen by anybody.
+ * <p>A run is one atomic unit of its batch. It can be rolled back at any point and retried on a thread that may wait.
+ * For the same reason SCRIPT KILL works even after the script has written, because no client has seen its writes.
  *
- * <p>A script in exclusive mode (after FLUSHALL or SWAPDB) blocks all clients, including one that would kill it, so it is aborted when it would
- * count as busy. A script that only holds the locks of all keys is not. No script delays a role change or a shutdown. When the server aborts a
- * script, a transaction around it is rolled back too.
+ * <p>A script in exclusive mode (after FLUSHALL or SWAPDB) blocks all clients, including one that would kill it, so it
+ * is aborted when it would count as busy. A script that only holds the locks of all keys is not. No script delays a
+ * role change or a shutdown. When the server aborts a script, a transaction around it is rolled back too.
  *
- * <p><i>Confined to the batch's thread</i>, but for what says otherwise.
+ * <p><i>Confined to the batch's thread</i>, unless a method says otherwise.
  */
 final class ScriptRun {
-    /** A script that runs longer on an event loop is run again from the start on a disk thread, where it may last. */
+    /** A script that runs longer than this on an event loop is rolled back and retried on the worker pool. */
     private static final long LOOP_NANOS = 2_000_000;
 
-    /** After so many commands it is asked whether it must end, as now and then in between. */
+    /** Number of commands between abort checks, in addition to the interpreter's periodic checks. */
     private static final int CALLS_UNASKED = 8;
 
-    /** One that has run for so long ends for a change of role or a shutdown; others will have ended by themselves. */
+    /** A role change or shutdown aborts a script that has run this long; shorter scripts finish normally. */
     private static final long SPARED_NANOS = 100_000_000;
 
-    /** Whether it is a script or a function: which of the commands that kill ends it. */
+    /** Whether SCRIPT KILL or FUNCTION KILL applies to the run. */
     enum Kind {
         SCRIPT("Script killed by user with SCRIPT KILL..."),
         FUNCTION("Script killed by user with FUNCTION KILL...");
@@ -63,7 +63,7 @@ final class ScriptRun {
     private boolean hasLeft;
     private @Nullable RuntimeException abandoned;
 
-    /** A run of the script or function {@code name} for the client that calls. */
+    /** Creates a run of the script or function {@code name} for the calling client. */
     ScriptRun(
             Kind kind,
             String name,
@@ -81,7 +81,7 @@ final class ScriptRun {
         this.limits = limits;
     }
 
-    /** For its reply. */
+    /** Returns the heap accounting for the reply. */
     Gathered gather() {
         return batch.wants().gather(0);
     }
@@ -99,17 +99,17 @@ final class ScriptRun {
         return System.nanoTime() - startNanos;
     }
 
-    /** Whether it has run for longer; from any thread. */
+    /** Whether it has run for longer than the given time; may be called from any thread. */
     boolean isLong(long millis) {
         return nanos() > millis * 1_000_000;
     }
 
-    /** Whether it runs in the batch that is known as this owner of keys; from any thread. */
+    /** Whether it runs in the batch with this lock owner ID; may be called from any thread. */
     boolean isOf(int owner) {
         return batch.owner() == owner;
     }
 
-    /** What FUNCTION STATS says of it; from any thread. */
+    /** The description for FUNCTION STATS; may be called from any thread. */
     FunctionEngine.Running described() {
         return new FunctionEngine.Running(name, List.of(of.args()), nanos() / 1_000_000);
     }
@@ -123,7 +123,7 @@ final class ScriptRun {
         session.scriptProtocol(next);
     }
 
-    /** Ends it soon, from any thread; false if it has ended here, to begin again elsewhere. */
+    /** Requests an abort, from any thread. Returns false if the run has already been rolled back for a retry. */
     synchronized boolean kill() {
         killed |= !hasLeft;
         return killed;
@@ -133,18 +133,21 @@ final class ScriptRun {
         return new CommandException("ERR " + kind.killed + " script: " + name);
     }
 
-    /** Why a run has ended that was to begin again elsewhere: if it was killed meanwhile, the client that did so was told that it ends. */
+    /**
+     * Returns the exception that ends a run about to be retried. A run that was killed meanwhile is not retried,
+     * because the kill was already acknowledged.
+     */
     synchronized RuntimeException unlessKilled(WouldBlockException again) {
         hasLeft = true;
         return killed ? killedError() : again;
     }
 
-    /** Ends it for that reason. */
+    /** Aborts the run for the given reason. */
     void abandon(RuntimeException reason) {
         abandoned = reason;
     }
 
-    /** Why it was ended before its time, or null. */
+    /** The reason why the run was aborted, or null. */
     @Nullable
     RuntimeException abandoned() {
         return abandoned;
@@ -155,12 +158,12 @@ final class ScriptRun {
         return batch.isStreaming();
     }
 
-    /** Whether it may take as long as it likes here. */
+    /** Whether this thread allows a long-running script. */
     boolean mayLast() {
         return batch.mayWaitForDisk();
     }
 
-    /** Ends it here, to be run again where it may last; false if that is here. */
+    /** Aborts the run for a retry on the worker pool; returns false if it may continue on this thread. */
     boolean leave() {
         if (!mayLast() && abandoned == null) {
             abandoned = WouldBlockException.INSTANCE;
@@ -168,17 +171,16 @@ final class ScriptRun {
         return abandoned != null;
     }
 
-    /** Called now and then while it runs: whether it must end. */
+    /** Whether the run must be aborted; called periodically during execution. */
     boolean mustEnd() {
         if (abandoned == null && killed) {
             abandoned = killedError();
         } else if (abandoned == null && batch.handle().isPreempted() && nanos() > SPARED_NANOS) {
             abandoned = CommandException.abortingTransaction(
-                    "ERR a script was ended and what it wrote undone, for this node changes its role or ends script: "
-                            + name);
+                    "ERR script aborted and rolled back because of a role change or shutdown script: " + name);
         } else if (abandoned == null && batch.isExclusive() && isLong(busyMillis.getAsLong())) {
             abandoned = CommandException.abortingTransaction(
-                    "ERR a script that runs alone was ended after busy-reply-threshold milliseconds script: " + name);
+                    "ERR exclusive script aborted after busy-reply-threshold milliseconds script: " + name);
         } else if (abandoned == null && !batch.mayWaitForDisk() && nanos() > LOOP_NANOS) {
             abandoned = WouldBlockException.INSTANCE;
         }
@@ -188,8 +190,8 @@ final class ScriptRun {
     /**
      * Runs a command for the script.
      *
-     * @return null if the script must end
-     * @throws CommandException if the command is refused or fails
+     * @return the reply, or null if the script must be aborted
+     * @throws CommandException if the command is rejected or fails
      */
     @Nullable
     Reply call(byte[][] args) {
@@ -204,7 +206,7 @@ final class ScriptRun {
         }
     }
 
-    /** Whether the client may make a call; there must be such a command. */
+    /** Whether the client's user may make the call. The command must exist. */
     boolean mayCall(byte[][] args) {
         return commands.mayCall(session, args);
     }

@@ -7,29 +7,31 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What scripts do to the node: their commands, and whether they may run at all.
+ * The interface through which scripts call commands and are admitted.
  *
  * <p><i>Thread-safe.</i>
  */
 public interface ScriptedCommands {
-    /** What a script's commands are held to. */
+    /** Restrictions and permissions that apply to a script's commands. */
     enum Limit {
         /** The script may not write. */
         READ_ONLY,
-        /** It may use more memory although there is none left. */
+        /** It may use more memory although the memory limit is reached. */
         ALLOW_OOM,
-        /** It has called a write command, so a later one must not be refused for a state of the server that has changed meanwhile. */
+        /**
+         * It has called a write command, so later writes must not be rejected because the server's state has changed.
+         */
         HAS_WRITTEN,
         /** It may use keys of several slots. */
         CROSS_SLOTS
     }
 
     /**
-     * Runs a command as part of the unit that the script is. A write command adds {@link Limit#HAS_WRITTEN} to {@code limits}.
+     * Runs a command within the script's atomic unit. A write command adds {@link Limit#HAS_WRITTEN} to {@code limits}.
      *
-     * @throws io.cairn.server.command.CommandException if it is refused or fails; nothing of it is left
-     * @throws io.cairn.engine.rows.WouldBlockException if the script must be abandoned, to be run again
-     * @throws io.cairn.engine.rows.StorageException if the script must be abandoned
+     * @throws io.cairn.server.command.CommandException if the command is rejected or fails; its changes are rolled back
+     * @throws io.cairn.engine.rows.WouldBlockException if the script must be rolled back and retried
+     * @throws io.cairn.engine.rows.StorageException if the script must be aborted
      */
     Reply run(CommandBatch batch, Session session, byte[][] args, Set<Limit> limits);
 
@@ -40,7 +42,7 @@ public interface ScriptedCommands {
      */
     boolean mayCall(Session session, byte[][] args);
 
-    /** Why a script that has declared this of what it does may not run, or null. */
+    /** Returns the error reply if a script with these flags may not run now, otherwise null. */
     @Nullable
     String refuses(Session session, ScriptFlags flags);
 }

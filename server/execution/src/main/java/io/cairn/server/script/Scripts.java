@@ -19,7 +19,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs scripts and functions, and knows what runs at the moment.
+ * Runs scripts and functions, and tracks the runs in progress.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -33,10 +33,11 @@ public final class Scripts {
     private final Interpreters interpreters;
 
     /**
-     * Runs scripts whose commands {@code commands} runs.
+     * Creates the scripting engine, which calls commands through {@code commands}.
      *
      * @param busyMillis a script that runs longer than this may be killed
-     * @param heapBytes the size of the heap: loaded scripts may take an eighth of it, those of EVAL and function libraries a sixteenth each
+     * @param heapBytes the heap size; loaded scripts may use an eighth of it, EVAL scripts and function libraries a
+     *     sixteenth each
      */
     public Scripts(ScriptedCommands commands, LongSupplier busyMillis, boolean hasDeprecatedApi, long heapBytes) {
         CompiledLibraries libraries = new CompiledLibraries();
@@ -47,22 +48,22 @@ public final class Scripts {
         this.busyMillis = busyMillis;
     }
 
-    /** The functions of libraries. */
+    /** The engine for function libraries. */
     public FunctionEngine functions() {
         return functions;
     }
 
-    /** Has ready what the first script needs: Java has read the code that runs it, and there is an interpreter. */
+    /** Warms up for the first script by loading the classes and creating an interpreter. */
     public void prepare() {
         interpreters.with(Interpreter::prepare);
     }
 
-    // ---- what is loaded
+    // ---- script cache
 
     /**
-     * Keeps a script for EVALSHA until it is told to forget all.
+     * Caches a script for EVALSHA until SCRIPT FLUSH.
      *
-     * @throws CommandException if it does not compile, or there is no memory for it
+     * @throws CommandException if it does not compile or exceeds the memory limit
      */
     Script load(byte[] text, boolean mayLast) {
         String digest = known.digest(text);
@@ -74,7 +75,7 @@ public final class Scripts {
         return script;
     }
 
-    /** The script of that text, kept for EVALSHA as long as there are not many others. */
+    /** Returns the compiled script for EVAL, and caches it for EVALSHA until it is evicted. */
     Script evaluated(byte[] text, boolean mayLast) {
         String digest = known.digest(text);
         Script script = known.find(digest);
@@ -91,7 +92,7 @@ public final class Scripts {
         return known.find(digest);
     }
 
-    /** Forgets all scripts, and what libraries of functions have kept in variables. */
+    /** Clears the script cache and the variables of function libraries. */
     void flush() {
         known.clear();
         interpreters.flush();
@@ -102,17 +103,17 @@ public final class Scripts {
         return interpreters.luaBytes();
     }
 
-    /** Number of scripts that EVALSHA finds. */
+    /** Number of cached scripts. */
     public int count() {
         return known.count();
     }
 
-    /** Bytes that those scripts take, as text and compiled. */
+    /** Bytes used by the source and compiled code of the cached scripts. */
     public long textBytes() {
         return known.bytes();
     }
 
-    /** Number of scripts of EVAL that were evicted since the start. */
+    /** Number of EVAL scripts evicted since startup. */
     public long evicted() {
         return known.evicted();
     }
@@ -120,14 +121,14 @@ public final class Scripts {
     /** Numbers of libraries and of the functions in them, and bytes of the libraries' texts. */
     public record FunctionCounts(int libraries, int functions, long textBytes) {}
 
-    /** How many functions there are, as the batch sees them. */
+    /** Counts the functions that the batch sees. */
     public FunctionCounts functionCounts(@Nullable CommandBatch batch) {
         return functions.counts(batch);
     }
 
     // ---- runs
 
-    /** Runs a script for the client that calls. */
+    /** Runs a script for the calling client. */
     Reply run(Call call, Script script, List<byte[]> keys, List<byte[]> args, boolean readOnly) {
         Session session = Session.of(call);
         Set<ScriptedCommands.Limit> limits = limits(call.batch(), session, script.flags(), readOnly);
@@ -135,13 +136,13 @@ public final class Scripts {
         return during(run, call, interpreter -> interpreter.run(run, script.code(), keys, args));
     }
 
-    /** The function of that name, in whatever case, or null. */
+    /** Returns the function with the given case-insensitive name, or null. */
     @Nullable
     Function function(CommandBatch batch, String name) {
         return functions.find(batch, name);
     }
 
-    /** Whether the script of that text writes. */
+    /** Whether the script writes, according to its shebang line. */
     static MayWrite.Answer writes(byte[] text) {
         try {
             return Script.flags(text).writes();
@@ -150,7 +151,7 @@ public final class Scripts {
         }
     }
 
-    /** Runs a function for the client that calls. */
+    /** Runs a function for the calling client. */
     Reply run(Call call, Function function, List<byte[]> keys, List<byte[]> args, boolean readOnly) {
         Session session = Session.of(call);
         Set<ScriptedCommands.Limit> limits = limits(call.batch(), session, function.flags(), readOnly);
@@ -169,13 +170,13 @@ public final class Scripts {
         }
         boolean mayNotWrite = readOnly || flags.has(ScriptFlags.Flag.NO_WRITES);
         if (!mayNotWrite && !batch.mayWaitForDisk() && batch.handle().isHeldStill()) {
-            throw WouldBlockException.INSTANCE; // a function that was not known when it was asked whether it may write
+            throw WouldBlockException.INSTANCE; // the function was unknown at the time of the pause check
         }
         Set<ScriptedCommands.Limit> limits = EnumSet.noneOf(ScriptedCommands.Limit.class);
         if (mayNotWrite) {
             limits.add(ScriptedCommands.Limit.READ_ONLY);
         }
-        if (flags.declared()) { // it has been checked as a whole
+        if (flags.declared()) { // the memory limit was checked for the entire script
             limits.add(ScriptedCommands.Limit.ALLOW_OOM);
         }
         if (!flags.declared() || flags.has(ScriptFlags.Flag.ALLOW_CROSS_SLOT_KEYS)) {
@@ -184,7 +185,7 @@ public final class Scripts {
         return limits;
     }
 
-    /** The client's session is the script's while it runs; what the script selects there is undone behind it. */
+    /** Runs the script in the client's session, and afterwards restores the selected database and the protocol. */
     private Reply during(ScriptRun run, Call call, Interpreters.Work<Reply> work) {
         Session session = Session.of(call);
         int db = session.db();
@@ -192,7 +193,7 @@ public final class Scripts {
         try {
             return interpreters.with(work);
         } catch (WouldBlockException e) {
-            throw run.unlessKilled(e); // no interpreter has it any more: from then on it cannot be killed
+            throw run.unlessKilled(e); // it has left its interpreter, so it can no longer be killed
         } finally {
             session.scriptProtocol(0);
             session.db(db);
@@ -203,7 +204,7 @@ public final class Scripts {
         return interpreters.running();
     }
 
-    /** Ends what has run for long; whether there was any. */
+    /** Kills the runs that exceed the busy threshold; returns whether there were any. */
     boolean kill(ScriptRun.Kind kind) {
         boolean isAny = false;
         for (ScriptRun run : running().toList()) {
@@ -213,23 +214,24 @@ public final class Scripts {
     }
 
     /**
-     * Waits until what runs now has ended, which somebody must {@linkplain io.cairn.engine.keyspace.EngineContext#preempt
-     * preempt} meanwhile.
+     * Waits for the current runs to end. The caller must {@linkplain io.cairn.engine.keyspace.EngineContext#preempt
+     * preempt} them meanwhile.
      *
-     * @throws IllegalStateException if one does not: it is in a function of C, where nobody can end it
+     * @throws IllegalStateException if a run does not end, because it is in a library function that cannot be
+     *     interrupted
      */
     public void awaitEnd() {
         long began = System.nanoTime();
         Set<ScriptRun> now = running().collect(Collectors.toSet());
         while (running().anyMatch(now::contains)) {
             if (System.nanoTime() - began > END_NANOS) {
-                throw new IllegalStateException("a script does not end: it is in a function of C");
+                throw new IllegalStateException("a script cannot be stopped: it is in a library function");
             }
             LockSupport.parkNanos(this, 1_000_000);
         }
     }
 
-    /** Whether the batch that is known as this owner of keys runs something for so long that it may be killed. */
+    /** Whether the batch with this lock owner ID is running a script beyond the busy threshold. */
     public boolean isBusy(int owner) {
         return running().anyMatch(run -> run.isOf(owner) && run.isLong(busyMillis.getAsLong()));
     }

@@ -4,69 +4,70 @@ import io.cairn.server.command.Reply;
 import io.netty.channel.Channel;
 
 /**
- * A session's connection, as commands may act on it.
+ * The operations that commands may perform on a session's connection.
  *
  * <p><i>Thread-safe.</i>
  */
 public interface ClientConnection {
-    /** The channel. What writes to it directly (a replica's feeder) must be the only writer from then on. */
+    /** The channel. Code that writes to it directly (a replica's feeder) must be the only writer from then on. */
     Channel channel();
 
     /** Index of the event loop that serves the connection. */
     int ioThread();
 
-    /** Bytes of requests that wait to be run, at about this moment. */
+    /** Approximate size of the requests waiting to run. */
     long requestBytes();
 
-    /** Bytes of replies and messages that wait for the client to read, at about this moment. */
+    /** Approximate size of the replies and messages that the client has not read. */
     long replyBytes();
 
-    /** Whether a pause holds its next command up, at about this moment. */
+    /** Whether the next command is suspended by a pause; the result may be slightly stale. */
     boolean isPaused();
 
-    /** Ends the connection now, whatever it was about to send. */
+    /** Closes the connection immediately and discards pending output. */
     void kill();
 
     /**
-     * Sends something that is no reply to a command (RESP3 push), in turn behind what was replied before; on the connection's event loop
-     * before others are answered.
+     * Sends a push message after the client's earlier replies. When called on the connection's event loop, it is sent
+     * before the replies to other clients.
      */
     void push(Reply reply);
 
     /**
-     * Sends a message if the session is subscribed to its topic by then.
+     * Sends a message if the session is still subscribed to its topic on arrival.
      *
-     * @param durablePosition position of the log that must be durable before under {@code appendfsync always}
+     * @param durablePosition WAL position that must be durable first under {@code appendfsync always}
      */
     void deliver(PushMessage letter, long durablePosition);
 
-    /** Answers the command under way, which returned {@link Reply.Silent} after {@link Session#defer}. */
+    /** Answers the command in progress, which returned {@link Reply.Silent} after {@link Session#defer}. */
     default void complete(Deferral deferral, Reply reply) {
         complete(deferral, reply, 0, false);
     }
 
     /**
-     * As {@link #complete(Deferral, Reply)}.
+     * Like {@link #complete(Deferral, Reply)}.
      *
-     * @param durablePosition position of the log that must be durable before the reply under {@code appendfsync always}
-     * @param andClose ends the connection behind the reply
+     * @param durablePosition WAL position that must be durable first under {@code appendfsync always}
+     * @param andClose whether to close the connection after the reply
      */
     void complete(Deferral deferral, Reply reply, long durablePosition, boolean andClose);
 
-    /** Runs {@code task} when no command of the session is under way, as a command of its own would run. */
+    /** Runs {@code task} between two commands of the session, with the same access to it as a command. */
     void between(Runnable task);
 
     /**
-     * As {@link #between}, for messages of what is committed on this thread: the clients that have caused them are answered when they are sent.
+     * Like {@link #between}, for invalidations caused by a commit on this thread. The writing clients are answered only
+     * after the invalidations have been sent.
      *
-     * @param meanwhile run at once if {@code task} has to wait for a command
+     * @param meanwhile runs immediately if {@code task} has to wait for a command
      */
     void warn(Runnable task, Runnable meanwhile);
 
     /**
-     * Runs {@code task} on the connection's event loop after a while.
+     * Runs {@code task} on the connection's event loop after a delay.
      *
-     * @return to call it off
+     * @return an action that cancels the task
      */
     Runnable after(long millis, Runnable task);
 }

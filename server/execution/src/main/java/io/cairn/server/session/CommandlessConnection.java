@@ -5,11 +5,11 @@ import io.netty.channel.Channel;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The connection of a session whose commands do not come as a client's do: one that leads to this node's primary, or none at all.
+ * The connection of a session without a regular client: the link to this node's primary, or no connection at all.
  *
  * <p><i>Thread-safe.</i>
  *
- * @param open the connection to the primary
+ * @param open the channel to the primary
  */
 record CommandlessConnection(@Nullable Channel open) implements ClientConnection {
     private static IllegalStateException none() {

@@ -4,21 +4,21 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs clients' commands on a thread, commits what they change, and answers them.
+ * Runs client commands on one thread, commits their changes and sends their replies.
  *
- * <p>Commits tell on their own thread which keys are out of date in clients' caches ({@link Tracking}). There this says which client's
- * changes they are, and has the answers wait for those messages.
+ * <p>A commit invalidates client-side caches on the committing thread ({@link Tracking}). This interface identifies the
+ * writing client there, and lets its replies wait for the invalidation messages.
  *
  * <p><i>Confined to its thread.</i>
  */
 public interface Committer {
-    /** That of the current thread; null where no client is answered (expiry, a replica's applier). */
+    /** The committer of the current thread; null on threads that serve no clients (expiry, a replica's applier). */
     ThreadLocal<@Nullable Committer> CURRENT = new ThreadLocal<>();
 
-    /** The client whose changes are all that is committed; null if others' may be among them, or if no cache needs to know. */
+    /** The client that made all changes in this commit; null if there may be several or tracking does not need it. */
     @Nullable
     Session author();
 
-    /** Answers the clients that have changed what is committed when {@code told} is complete. */
+    /** Holds back the replies to the writers in this commit until {@code told} completes. */
     void answerAfter(CompletableFuture<?> told);
 }

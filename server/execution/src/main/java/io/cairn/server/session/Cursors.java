@@ -7,14 +7,14 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where keyspace iterations (SCAN) stand: cursor to the last key that was handed out.
+ * Maps SCAN cursors to the last key returned.
  *
- * <p>A cursor is a random number below 2^53, which clients that know only floating point numbers keep exactly. So a
- * cursor of another node, or of an earlier start, is unknown here, and its iteration starts over.
+ * <p>A cursor is a random number below 2^53, so that clients with only floating-point numbers represent it exactly. A
+ * cursor from another node or from before a restart is therefore unknown, and its iteration starts over.
  *
- * <p>Shared by all sessions, because a client may continue an iteration on another connection. An iteration has two places
- * at a time: where it goes on, and where it went on last, in case the client has not received the reply and asks again.
- * The table is bounded: the place not used for longest is forgotten first.
+ * <p>All sessions share the table, because a client may continue an iteration on another connection. An iteration keeps
+ * two positions: the current one, and the previous one in case the client missed the reply and retries. The table is
+ * bounded and evicts the least recently used position.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -29,15 +29,15 @@ public final class Cursors {
     private final RandomGenerator random;
     private long keyBytes;
 
-    /** No iterations yet. */
+    /** Creates an empty table. */
     public Cursors(RandomGenerator random) {
         this.random = random;
     }
 
     /**
-     * Remembers a place.
+     * Stores a position and returns its cursor.
      *
-     * @param from the cursor from which the iteration came here; 0 if this is its first place
+     * @param from the cursor that this step started from; 0 for the first step
      */
     synchronized long remember(int db, byte[] lastKey, long from) {
         Place previous = places.get(from);

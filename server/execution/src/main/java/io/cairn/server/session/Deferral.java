@@ -1,14 +1,15 @@
 package io.cairn.server.session;
 
 /**
- * A reply that comes later (WAIT, a blocking command): the session runs nothing else until {@link ClientConnection#complete}.
+ * A reply that is sent later (WAIT, a blocking command). The session runs nothing else until
+ * {@link ClientConnection#complete}.
  *
- * <p>If the client goes away before, or is let go by another, what was to make the reply is told.
+ * <p>The producer of the reply is notified if the client disconnects or is unblocked by another client.
  *
  * <p><i>Immutable.</i>
  */
 public final class Deferral {
-    /** A reply that nobody can call off. */
+    /** A wait that cannot be cancelled. */
     private static final Suspension FOR_GOOD = new Suspension() {
         @Override
         public boolean unblock(boolean withError) {
@@ -17,24 +18,24 @@ public final class Deferral {
 
         @Override
         public void abandon() {
-            // nobody waits for that
+            // nothing to cancel
         }
     };
 
     private final Suspension suspension;
     private final long heapBytes;
 
-    /** A reply that comes for sure. */
+    /** Creates a deferral that cannot be cancelled. */
     public Deferral() {
         this(FOR_GOOD);
     }
 
-    /** A reply that comes unless the waiting is ended before. */
+    /** Creates a deferral that can be cancelled through {@code suspension}. */
     public Deferral(Suspension suspension) {
         this(suspension, 0);
     }
 
-    /** The same; what is known of the waiting takes so many bytes of the heap. */
+    /** Creates a cancellable deferral whose state uses {@code heapBytes} of heap. */
     public Deferral(Suspension suspension, long heapBytes) {
         this.suspension = suspension;
         this.heapBytes = heapBytes;

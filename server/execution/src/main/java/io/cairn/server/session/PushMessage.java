@@ -4,23 +4,23 @@ import io.cairn.server.command.Reply;
 import java.util.List;
 
 /**
- * A message on its way to a subscriber, which gets it if it is still subscribed when it arrives.
+ * A message in flight to a subscriber, which receives it if it is still subscribed on arrival.
  *
  * <p><i>Immutable.</i>
  *
- * @param topic what the subscription is to
+ * @param topic the topic of the subscription
  * @param text the message as it is sent
- * @param receivers how many subscribers share the text
+ * @param receivers number of subscribers that share the text
  */
 public record PushMessage(Topic topic, Reply text, int receivers) {
     private static final int FRAME_BYTES = 32;
 
-    /** About what it takes of the heap while it is on its way, for each of the receivers. */
+    /** Approximate heap usage per receiver while the message is in flight. */
     public long heapBytes() {
         return 2 * FRAME_BYTES + bytes() / receivers;
     }
 
-    /** About the bytes that it takes. */
+    /** Approximate size of the message. */
     public long bytes() {
         if (text instanceof Reply.Simple line) {
             return (long) FRAME_BYTES + line.text().length();

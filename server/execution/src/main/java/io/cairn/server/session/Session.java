@@ -14,21 +14,21 @@ import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One client: its user, what it has selected, what it is in the middle of.
+ * The state of one client: its user, its settings and its operations in progress.
  *
- * <p>Commands of a session run one after another, on its event loop or, one at a time, on a disk thread. Other threads
- * may read what CLIENT LIST shows; such a view need not be of one moment.
+ * <p>A session's commands run sequentially, on its event loop or on one pool thread at a time. Other threads may read
+ * the fields that CLIENT LIST shows, but do not get a consistent snapshot.
  *
  * <p><i>Confined to the thread that runs the session's commands.</i>
  */
 public final class Session implements Caller {
-    /** What a client is to CLIENT LIST and CLIENT KILL TYPE. */
+    /** The client type, as in CLIENT LIST and CLIENT KILL TYPE. */
     public enum Kind {
         NORMAL,
         MASTER,
         REPLICA,
         PUBSUB,
-        /** The owner of slots that come to this node in one piece. */
+        /** The source node of an atomic slot migration to this node. */
         SLOT_SOURCE
     }
 
@@ -36,9 +36,9 @@ public final class Session implements Caller {
     public enum Replies {
         ON,
         OFF,
-        /** Nothing for this command, which switched to it. */
+        /** Skips the reply to CLIENT REPLY SKIP itself. */
         SKIP_THIS,
-        /** Nothing for the next command. */
+        /** Skips the reply to the next command. */
         SKIP_NEXT
     }
 
@@ -60,7 +60,7 @@ public final class Session implements Caller {
     private volatile String name = "";
     private volatile String libraryName = "";
     private volatile String libraryVersion = "";
-    private int textBytes; // of the three
+    private int textBytes; // total length of the three strings
     private volatile boolean followsRedirects;
     private volatile Account account;
     private volatile String lastCommand = NO_COMMAND;
@@ -73,7 +73,7 @@ public final class Session implements Caller {
     private volatile boolean importSource;
     private volatile @Nullable Tracking tracking;
     private volatile boolean closing;
-    private volatile @Nullable Thread changesUsers; // which runs a command that does
+    private volatile @Nullable Thread changesUsers; // the thread running this client's command that modifies users
     private Replies replies = Replies.ON;
     private volatile @Nullable Deferral deferral;
     private int scriptProtocol;
@@ -83,7 +83,7 @@ public final class Session implements Caller {
     private long sentBytes;
     private long commands;
 
-    /** A new client; it is {@code account} as far as that needs no password. */
+    /** Creates a session, which is authenticated as {@code account} if that user needs no password. */
     public Session(
             long id,
             ClientConnection wire,
@@ -103,12 +103,12 @@ public final class Session implements Caller {
         this.cursors = cursors;
     }
 
-    /** A session without a connection, for commands of files that ask for one. */
+    /** Creates a session without a connection, for replayed commands that need one. */
     public static Session unconnected() {
         return commandless(0, null, "", "");
     }
 
-    /** The session of this node's primary, which CLIENT LIST shows and CLIENT KILL ends. */
+    /** Creates the session of this node's primary, which CLIENT LIST shows and CLIENT KILL closes. */
     public static Session ofPrimary(long id, Channel channel, String address, String localAddress) {
         Session session = commandless(id, channel, address, localAddress);
         session.kind = Kind.MASTER;
@@ -126,15 +126,15 @@ public final class Session implements Caller {
                 new Cursors(new SplittableRandom()));
     }
 
-    /** The session behind a call; calls out of a stream have none and never get here. */
+    /** Returns the session of a call. Calls from a command stream have none and must not get here. */
     public static Session of(Call call) {
         if (call.caller() instanceof Session session) {
             return session;
         }
-        throw new IllegalStateException("a command of connections came without one");
+        throw new IllegalStateException("connection command called without a session");
     }
 
-    /** Number of the client, never given twice. */
+    /** The client ID, which is never reused. */
     public long id() {
         return id;
     }
@@ -144,7 +144,7 @@ public final class Session implements Caller {
         return wire;
     }
 
-    /** Whether it has come with TLS. */
+    /** Whether the connection uses TLS. */
     public boolean isSecure() {
         return wire.channel().pipeline().get(SslHandler.class) != null;
     }
@@ -165,12 +165,12 @@ public final class Session implements Caller {
         return localAddress;
     }
 
-    /** Wall clock at the start. */
+    /** Wall-clock time of the connect. */
     public long createdMillis() {
         return createdMillis;
     }
 
-    /** Wall clock of the last command. */
+    /** Wall-clock time of the last command. */
     public long lastActiveMillis() {
         return lastActiveMillis;
     }
@@ -218,17 +218,17 @@ public final class Session implements Caller {
         return lastCommand;
     }
 
-    /** What the client is. */
+    /** The client type. */
     public Kind kind() {
         return kind;
     }
 
-    /** Changes what the client is. */
+    /** Sets {@link #kind()}. */
     public void kind(Kind next) {
         kind = next;
     }
 
-    /** The client's own name for itself, or empty. */
+    /** The name set by CLIENT SETNAME, or an empty string. */
     public String name() {
         return name;
     }
@@ -265,39 +265,39 @@ public final class Session implements Caller {
         countTexts();
     }
 
-    /** Whether a replica may send the client to its primary (CLIENT CAPA REDIRECT). */
+    /** Whether a replica may redirect the client to its primary (CLIENT CAPA REDIRECT). */
     public boolean followsRedirects() {
         return followsRedirects;
     }
 
-    /** Says that the client {@link #followsRedirects()}. */
+    /** Enables {@link #followsRedirects()}. */
     public void followRedirects() {
         followsRedirects = true;
     }
 
-    /** The user it is logged in as; until then the one that clients are without a login. */
+    /** The authenticated user, or the default user before authentication. */
     public Account account() {
         return account;
     }
 
-    /** Whether it may run more than the commands of a login: it has logged in, or nobody has to. */
+    /** Whether the client has authenticated or needs no authentication. */
     public boolean isAuthenticated() {
         return authenticated || account.isOpen();
     }
 
-    /** Logs in. */
+    /** Authenticates the client as the given user. */
     public void login(Account as) {
         account = as;
         authenticated = true;
     }
 
-    /** What its user lacks for a call, or null if nothing. */
+    /** Returns the permission that the user lacks for a call, or null if it is allowed. */
     public @Nullable Denial denies(CommandTable.Entry entry, byte[][] args) {
         Rights limits = account.limits();
         return limits == null ? null : limits.denies(entry, args);
     }
 
-    /** Whether its user may be subscribed to it. */
+    /** Whether the user may subscribe to the topic. */
     public boolean mayHear(Topic topic) {
         return topic.kind() == Topic.Kind.MONITOR || account.mayHear(topic.name(), topic.kind() == Topic.Kind.PATTERN);
     }
@@ -308,7 +308,7 @@ public final class Session implements Caller {
         return limits == null || limits.readsAllKeys(command, args);
     }
 
-    /** Database selected. */
+    /** The selected database. */
     public int db() {
         return db;
     }
@@ -323,12 +323,12 @@ public final class Session implements Caller {
         return scriptProtocol == 0 ? protocol : scriptProtocol;
     }
 
-    /** In which RESP version messages are written, whatever a script answers in that runs for the client. */
+    /** The RESP version for messages, which a running script does not affect. */
     public int messageProtocol() {
         return protocol;
     }
 
-    /** Says in which RESP version commands of a script answer that runs for the client; 0 when none does. */
+    /** Sets the RESP version for the commands of the client's running script; 0 if no script is running. */
     public void scriptProtocol(int version) {
         scriptProtocol = version;
     }
@@ -343,7 +343,7 @@ public final class Session implements Caller {
         protocol = next;
     }
 
-    /** Whether others that hold much memory are ended before it (CLIENT NO-EVICT). */
+    /** Whether other large clients are evicted before this one (CLIENT NO-EVICT). */
     public boolean noEvict() {
         return noEvict;
     }
@@ -353,7 +353,7 @@ public final class Session implements Caller {
         noEvict = now;
     }
 
-    /** Whether its commands are no use of the keys that they look at (CLIENT NO-TOUCH). */
+    /** Whether its commands leave the access statistics of keys unchanged (CLIENT NO-TOUCH). */
     public boolean noTouch() {
         return noTouch;
     }
@@ -373,12 +373,12 @@ public final class Session implements Caller {
         importSource = now;
     }
 
-    /** What is known of the client's own cache, or null (CLIENT TRACKING). */
+    /** The client-side caching state, or null (CLIENT TRACKING). */
     public @Nullable Tracking tracking() {
         return tracking;
     }
 
-    /** Sets {@link #tracking()}, and ends what was there. */
+    /** Sets {@link #tracking()} and stops the previous tracking. */
     public void tracking(@Nullable Tracking next) {
         Tracking before = tracking;
         tracking = next;
@@ -387,22 +387,25 @@ public final class Session implements Caller {
         }
     }
 
-    /** Whether the connection ends once what was replied is sent. */
+    /** Whether the connection closes once the pending replies are sent. */
     public boolean isClosing() {
         return closing;
     }
 
-    /** Ends the connection behind the reply to this command. */
+    /** Closes the connection after the reply to the current command. */
     public void closeAfterReply() {
         closing = true;
     }
 
-    /** Says that the command under way changes users, perhaps its own. */
+    /** Marks the command in progress as modifying users, possibly the client's own. */
     public void changesUsers(boolean now) {
         changesUsers = now ? Thread.currentThread() : null;
     }
 
-    /** Its user has lost what it needs: the connection ends, behind the reply if it is the client's own command that takes it away. */
+    /**
+     * Disconnects a client whose user has lost a required permission. If the client's own command caused this, it
+     * receives the reply first.
+     */
     public void expel() {
         if (changesUsers == Thread.currentThread()) {
             closeAfterReply();
@@ -411,27 +414,27 @@ public final class Session implements Caller {
         }
     }
 
-    /** Its MULTI. */
+    /** The MULTI state. */
     public Transaction transaction() {
         return transaction;
     }
 
-    /** The keys it watches. */
+    /** The watched keys. */
     public WatchedKeys watched() {
         return watched;
     }
 
-    /** What it has said of slots, in a cluster. */
+    /** The cluster routing state. */
     public SlotMode slots() {
         return slots;
     }
 
-    /** What it is subscribed to. */
+    /** The pub/sub subscriptions. */
     public Subscriptions subscriptions() {
         return subscriptions;
     }
 
-    /** Whether it may run only what has to do with subscriptions: RESP2 cannot tell messages from replies. */
+    /** Whether only pub/sub commands are allowed, because RESP2 cannot distinguish messages from replies. */
     public boolean isListening() {
         return protocol == 2 && subscriptions.any();
     }
@@ -446,7 +449,7 @@ public final class Session implements Caller {
         replies = next;
     }
 
-    /** Whether the reply to the command that just ran is to be sent; moves CLIENT REPLY SKIP on. */
+    /** Whether to send the reply to the command that just ran; advances the state of CLIENT REPLY SKIP. */
     public boolean wantsReply() {
         return switch (replies) {
             case ON -> true;
@@ -463,8 +466,8 @@ public final class Session implements Caller {
     }
 
     /**
-     * Makes the command under way be answered later, by {@link ClientConnection#complete}; it returns {@link Reply#SILENT}. Not
-     * inside of EXEC.
+     * Defers the reply to the current command, which returns {@link Reply#SILENT}, until
+     * {@link ClientConnection#complete}. Not allowed inside EXEC.
      */
     public void defer(Deferral promised) {
         if (transaction.isRunning()) {
@@ -473,7 +476,7 @@ public final class Session implements Caller {
         deferral = promised;
     }
 
-    /** Whether that deferral is still to be answered; if so, it no longer is. */
+    /** Clears the deferral if it is still pending, and returns whether it was. */
     public boolean settle(Deferral answered) {
         if (deferral != answered) {
             return false;
@@ -483,7 +486,7 @@ public final class Session implements Caller {
         return true;
     }
 
-    /** The client is gone: nobody waits for the reply any more. */
+    /** Cancels the pending deferral after the client has disconnected. */
     public void abandonDeferral() {
         Deferral promised = deferral;
         deferral = null;
@@ -493,16 +496,16 @@ public final class Session implements Caller {
     }
 
     /**
-     * Ends the waiting of a deferred client, if it can be ended so (CLIENT UNBLOCK); from any thread.
+     * Unblocks the client if its wait can be cancelled (CLIENT UNBLOCK); may be called from any thread.
      *
-     * @param withError with an error, else as if its time were over
+     * @param withError whether to reply with an error instead of a timeout
      */
     public boolean unblock(boolean withError) {
         Deferral promised = deferral;
         return promised != null && promised.unblock(withError);
     }
 
-    /** The client is as good as gone: it waits for nothing any more; from any thread. */
+    /** Cancels the wait of a client that is about to be disconnected; may be called from any thread. */
     public void forsake() {
         Deferral promised = deferral;
         if (promised != null) {
@@ -510,25 +513,25 @@ public final class Session implements Caller {
         }
     }
 
-    /** Says that the client has sent a command that may write. */
+    /** Records that the client has sent a command that may write. */
     public void wrote() {
         offsetIsOld = true;
     }
 
     /**
-     * Position of the log that covers what the client has written so far.
+     * Returns a WAL position that covers all of the client's writes so far.
      *
-     * @param end end of the log, everything that the client sent being committed
+     * @param end the end of the WAL, after all of the client's commands were committed
      */
     public long writtenUpTo(long end) {
         if (offsetIsOld) {
-            offsetIsOld = transaction.isRunning(); // what it writes is committed later
+            offsetIsOld = transaction.isRunning(); // its writes are committed later
             writtenUpTo = end;
         }
-        return Math.min(writtenUpTo, end); // what is beyond the end is of a history that this node has left
+        return Math.min(writtenUpTo, end); // a larger position belongs to a discarded history
     }
 
-    /** What its names, queued commands, watched keys, subscriptions and waiting take of the heap. */
+    /** Heap used by the client's names, queued commands, watched and tracked keys, subscriptions and blocking state. */
     public long heapBytes() {
         Deferral promised = deferral;
         Tracking cache = tracking;
@@ -540,7 +543,7 @@ public final class Session implements Caller {
                 + (promised == null ? 0 : promised.heapBytes());
     }
 
-    /** Whether a deferral is still to be answered. */
+    /** Whether a deferred reply is pending. */
     public boolean isDeferred() {
         return deferral != null;
     }
@@ -551,12 +554,12 @@ public final class Session implements Caller {
         return promised != null && promised.hasTimeout();
     }
 
-    /** Whether the client waits for other clients, or for the end of a pause. */
+    /** Whether the client is blocked or paused. */
     public boolean isBlocked() {
         return isDeferred() || wire().isPaused();
     }
 
-    /** Forgets everything but the connection itself and its subscriptions (RESET); it is who new clients are. */
+    /** Resets all state except the connection and its subscriptions, and reverts to the default user (RESET). */
     public void reset(Account newcomer) {
         transaction.close();
         watched.clear();
@@ -568,7 +571,7 @@ public final class Session implements Caller {
         noTouch = false;
         importSource = false;
         tracking(null);
-        if (replies == Replies.OFF) { // that RESET is not answered may have been asked for
+        if (replies == Replies.OFF) { // a pending SKIP still applies to the reply to RESET
             replies = Replies.ON;
         }
         account = newcomer;

@@ -9,7 +9,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All clients that are connected, in order of their ids.
+ * All connected clients, ordered by ID.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -21,7 +21,7 @@ public final class Sessions {
     private final AtomicInteger arriving = new AtomicInteger();
     private final Cursors cursors = new Cursors(new SplittableRandom());
 
-    /** Where iterations stand. */
+    /** The SCAN cursors. */
     public Cursors cursors() {
         return cursors;
     }
@@ -41,17 +41,17 @@ public final class Sessions {
         byId.remove(session.id());
     }
 
-    /** Says that so many more have connected and are no clients yet, or fewer. */
+    /** Adjusts the number of connections that have no session yet. */
     public void arriving(int more) {
         arriving.addAndGet(more);
     }
 
-    /** Number of clients, and of those that are about to be. */
+    /** Number of clients, including connections that have no session yet. */
     public int count() {
         return byId.size() + arriving.get();
     }
 
-    /** Ends the client that has been there for longest without logging in, if it had time to; returns whether there is one. */
+    /** Closes the oldest unauthenticated client that has had time to authenticate; returns whether there was one. */
     public boolean endStranger() {
         long before = System.currentTimeMillis() - LOGIN_MILLIS;
         for (Session session : byId.values()) {

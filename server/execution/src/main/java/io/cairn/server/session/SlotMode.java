@@ -1,17 +1,17 @@
 package io.cairn.server.session;
 
 /**
- * What a client of a cluster has said about requests that follow: ASKING, READONLY; and the slot of the script that runs for it.
+ * The cluster routing state of a client: ASKING, READONLY, and the slot of its running script.
  *
  * <p><i>Confined to the thread that runs the session's commands.</i>
  */
 public final class SlotMode {
-    /** How far ASKING reaches. */
+    /** The request that ASKING applies to. */
     private enum Asking {
         NO,
-        /** For the request that comes. */
+        /** The next request. */
         NEXT,
-        /** For this one; if that is MULTI, up to EXEC. */
+        /** The current request or, if that is MULTI, the entire transaction. */
         THIS
     }
 
@@ -22,26 +22,26 @@ public final class SlotMode {
 
     SlotMode() {}
 
-    /** A request comes; {@code inMulti}: within a transaction. */
+    /** Advances to the next request; {@code inMulti} means inside a transaction. */
     public void nextRequest(boolean inMulti) {
         if (asking != Asking.NO && !inMulti) {
             asking = asking == Asking.NEXT ? Asking.THIS : Asking.NO;
         }
     }
 
-    /** The request that was admitted is put off, and comes again. */
+    /** Restores ASKING for an admitted request that is postponed and will be admitted again. */
     public void sameRequest(boolean inMulti) {
         if (asking == Asking.THIS && !inMulti) {
             asking = Asking.NEXT;
         }
     }
 
-    /** Says that the next request may use a slot that is on its way here. */
+    /** Allows the next request to use a slot that is being imported. */
     public void ask() {
         asking = Asking.NEXT;
     }
 
-    /** Whether this request, or the next, may use a slot that is on its way here. */
+    /** Whether the current or the next request may use a slot that is being imported. */
     public boolean isAsking() {
         return asking != Asking.NO;
     }
@@ -56,7 +56,7 @@ public final class SlotMode {
         readOnly = now;
     }
 
-    /** Slot of the keys that a script has declared or come to; -1 if there is none yet. */
+    /** The slot of the keys that the script has declared or accessed; -1 if there are none yet. */
     public int scriptSlot() {
         return scriptSlot;
     }
@@ -66,7 +66,7 @@ public final class SlotMode {
         scriptSlot = slot;
     }
 
-    /** Whether {@link #scriptSlot()} is wholly this node's for as long as the script runs. */
+    /** Whether this node is known to hold all of {@link #scriptSlot()} for the duration of the script. */
     public boolean keepsSlot() {
         return keepsSlot;
     }

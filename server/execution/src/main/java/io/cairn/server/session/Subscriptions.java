@@ -6,14 +6,14 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * What a session is subscribed to.
+ * The subscriptions of a session.
  *
  * <p>Other threads may read the counts.
  *
  * <p><i>Confined to the thread that runs the session's commands.</i>
  */
 public final class Subscriptions {
-    /** What a subscription takes besides its name: here, and among the receivers of messages. */
+    /** Heap overhead of a subscription, here and in the broker, excluding its name. */
     private static final int TOPIC_BYTES = 500;
 
     private final Set<Topic> topics = new LinkedHashSet<>(4);
@@ -25,22 +25,21 @@ public final class Subscriptions {
 
     Subscriptions() {}
 
-    /** Adds a topic; false if it was there. */
+    /** Adds a topic; returns false if it was already present. */
     public boolean add(Topic topic) {
         return topics.add(topic) && count(topic, 1);
     }
 
-    /** Removes a topic; false if it was not there. */
+    /** Removes a topic; returns false if it was absent. */
     public boolean remove(Topic topic) {
         return topics.remove(topic) && count(topic, -1);
     }
 
-    /** What they take of the heap. */
     long heapBytes() {
         return heapBytes;
     }
 
-    /** Whether the topic is one of them. */
+    /** Whether the session is subscribed to the topic. */
     public boolean contains(Topic topic) {
         return topics.contains(topic);
     }
@@ -78,12 +77,12 @@ public final class Subscriptions {
         };
     }
 
-    /** Whether it gets nothing, commands of others neither. */
+    /** Whether there is no subscription and MONITOR is off. */
     public boolean isEmpty() {
         return topics.isEmpty();
     }
 
-    /** Whether there is any. */
+    /** Whether there is any pub/sub subscription. */
     public boolean any() {
         return channels + patterns + shards > 0;
     }

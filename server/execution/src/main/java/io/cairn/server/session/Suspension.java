@@ -1,15 +1,15 @@
 package io.cairn.server.session;
 
 /**
- * What a deferred client waits for, as far as others may end it.
+ * The operations that cancel the wait of a blocked client.
  *
  * <p><i>Thread-safe.</i>
  */
 public interface Suspension {
     /**
-     * Ends the waiting as if its time were over, or with an error (CLIENT UNBLOCK).
+     * Ends the wait as a timeout or with an error (CLIENT UNBLOCK).
      *
-     * @return false if it ends otherwise already
+     * @return false if the wait is already ending for another reason
      */
     boolean unblock(boolean withError);
 
@@ -18,6 +18,6 @@ public interface Suspension {
         return false;
     }
 
-    /** The client is gone: it must not be given anything from when this returns. */
+    /** Cancels the wait of a disconnected client. It must not be served after this method returns. */
     void abandon();
 }

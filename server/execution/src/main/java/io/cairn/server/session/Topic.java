@@ -3,7 +3,7 @@ package io.cairn.server.session;
 import java.util.Arrays;
 
 /**
- * What can be subscribed to: a channel, a pattern of channels, a shard channel, all commands.
+ * The target of a subscription: a channel, a channel pattern, a shard channel, or all commands (MONITOR).
  *
  * <p><i>Immutable.</i>
  */
@@ -13,7 +13,7 @@ public record Topic(Kind kind, byte[] name) {
         CHANNEL,
         PATTERN,
         SHARD,
-        /** Not counted as a subscription: such a client may do anything. */
+        /** Not counted as a subscription, so it does not restrict the client's commands. */
         MONITOR
     }
 

@@ -18,46 +18,48 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a client keeps in a cache of its own, and that it is told when that is out of date (CLIENT TRACKING).
+ * Client-side caching (CLIENT TRACKING): tracks the keys that a client may have cached and sends it invalidations.
  *
- * <p>A key is noted before it is read, and a commit tells of its keys before others can read them. So a client that has read an old value is told,
- * and always behind the reply that had it. A key that is told of is forgotten until it is read again. With {@link Mode#broadcast} nothing is noted, and
- * every change of a key with one of the prefixes is told.
+ * <p>A key is tracked before it is read, and a commit reports its keys before others can read them. A client that has
+ * read an old value therefore gets an invalidation, always after the reply that contained the value. An invalidated key
+ * is no longer tracked until it is read again. In {@link Mode#broadcast} mode no keys are tracked, and every change to
+ * a key with a registered prefix is reported.
  *
- * <p>A client that has changed a key is answered when all that may keep it are told: none that knows of the answer finds the old value
- * in a cache. A client is told of its own changes right behind the answer.
+ * <p>A writer is answered only after the invalidations have been sent, so a client that knows of the reply cannot find
+ * the old value in a cache. A client gets the invalidations for its own writes directly after the reply.
  *
- * <p>Committing threads call what {@link Watches} declares, and others may read what CLIENT LIST shows.
+ * <p>Committing threads call the methods that {@link Watches} declares, and other threads may read the fields that
+ * CLIENT LIST shows.
  *
  * <p><i>Confined to the thread that runs the session's commands.</i>
  */
 public final class Tracking implements Watches.Observer {
-    /** What a noted key takes besides its bytes: here, and among the watches of all. */
+    /** Heap overhead of a tracked key, here and in the watch table, excluding its bytes. */
     private static final int KEY_BYTES = 300;
 
-    /** Messages that wait at most for a command of the client's to end, which may take long. */
+    /** Maximum number of invalidations waiting for a command of the client, which may run for a long time. */
     private static final int WAITING_MOST = 10_000;
 
     private static final Reply INVALIDATE = Reply.bulk("invalidate");
     private static final Reply MESSAGE = Reply.bulk("message");
-    private static final Reply CHANNEL = Reply.bulk("__redis__:invalidate"); // on which a RESP2 client is told
+    private static final Reply CHANNEL = Reply.bulk("__redis__:invalidate"); // for RESP2 clients
     private static final Reply BROKEN = Reply.bulk("tracking-redir-broken");
 
     /**
-     * How a client wants to be told.
+     * The options of CLIENT TRACKING.
      *
-     * @param optIn only keys are noted that commands read behind CLIENT CACHING YES
-     * @param optOut all but those behind CLIENT CACHING NO
-     * @param noLoop not of what the client itself changes
-     * @param redirect the client that is told instead, or 0
-     * @param prefixes of a broadcast
+     * @param optIn track only the keys read after CLIENT CACHING YES
+     * @param optOut track all keys except those read after CLIENT CACHING NO
+     * @param noLoop do not report the client's own writes
+     * @param redirect ID of the client that receives the invalidations instead, or 0
+     * @param prefixes the key prefixes in broadcast mode
      */
     public record Mode(
             boolean broadcast, boolean optIn, boolean optOut, boolean noLoop, long redirect, List<byte[]> prefixes) {}
 
     private record DbKey(int db, ByteBuffer bytes) {}
 
-    /** A noted key. */
+    /** A tracked key. */
     private final class Noted implements Watches.Watcher {
         private final DbKey key;
 
@@ -86,13 +88,13 @@ public final class Tracking implements Watches.Observer {
     private final AtomicInteger waiting = new AtomicInteger();
     private volatile Mode mode;
     private volatile boolean isBroken;
-    private @Nullable Boolean caching; // what CLIENT CACHING said of the next command
+    private @Nullable Boolean caching; // the CLIENT CACHING setting for the next command
 
     /**
-     * Begins.
+     * Starts tracking.
      *
-     * @param sessions finds a client by its id
-     * @param most keys that are noted at most; 0 for all
+     * @param sessions looks up a client by ID
+     * @param most maximum number of tracked keys; 0 means no limit
      */
     public Tracking(
             Session session, Watches watches, LongFunction<@Nullable Session> sessions, LongSupplier most, Mode mode) {
@@ -104,34 +106,34 @@ public final class Tracking implements Watches.Observer {
         watches.observe(this, mode.broadcast());
     }
 
-    /** How the client wants to be told. */
+    /** The tracking options. */
     public Mode mode() {
         return mode;
     }
 
-    /** Changes that; a broadcast stays one. */
+    /** Changes the options; broadcast mode cannot be switched. */
     public void mode(Mode next) {
         mode = next;
         isBroken = false;
-        waiting.set(0); // what waited for another client may have gone with it
+        waiting.set(0); // messages queued for the old redirect client may have been lost with it
     }
 
-    /** Whether the client that is told instead is gone. */
+    /** Whether the redirect client has disconnected. */
     public boolean isBroken() {
         return isBroken;
     }
 
-    /** What CLIENT CACHING has said, if that counts for the next command. */
+    /** The CLIENT CACHING setting for the next command, or null. */
     public @Nullable Boolean caching() {
         return caching;
     }
 
-    /** Says whether keys that the next command reads are noted. */
+    /** Sets whether the keys that the next command reads are tracked. */
     public void caching(boolean next) {
         caching = next;
     }
 
-    /** Keys that are noted. */
+    /** Number of tracked keys. */
     public int count() {
         return keys.size();
     }
@@ -143,19 +145,19 @@ public final class Tracking implements Watches.Observer {
                         .sum();
     }
 
-    /** Ends it. */
+    /** Stops tracking. */
     void end() {
         watches.ignore(this);
         keys.values().forEach(this::forget);
     }
 
-    // ---- what the client does
+    // ---- the client's commands
 
-    /** Notes the keys that a command is about to read. If there are too many, some are told to be out of date. */
+    /** Tracks the keys that a command is about to read. Above the limit, some keys are invalidated. */
     public void reads(CommandTable.Entry entry, int db, byte[][] args) {
         Mode now = mode;
         boolean isWanted = now.optIn() ? Boolean.TRUE.equals(caching) : !now.optOut() || caching == null;
-        // The keys of a script are noted by the commands that read them.
+        // A script's keys are tracked by the commands that read them.
         if (isWanted && !now.broadcast() && entry.is(Flag.READONLY) && !entry.is(Flag.RUNS_SCRIPT)) {
             entry.command().eachKey(db, args, (key, of) -> note(of, key));
             enforceLimit();
@@ -173,7 +175,7 @@ public final class Tracking implements Watches.Observer {
         }
     }
 
-    /** Whether a command that changes keys may change one that the client keeps, as far as that can be told before it runs. */
+    /** Whether a write command may change a key that this client tracks, as far as is known before execution. */
     public boolean mayChangeOwn(CommandTable.Entry entry, int db, byte[][] args) {
         return !entry.is(Flag.WRITE) || !entry.locks() || isAny(entry, db, args, this::isNoted);
     }
@@ -182,7 +184,7 @@ public final class Tracking implements Watches.Observer {
         return keys.containsKey(new DbKey(db, ByteBuffer.wrap(key)));
     }
 
-    /** Whether a command would read a key of which the batch is yet to tell that it was changed. */
+    /** Whether a command would read a key that the batch has changed but not yet invalidated. */
     public boolean readsUntold(CommandTable.Entry entry, CommandBatch batch, int db, byte[][] args) {
         return !mode.broadcast() && isAny(entry, db, args, batch::isTouched);
     }
@@ -197,7 +199,7 @@ public final class Tracking implements Watches.Observer {
         return any[0];
     }
 
-    /** A command has run. */
+    /** Resets the CLIENT CACHING setting after a command. */
     public void ran(CommandTable.Entry entry) {
         if (caching != null
                 && !session.transaction().isOpen()
@@ -234,7 +236,7 @@ public final class Tracking implements Watches.Observer {
         return mode.noLoop() && isOwn();
     }
 
-    // ---- what others change
+    // ---- invalidation
 
     @Override
     public void modified(List<byte[]> changed) {
@@ -264,14 +266,14 @@ public final class Tracking implements Watches.Observer {
     }
 
     /**
-     * Says that something is out of date: behind a command of the client's that is under way, since it may have read that, and of what is
-     * committed now at once, too.
+     * Sends an invalidation after the client's command in progress, which may have read the key. For a change that is
+     * being committed, it is also sent immediately.
      */
     private void tell(Reply stale, boolean isCommitted) {
         int number = waiting.incrementAndGet();
         if (number > WAITING_MOST) {
             waiting.decrementAndGet();
-            return; // the last one that waits says so of everything
+            return; // the last queued message invalidates everything
         }
         long id = mode.redirect();
         Session redirected = id == 0 ? session : sessions.apply(id);
@@ -296,7 +298,7 @@ public final class Tracking implements Watches.Observer {
         }
     }
 
-    /** RESP2 has messages only for clients that listen, as another one does that is told instead. */
+    /** RESP2 can deliver an invalidation only to a redirect client in subscribed mode. */
     private void push(Session to, Reply stale) {
         if (to.messageProtocol() > 2) {
             to.wire().push(new Reply.Push(List.of(INVALIDATE, stale)));

@@ -9,11 +9,11 @@ import java.util.List;
 import java.util.function.IntSupplier;
 
 /**
- * A session's MULTI: the commands queued so far, or that it must not be executed.
+ * The MULTI state of a session: the queued commands, and whether the transaction is aborted.
  *
  * <pre>
  *   closed --MULTI--> open --EXEC, DISCARD--> closed
- *                     open --a refused command--> aborted --EXEC, DISCARD--> closed
+ *                     open --rejected command--> aborted --EXEC, DISCARD--> closed
  * </pre>
  *
  * <p><i>Confined to the thread that runs the session's commands.</i>
@@ -22,11 +22,11 @@ public final class Transaction {
     /** A queued command. */
     public record Queued(CommandTable.Entry entry, byte[][] args) {}
 
-    /** What a queued command takes of the heap besides its arguments. */
+    /** Heap overhead of a queued command, excluding its arguments. */
     private static final int QUEUED_BYTES = 48;
 
     private final List<Queued> queue = new ArrayList<>();
-    /** By the arguments of queued commands. */
+    /** Results of {@link #once}, keyed by the argument array of the queued command. */
     private final IdentityHashMap<byte[][], Integer> counts = new IdentityHashMap<>();
 
     private final List<Runnable> afterCommit = new ArrayList<>();
@@ -43,7 +43,7 @@ public final class Transaction {
         return open;
     }
 
-    /** Whether a command was refused while queueing. */
+    /** Whether a command was rejected while queueing. */
     public boolean isAborted() {
         return aborted;
     }
@@ -53,11 +53,11 @@ public final class Transaction {
         return running;
     }
 
-    /** Says whether EXEC is running the queue. */
+    /** Sets whether EXEC is running the queue. */
     public void running(boolean now) {
         running = now;
         if (now) {
-            afterCommit.clear(); // of an attempt that was rolled back
+            afterCommit.clear(); // left over from a rolled-back attempt
         }
     }
 
@@ -72,10 +72,10 @@ public final class Transaction {
     }
 
     /**
-     * Does for a command what cannot be taken back, and counts it: once, however often EXEC must begin again.
+     * Performs an irreversible effect of a command only once, however often EXEC is retried, and returns its count.
      *
-     * @param args the command, as it was queued
-     * @param effect does it and returns the count
+     * @param args the argument array that was queued
+     * @param effect performs the effect and returns the count
      */
     public int once(byte[][] args, IntSupplier effect) {
         if (!running) {
@@ -87,12 +87,12 @@ public final class Transaction {
         return count;
     }
 
-    /** Begins. */
+    /** Starts the transaction. */
     public void open() {
         open = true;
     }
 
-    /** Makes EXEC refuse; without effect outside of MULTI. */
+    /** Makes EXEC fail; has no effect outside MULTI. */
     public void abort() {
         aborted = open;
     }
@@ -103,7 +103,7 @@ public final class Transaction {
         heapBytes += QUEUED_BYTES + Call.heapBytes(args);
     }
 
-    /** What the queue takes of the heap. */
+    /** Heap used by the queue. */
     public long heapBytes() {
         return heapBytes;
     }
@@ -138,7 +138,7 @@ public final class Transaction {
         return false;
     }
 
-    /** Whether a queued command is not to be answered from data that may be stale. */
+    /** Whether a queued command must not be served from stale data. */
     public boolean needsFreshData() {
         return queue.stream().anyMatch(queued -> !queued.entry().is(Flag.STALE));
     }
@@ -152,7 +152,7 @@ public final class Transaction {
         return false;
     }
 
-    /** Ends. */
+    /** Ends the transaction and discards its queue. */
     public void close() {
         open = false;
         aborted = false;

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * <p><i>Confined to the thread that runs the session's commands.</i>
  */
 public final class WatchedKeys {
-    /** What a watched key takes besides its bytes: here, and among the watches of all. */
+    /** Heap overhead of a watched key, here and in the watch table, excluding its bytes. */
     private static final int KEY_BYTES = 300;
 
     private record Key(boolean expired, Watches.Watcher watcher) {}
@@ -29,7 +29,7 @@ public final class WatchedKeys {
         }
     }
 
-    /** One generation of watches: a late notice for an earlier one does not concern the next. */
+    /** One generation of watches, so that a late notification for an earlier generation is ignored. */
     private static final class Notice implements Watches.Watcher {
         private volatile boolean modified;
 
@@ -38,7 +38,7 @@ public final class WatchedKeys {
             modified = true;
         }
 
-        /** Of a key that has expired: it changes nothing that it is deleted then. */
+        /** Returns a watcher for an already expired key, whose deletion is not a modification. */
         Watches.Watcher ofExpired() {
             return new Watches.Watcher() {
                 @Override
@@ -48,7 +48,7 @@ public final class WatchedKeys {
 
                 @Override
                 public void deleted() {
-                    // nobody could read it before
+                    // the key was already invisible
                 }
             };
         }
@@ -96,7 +96,6 @@ public final class WatchedKeys {
         heapBytes += KEY_BYTES + key.length;
     }
 
-    /** What they take of the heap. */
     long heapBytes() {
         return heapBytes;
     }
@@ -135,7 +134,7 @@ public final class WatchedKeys {
         }
     }
 
-    /** Watches nothing any more. */
+    /** Unwatches all keys. */
     public void clear() {
         Watches from = watches;
         if (from != null) {

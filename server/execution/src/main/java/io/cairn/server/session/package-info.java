@@ -1,8 +1,8 @@
 /**
- * Clients: {@link io.cairn.server.session.Session} is what the server knows of one, {@link
- * io.cairn.server.session.Sessions} holds them all.
+ * Client state. A {@link io.cairn.server.session.Session} is the state of one client, and
+ * {@link io.cairn.server.session.Sessions} is the registry of all of them.
  *
- * <p>A session reaches its connection only through the port {@link io.cairn.server.session.ClientConnection}.
+ * <p>A session accesses its connection only through the interface {@link io.cairn.server.session.ClientConnection}.
  */
 @NullMarked
 package io.cairn.server.session;

@@ -11,13 +11,14 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Whether clients ask for anything, and what is done now and then: ten times a second while they do, once a second when they have not for a
- * second. What they send next has it done at once, and ten times a second again.
+ * Detects whether the server is idle, and schedules periodic tasks accordingly: ten times per second while clients are
+ * active, and once per second after a second without requests. The next request runs the tasks immediately and restores
+ * the higher rate.
  *
  * <p><i>Thread-safe.</i>
  */
 public final class Activity {
-    /** Between two times while clients ask. */
+    /** The period while clients are active. */
     public static final long TICK_MILLIS = 100;
 
     private static final long REST_MILLIS = 1000;
@@ -25,15 +26,15 @@ public final class Activity {
     private final LongAdder turns;
     private final List<Runnable> wakeUps = new CopyOnWriteArrayList<>();
     private volatile boolean rests;
-    private long seenTurns; // guarded by this, as is the next
+    private long seenTurns; // guarded by this, like seenNanos
     private long seenNanos = System.nanoTime();
 
-    /** Clients ask for something while {@code turns} grows. */
+    /** Clients count as active while {@code turns} increases. */
     Activity(LongAdder turns) {
         this.turns = turns;
     }
 
-    /** To be called when a client has come, or has been served: behind the counting of turns. */
+    /** Must be called when a client has connected or been served, after the loop iteration has been counted. */
     public void noted() {
         if (rests) {
             rests = false;
@@ -41,7 +42,7 @@ public final class Activity {
         }
     }
 
-    /** Between two times now. */
+    /** The current period. */
     public long periodMillis() {
         return rests ? REST_MILLIS : TICK_MILLIS;
     }
@@ -54,21 +55,21 @@ public final class Activity {
         } else if (!rests && System.nanoTime() - seenNanos > TimeUnit.MILLISECONDS.toNanos(REST_MILLIS)) {
             rests = true;
             if (turns.sum() != now) {
-                noted(); // it came before that was seen
+                noted(); // a request arrived before the idle flag was visible
             }
         }
     }
 
-    /** Has a task run, on the thread of whoever asks, when clients ask for something again. */
+    /** Registers a task that runs, on the thread that notices it, whenever the server becomes active again. */
     public void whenNoted(Runnable task) {
         wakeUps.add(task);
     }
 
     /**
-     * Has something done again and again.
+     * Schedules a periodic task.
      *
-     * @param thread the only one of its kind, which does it
-     * @param isUrgent whether it is to be done ten times a second though no client asks for anything
+     * @param thread a single-threaded executor for the task
+     * @param isUrgent whether the task needs the short period although the server is idle
      */
     public void repeat(ScheduledExecutorService thread, BooleanSupplier isUrgent, Runnable task) {
         Repeated repeated = new Repeated(thread, isUrgent, task);
@@ -76,7 +77,7 @@ public final class Activity {
         repeated.hurry();
     }
 
-    /** <i>Confined to its thread</i>, but for {@link #hurry}. */
+    /** A periodic task. <i>Confined to its thread</i>, except for {@link #hurry}. */
     private final class Repeated implements Runnable {
         private final ScheduledExecutorService thread;
         private final BooleanSupplier isUrgent;
@@ -93,7 +94,7 @@ public final class Activity {
             try {
                 thread.execute(this);
             } catch (RejectedExecutionException e) {
-                wakeUps.clear(); // the server ends
+                wakeUps.clear(); // the server is shutting down
             }
         }
 

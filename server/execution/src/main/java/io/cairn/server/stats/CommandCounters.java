@@ -6,9 +6,9 @@ import java.util.concurrent.atomic.AtomicReferenceArray;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Calls and time of each command as one thread counts them: plain additions, no contention.
+ * Per-thread call counts and times of each command, updated with plain additions and without contention.
  *
- * <p>Written by its thread alone; others may read, and {@link #reset} may lose the count under way.
+ * <p>Only the owning thread writes. Other threads may read, and {@link #reset} may lose a concurrent update.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -49,12 +49,12 @@ public final class CommandCounters implements KeyLookups.Counter {
         add(lookups, 1, misses);
     }
 
-    /** Counts a call that was refused before it ran. */
+    /** Counts a call that was rejected before execution. */
     public void refused(int command) {
         add(rejected, command, 1);
     }
 
-    /** Counts as failed a call that was counted already. */
+    /** Counts the failure of a call that was already counted. */
     public void failedLater(int command) {
         add(failed, command, 1);
     }

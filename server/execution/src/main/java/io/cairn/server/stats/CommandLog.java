@@ -7,9 +7,9 @@ import java.util.Deque;
 import java.util.List;
 
 /**
- * The last commands that took long, or whose request or reply was large.
+ * The most recent commands that were slow or had a large request or reply.
  *
- * <p>Keeps little of each: at most {@value #MAX_ARGS} arguments of at most {@value #MAX_ARG_BYTES} bytes.
+ * <p>An entry keeps at most {@value #MAX_ARGS} arguments of at most {@value #MAX_ARG_BYTES} bytes each.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -19,7 +19,7 @@ public final class CommandLog {
     private static final int MAX_NAME_CHARS =
             1024; // an entry outlives its client, and the accounting of that client's memory
 
-    /** A command, with what it took: microseconds or bytes. */
+    /** A logged command; {@code taken} is its duration in microseconds or its size in bytes. */
     public record Entry(long id, long atSeconds, long taken, List<byte[]> args, String address, String clientName) {}
 
     private final Deque<Entry> newestFirst = new ArrayDeque<>();
@@ -27,21 +27,21 @@ public final class CommandLog {
     private int maxEntries = 128;
     private long nextId;
 
-    /** An empty log that takes nothing yet. */
+    /** Creates an empty, disabled log. */
     public CommandLog() {}
 
-    /** Takes commands from so many microseconds or bytes on; negative for none. */
+    /** Sets the threshold in microseconds or bytes; a negative value disables the log. */
     public void threshold(long least) {
         threshold = least < 0 ? Long.MAX_VALUE : least;
     }
 
-    /** Keeps so many commands. */
+    /** Sets the maximum number of entries. */
     public synchronized void maxEntries(int entries) {
         maxEntries = entries;
         trim();
     }
 
-    /** From what on a command is to be {@link #add}ed. */
+    /** The minimum duration or size at which the caller should {@link #add} a command. */
     public long threshold() {
         return threshold;
     }
@@ -78,7 +78,7 @@ public final class CommandLog {
         return text.getBytes(java.nio.charset.StandardCharsets.US_ASCII);
     }
 
-    /** Number of commands kept. */
+    /** Number of entries. */
     public synchronized int size() {
         return newestFirst.size();
     }
@@ -88,7 +88,7 @@ public final class CommandLog {
         return newestFirst.stream().limit(count).toList();
     }
 
-    /** Forgets all. */
+    /** Removes all entries. */
     public synchronized void clear() {
         newestFirst.clear();
     }

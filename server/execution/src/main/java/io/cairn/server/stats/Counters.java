@@ -8,7 +8,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.LongAdder;
 
 /**
- * Counters of the whole server, under the names that INFO gives them where it has any.
+ * The server-wide counters, named after their INFO fields where these exist.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -19,7 +19,7 @@ public final class Counters {
     /** Connections accepted. */
     public final LongAdder connectionsReceived = new LongAdder();
 
-    /** Connections refused because there were {@code maxclients}. */
+    /** Connections rejected, for example because of {@code maxclients}. */
     public final LongAdder rejectedConnections = new LongAdder();
 
     /** Bytes received from clients. */
@@ -37,13 +37,13 @@ public final class Counters {
     /** Commands that left the event loop for the disk pool. */
     public final LongAdder commandsOffLoop = new LongAdder();
 
-    /** Clients that were disconnected because they did not read. */
+    /** Clients disconnected for exceeding the output buffer limit. */
     public final LongAdder outputLimitDisconnections = new LongAdder();
 
-    /** Clients that were disconnected because they sent too much before it could be run. */
+    /** Clients disconnected for exceeding the query buffer limit. */
     public final LongAdder queryLimitDisconnections = new LongAdder();
 
-    /** Clients that were disconnected because all together held too much of the heap. */
+    /** Clients evicted because clients exceeded their total heap limit. */
     public final LongAdder evictedClients = new LongAdder();
 
     /** Batches that event loops committed. */
@@ -52,28 +52,28 @@ public final class Counters {
     /** Error replies. */
     public final LongAdder errorReplies = new LongAdder();
 
-    /** What clients were refused because of the server's state. */
+    /** Requests rejected because of the server's state. */
     public final Refusals refusals = new Refusals();
 
-    /** Clients that gave a wrong password, or the name of no user. */
+    /** Failed authentications. */
     public final LongAdder failedLogins = new LongAdder();
 
     /** Calls of commands that the client's user may not run. */
     public final LongAdder deniedCommands = new LongAdder();
 
-    /** Calls with a key that the client's user may not use so. */
+    /** Calls denied because of a key permission. */
     public final LongAdder deniedKeys = new LongAdder();
 
-    /** Calls with a channel that the client's user may not use. */
+    /** Calls denied because of a channel permission. */
     public final LongAdder deniedChannels = new LongAdder();
 
     /** Clients whose certificate names no user. */
     public final LongAdder unknownCertificates = new LongAdder();
 
-    /** Commands out of a stream that failed. */
+    /** Failed commands from the replication stream or the WAL. */
     public final LongAdder streamErrors = new LongAdder();
 
-    /** Commands that took long. */
+    /** The slow log. */
     public final CommandLog slowLog = new CommandLog();
 
     /** Commands whose requests were large. */
@@ -82,25 +82,25 @@ public final class Counters {
     /** Commands whose replies were large. */
     public final CommandLog largeReplies = new CommandLog();
 
-    /** Keys that cost most, while somebody wants to know. */
+    /** The statistics for HOTKEYS. */
     public final HotKeys hotKeys = new HotKeys();
 
-    /** Whether clients ask for anything. */
+    /** Whether clients are active. */
     public final Activity activity = new Activity(batches);
 
     private volatile boolean monitored;
 
-    /** What took long, by second. */
+    /** The events of the latency monitor. */
     public final LatencyEvents latencyEvents = new LatencyEvents();
 
     private final Map<String, LongAdder> errors = new ConcurrentHashMap<>();
     private final List<CommandCounters> perThread = new CopyOnWriteArrayList<>();
     private final List<IoThread> ioThreads = new CopyOnWriteArrayList<>();
 
-    /** Makes counters that are all zero. */
+    /** Creates counters that are all zero. */
     public Counters() {}
 
-    /** Whether anybody wants to hear of every command (MONITOR). */
+    /** Whether any client is in MONITOR mode. */
     public boolean isMonitored() {
         return monitored;
     }
@@ -113,7 +113,7 @@ public final class Counters {
     /** The socket reads and writes of one event loop. */
     public record IoThread(int index, LongAdder reads, LongAdder writes) {}
 
-    /** Counters for one more event loop. */
+    /** Registers the counters of a new event loop. */
     public IoThread newIoThread() {
         IoThread thread = new IoThread(ioThreads.size(), new LongAdder(), new LongAdder());
         ioThreads.add(thread);
@@ -135,10 +135,10 @@ public final class Counters {
         return ioThreads.stream().mapToLong(thread -> thread.writes().sum()).sum();
     }
 
-    /** What one command has come to. */
+    /** The totals of one command. */
     public record CommandTotal(long calls, long nanos, long failed, long rejected) {}
 
-    /** Counters for one more thread, of that many commands. */
+    /** Registers the counters of a new thread for the given number of commands. */
     public CommandCounters newThread(int commands) {
         CommandCounters counters = new CommandCounters(commands);
         perThread.add(counters);
@@ -160,7 +160,7 @@ public final class Counters {
         return new CommandTotal(calls, nanos, failed, rejected);
     }
 
-    /** Times of the command with that index. */
+    /** The latency histogram of the command with the given index. */
     public LatencyHistogram latency(int command) {
         LatencyHistogram sum = new LatencyHistogram();
         for (CommandCounters thread : perThread) {
@@ -172,24 +172,24 @@ public final class Counters {
         return sum;
     }
 
-    /** Times of all commands together. */
+    /** The combined latency histogram of all commands. */
     public LatencyHistogram latencies() {
         LatencyHistogram sum = new LatencyHistogram();
         perThread.forEach(thread -> thread.addLatencies(sum));
         return sum;
     }
 
-    /** Keys that commands read. */
+    /** Successful key lookups. */
     public long hits() {
         return perThread.stream().mapToLong(CommandCounters::hits).sum();
     }
 
-    /** Keys that commands wanted to read, and that were not there. */
+    /** Lookups of keys that did not exist. */
     public long misses() {
         return perThread.stream().mapToLong(CommandCounters::misses).sum();
     }
 
-    /** Nanoseconds that all commands took. */
+    /** Total execution time of all commands. */
     public long nanos() {
         return perThread.stream().mapToLong(CommandCounters::nanos).sum();
     }

@@ -10,15 +10,16 @@ import java.util.concurrent.ThreadLocalRandom;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The keys on which commands take most of the time, and those with most traffic, while somebody has them counted (HOTKEYS). A command with
- * several keys counts for each in equal parts.
+ * Tracks the keys with the most command time and the most network traffic, for HOTKEYS. A multi-key command is divided
+ * equally among its keys.
  *
- * <p>Of many keys only those that came to most so far are kept, so figures of keys that are about as hot as thousands of others are too low.
+ * <p>Only the keys with the highest totals so far are kept, so the totals are too low for keys that are about as hot as
+ * thousands of others.
  *
  * <p><i>Thread-safe.</i>
  */
 public final class HotKeys {
-    /** What is counted, and for how long. */
+    /** The metrics to collect and the duration of tracking. */
     public record Request(
             boolean time,
             boolean traffic,
@@ -27,7 +28,7 @@ public final class HotKeys {
             int sampleRatio,
             @Nullable BitSet slots) {}
 
-    /** What has come of it. */
+    /** The collected results. */
     public record Result(
             Request request,
             boolean isActive,
@@ -39,7 +40,7 @@ public final class HotKeys {
             List<Key> byTime,
             List<Key> byTraffic) {}
 
-    /** Of commands that have keys. */
+    /** Totals over the commands that have keys. */
     public record Sum(long nanos, long bytes) {
         private static final Sum ZERO = new Sum(0, 0);
 
@@ -48,7 +49,7 @@ public final class HotKeys {
         }
     }
 
-    /** A key and what it has come to, in nanoseconds or bytes. */
+    /** A key and its total in nanoseconds or bytes. */
     public record Key(byte[] name, long amount) {}
 
     private @Nullable Request request;
@@ -61,15 +62,15 @@ public final class HotKeys {
     private Top byTraffic = new Top();
     private volatile boolean isOn;
 
-    /** Nothing is counted. */
+    /** Creates an inactive tracker. */
     public HotKeys() {}
 
-    /** Whether commands are counted: only then {@link #add} is to be called. */
+    /** Whether tracking is active. Call {@link #add} only while it is. */
     public boolean isOn() {
         return isOn;
     }
 
-    /** Begins to count, and forgets what was counted before; false if that is under way. */
+    /** Starts tracking and discards earlier results; returns false if tracking is already active. */
     public synchronized boolean start(Request wanted, long nowMillis) {
         endAt(nowMillis);
         if (isOn) {
@@ -82,7 +83,7 @@ public final class HotKeys {
         return true;
     }
 
-    /** Ends it, and keeps what was counted; false if nothing was under way. */
+    /** Stops tracking and keeps the results; returns false if it was not active. */
     public synchronized boolean stop(long nowMillis) {
         endAt(nowMillis);
         boolean wasOn = isOn;
@@ -93,7 +94,7 @@ public final class HotKeys {
         return wasOn;
     }
 
-    /** Forgets what was counted; false if it still is. */
+    /** Discards the results; returns false if tracking is still active. */
     public synchronized boolean clear(long nowMillis) {
         endAt(nowMillis);
         if (!isOn) {
@@ -111,7 +112,7 @@ public final class HotKeys {
         byTraffic = new Top();
     }
 
-    /** Its time may be over. */
+    /** Stops tracking if its duration has elapsed. */
     private void endAt(long nowMillis) {
         Request running = request;
         if (isOn && running != null && running.millis() > 0 && nowMillis >= startMillis + running.millis()) {
@@ -123,8 +124,8 @@ public final class HotKeys {
     /**
      * Counts a command.
      *
-     * @param keys at least one
-     * @param slot of the first key, or 0 if no slots were asked for
+     * @param keys at least one key
+     * @param slot slot of the first key, or 0 if tracking is not restricted to slots
      */
     public synchronized void add(List<byte[]> keys, int slot, long nanos, long bytes, long nowMillis) {
         endAt(nowMillis);
@@ -151,12 +152,12 @@ public final class HotKeys {
         }
     }
 
-    /** Whether slots were chosen. */
+    /** Whether tracking is restricted to certain slots. */
     public synchronized boolean wantsSlots() {
         return request != null && request.slots() != null;
     }
 
-    /** What was counted; null if nothing was since it was forgotten. */
+    /** The results, or null if tracking has not been started since the last reset. */
     public synchronized @Nullable Result result(long nowMillis) {
         endAt(nowMillis);
         Request asked = request;
@@ -174,7 +175,7 @@ public final class HotKeys {
                         byTraffic.first(asked.most()));
     }
 
-    /** Amounts of keys. When there are too many keys the lesser half is dropped. */
+    /** Totals per key. When there are too many keys, the lower half is dropped. */
     private static final class Top {
         private static final int KEYS_MOST = 1 << 13;
         private static final long BYTES_MOST = 1 << 22;

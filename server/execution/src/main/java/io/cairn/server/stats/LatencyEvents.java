@@ -10,12 +10,13 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What took {@code latency-monitor-threshold} milliseconds or longer, by kind of event: the longest of each second, 160 of them.
+ * The latency monitor: records events that took at least {@code latency-monitor-threshold} milliseconds. For each event
+ * type it keeps the maximum per second, up to 160 samples.
  *
  * <p><i>Thread-safe.</i>
  */
 public final class LatencyEvents {
-    /** A command that may take long. */
+    /** A command that is not declared to be fast. */
     public static final String COMMAND = "command";
 
     /** A command that is declared to be fast. */
@@ -26,26 +27,26 @@ public final class LatencyEvents {
     private final Map<String, Series> byEvent = new TreeMap<>();
     private volatile long thresholdNanos = Long.MAX_VALUE;
 
-    /** Keeps nothing until there is a threshold. */
+    /** Creates a monitor that is disabled until a threshold is set. */
     LatencyEvents() {}
 
-    /** The longest in a second. */
+    /** The maximum latency within one second. */
     public record Sample(long atSeconds, long millis) {}
 
-    /** What is known of an event: its samples, oldest first, and the longest of all. */
+    /** The samples of an event, oldest first, and its all-time maximum. */
     public record Series(Deque<Sample> samples, long maxMillis) {}
 
-    /** Sets the threshold; 0 keeps nothing any more. */
+    /** Sets the threshold; 0 disables the monitor. */
     public void thresholdMillis(long millis) {
         thresholdNanos = millis == 0 ? Long.MAX_VALUE : TimeUnit.MILLISECONDS.toNanos(millis);
     }
 
-    /** Whether anything is kept. */
+    /** Whether the monitor is enabled. */
     public boolean isOn() {
         return thresholdNanos < Long.MAX_VALUE;
     }
 
-    /** Keeps it if it took long. */
+    /** Records an event if it reaches the threshold. */
     public void add(String event, long nanos, long nowMillis) {
         if (nanos >= thresholdNanos) {
             keep(event, new Sample(nowMillis / 1000, nanos / 1_000_000));
@@ -68,18 +69,18 @@ public final class LatencyEvents {
         byEvent.put(event, new Series(samples, Math.max(sample.millis(), known == null ? 0 : known.maxMillis())));
     }
 
-    /** Events that there are samples of. */
+    /** The events that have samples. */
     public synchronized List<String> events() {
         return List.copyOf(byEvent.keySet());
     }
 
-    /** What is known of an event, or null. */
+    /** Returns a copy of an event's samples, or null. */
     public synchronized @Nullable Series series(String event) {
         Series series = byEvent.get(event);
         return series == null ? null : new Series(new ArrayDeque<>(series.samples()), series.maxMillis());
     }
 
-    /** Forgets events, all if none is named; returns how many there were. */
+    /** Resets the given events, or all if none is given; returns how many were reset. */
     public synchronized int forget(Collection<String> events) {
         int before = byEvent.size();
         if (events.isEmpty()) {

@@ -5,20 +5,19 @@ import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicLongArray;
 
 /**
- * How long calls took: counts by time, sixteen for each doubling, so a percentile is told within 6 %.
+ * A histogram of call durations with 16 buckets per power of two, so percentiles are accurate to 6%.
  *
- * <p>One thread adds; others may read meanwhile.
+ * <p>One thread writes; others may read concurrently.
  *
  * <p><i>Thread-safe.</i>
  */
 public final class LatencyHistogram {
     private static final int SUB_BITS = 4;
     private static final int SUBS = 1 << SUB_BITS;
-    private static final int BUCKETS = (40 - SUB_BITS) * SUBS; // up to 9 minutes; what takes longer counts as that
+    private static final int BUCKETS = (40 - SUB_BITS) * SUBS; // up to 9 minutes; longer calls go into the last bucket
 
     private final AtomicLongArray counts = new AtomicLongArray(BUCKETS);
 
-    /** Nothing counted. */
     LatencyHistogram() {}
 
     /** Counts a call. */
@@ -27,14 +26,14 @@ public final class LatencyHistogram {
         counts.setPlain(bucket, counts.getPlain(bucket) + 1);
     }
 
-    /** Adds what another has counted. */
+    /** Adds the counts of another histogram. */
     void add(LatencyHistogram other) {
         for (int i = 0; i < BUCKETS; i++) {
             counts.setPlain(i, counts.getPlain(i) + other.counts.getOpaque(i));
         }
     }
 
-    /** What was counted since another, which is this one as it was earlier. */
+    /** Returns the difference from an earlier snapshot of this histogram. */
     public LatencyHistogram since(LatencyHistogram earlier) {
         LatencyHistogram difference = new LatencyHistogram();
         for (int i = 0; i < BUCKETS; i++) {
@@ -48,7 +47,7 @@ public final class LatencyHistogram {
         return (int) Math.min(BUCKETS - 1, (long) shift * SUBS + (nanos >>> shift));
     }
 
-    /** The longest time that the bucket counts. */
+    /** The upper bound of a bucket. */
     private static long mostNanos(int bucket) {
         int shift = Math.max(0, bucket / SUBS - 1);
         return ((long) (bucket - shift * SUBS) + 1 << shift) - 1;
@@ -59,7 +58,7 @@ public final class LatencyHistogram {
         return callsWithin(Long.MAX_VALUE);
     }
 
-    /** Number of calls that took that long at most, to the accuracy of the buckets. */
+    /** Number of calls that took at most the given time, to the accuracy of the buckets. */
     public long callsWithin(long nanos) {
         long sum = 0;
         for (int i = 0; i < BUCKETS && mostNanos(i) <= nanos; i++) {
@@ -68,7 +67,7 @@ public final class LatencyHistogram {
         return sum;
     }
 
-    /** For microseconds 1, 2, 4, .. how many calls took that long at most; those alone that have more than the one before. */
+    /** Cumulative call counts for 1, 2, 4, ... microseconds, omitting the buckets that add no calls. */
     public SortedMap<Long, Long> callsByMicros() {
         SortedMap<Long, Long> counted = new TreeMap<>();
         long calls = calls();
@@ -83,7 +82,7 @@ public final class LatencyHistogram {
         return counted;
     }
 
-    /** The time within which so many percent of the calls were done. */
+    /** The duration at the given percentile. */
     public long percentileNanos(double percent) {
         long wanted = Math.max(1, (long) Math.ceil(percent / 100 * calls()));
         long sum = 0;

@@ -1,7 +1,7 @@
 package io.cairn.server.stats;
 
 /**
- * Commands and bytes a second, averaged over the last samples.
+ * Commands and bytes per second, averaged over the most recent samples.
  *
  * <p><i>Guarded by its monitor.</i>
  */
@@ -17,12 +17,11 @@ public final class Rates {
     private long lastMillis;
     private long[] last = new long[KINDS];
 
-    /** Rates of these counters. */
     public Rates(Counters counters) {
         this.counters = counters;
     }
 
-    /** What a second brings; the bytes of replication are counted among the others, too. */
+    /** Rates per second. The input and output totals include replication traffic. */
     public record Rate(
             double commands,
             double inputBytes,
@@ -31,7 +30,7 @@ public final class Rates {
             double replicationOutputBytes,
             double eventLoopCycles) {}
 
-    /** Takes a sample if the last one is old enough, which counts for as many as there should have been since; call it some ten times a second. */
+    /** Takes a sample if one is due, and repeats it for any missed periods. Call this about ten times per second. */
     public synchronized void sample(long nowMillis) {
         long elapsed = nowMillis - lastMillis;
         if (elapsed < MIN_PERIOD_MILLIS) {

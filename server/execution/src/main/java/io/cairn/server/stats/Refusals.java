@@ -9,27 +9,26 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * How often clients were refused something because of the server's state, by reason. The log tells of each reason when it comes up, and once a
- * minute while it lasts.
+ * Counts, by reason, the requests rejected because of the server's state. Each reason is logged when it first occurs
+ * and then at most once per minute.
  *
  * <p><i>Thread-safe.</i>
  */
 public final class Refusals {
     private static final Logger LOG = LoggerFactory.getLogger(Refusals.class);
     private static final long REST_NANOS = TimeUnit.MINUTES.toNanos(1);
-    private static final Refusal[] ALL = Refusal.values(); // a call would copy it
+    private static final Refusal[] ALL = Refusal.values(); // values() would copy the array
 
     private final AtomicLongArray counts = new AtomicLongArray(ALL.length);
     private final AtomicLongArray toldNanos = new AtomicLongArray(ALL.length);
 
-    /** Nothing was refused. */
     Refusals() {
         for (int i = 0; i < ALL.length; i++) {
             toldNanos.set(i, System.nanoTime() - REST_NANOS);
         }
     }
 
-    /** Counts what a client was told, if that is a refusal. */
+    /** Counts an error reply if it is such a rejection. */
     public void told(String error) {
         Refusal refusal = Refusal.of(error);
         if (refusal == null) {
@@ -40,11 +39,11 @@ public final class Refusals {
         long told = toldNanos.get(index);
         long now = System.nanoTime();
         if (now - told >= REST_NANOS && toldNanos.compareAndSet(index, told, now)) {
-            LOG.warn("clients are refused reason={} count={} answer=\"{}\"", refusal.code(), count, error);
+            LOG.warn("rejecting client requests reason={} count={} answer=\"{}\"", refusal.code(), count, error);
         }
     }
 
-    /** Refusals by the code of their reason; those alone that there were. */
+    /** The nonzero counts by reason code. */
     public Map<String, Long> counts() {
         Map<String, Long> found = new TreeMap<>();
         for (Refusal refusal : ALL) {

@@ -1,6 +1,6 @@
 /**
- * What the server counts: {@link io.cairn.server.stats.Counters} for the whole server, {@link
- * io.cairn.server.stats.CommandCounters} for each thread that runs commands. INFO shows the sums.
+ * Server statistics. {@link io.cairn.server.stats.Counters} holds the server-wide counters, and
+ * {@link io.cairn.server.stats.CommandCounters} those of one thread that runs commands. INFO shows the sums.
  */
 @NullMarked
 package io.cairn.server.stats;

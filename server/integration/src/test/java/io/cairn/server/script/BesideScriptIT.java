@@ -163,7 +163,7 @@ final class BesideScriptIT {
                 Scene scene = new Scene("--busy-reply-threshold", "600000")) {
             String port = Integer.toString(primary.getLocalPort());
             assertEquals("+OK\r\n", scene.wire.call("REPLICAOF", "127.0.0.1", port));
-            assertTrue(scene.script.reply().startsWith("-ERR a script was ended"));
+            assertTrue(scene.script.reply().startsWith("-ERR script aborted"));
             scene.script.send(RawClient.request("EVAL_RO", "while true do end", "0"));
             scene.wire.send(RawClient.request("MULTI")
                     + RawClient.request("REPLICAOF", "NO", "ONE")

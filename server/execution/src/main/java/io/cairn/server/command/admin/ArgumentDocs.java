@@ -7,23 +7,23 @@ import java.util.Locale;
 import java.util.Set;
 
 /**
- * The arguments of a command in the shape of COMMAND DOCS, from the text of its declaration:
+ * Parses the argument syntax in a command definition into the reply format of COMMAND DOCS:
  *
  * <pre>
- *   list    argument ...                        separated by blanks
+ *   list    argument ...                        separated by spaces
  *   argument
- *           name:type                           without a type: a string, or what the name says if it is a type's
- *           name(argument | argument)           one of them
- *           name{list}                          several that belong together
- *           TOKEN                               a word that stands as it is; its name is the same in lower case
- *           TOKEN=argument                      a word before an argument; TOKEN=name:pure-token a word of another name
- *           argument@since  argument!since      the version that brought it; the one that gave it up
- *           argument...     TOKEN...=argument   may be repeated; the word before it with it
- *           [argument]                          may be left out
- *           argument#n                          the number of its key specification, if that is not the next one
+ *           name:type                           the default type is string, or the name if that is a type
+ *           name(argument | argument)           one of several alternatives
+ *           name{list}                          a block of arguments
+ *           TOKEN                               a literal token, named like the token in lowercase
+ *           TOKEN=argument                      a token before an argument; TOKEN=name:pure-token renames a token
+ *           argument@since  argument!since      the version that added it; the version that deprecated it
+ *           argument...     TOKEN...=argument   repeatable; repeatable together with its token
+ *           [argument]                          optional
+ *           argument#n                          index of its key specification, if that is not the next one
  * </pre>
  *
- * <p>So SET is {@code key value [condition(NX | XX)] [GET@6.2.0] [expiration(EX=seconds:integer | KEEPTTL)]}.
+ * <p>For example, SET is {@code key value [condition(NX | XX)] [GET@6.2.0] [expiration(EX=seconds:integer | KEEPTTL)]}.
  *
  * <p><i>Confined to the calling thread.</i>
  */
@@ -41,9 +41,9 @@ final class ArgumentDocs {
     }
 
     /**
-     * The arguments that a text declares.
+     * Parses an argument list.
      *
-     * @throws IllegalArgumentException if it declares none
+     * @throws IllegalArgumentException if the text is malformed
      */
     static Reply of(String text) {
         ArgumentDocs docs = new ArgumentDocs(text);
@@ -141,7 +141,7 @@ final class ArgumentDocs {
         return arguments;
     }
 
-    /** What stands up to the next sign; XADD has a word that is one. */
+    /** Reads up to the next delimiter. A leading equals sign is part of the name, because XADD has such a token. */
     private String name() {
         int from = at;
         while (at < text.length()
@@ -166,6 +166,6 @@ final class ArgumentDocs {
     }
 
     private IllegalArgumentException wrong() {
-        return new IllegalArgumentException("'" + text + "' declares no arguments from character " + at + " on");
+        return new IllegalArgumentException("'" + text + "' has invalid argument syntax from character " + at + " on");
     }
 }

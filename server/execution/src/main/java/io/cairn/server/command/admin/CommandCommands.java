@@ -27,7 +27,7 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
- * COMMAND: the command table, told to clients.
+ * COMMAND: introspection of the command table.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -35,12 +35,12 @@ public final class CommandCommands {
 
     private final Supplier<CommandTable> table;
 
-    /** Tells of a table, which may be made later. */
+    /** {@code table} is a supplier because the command table is built later. */
     public CommandCommands(Supplier<CommandTable> table) {
         this.table = table;
     }
 
-    /** The declaration. */
+    /** The command definition. */
     public List<Command> commands() {
         return List.of(declare(Command.container("command", -1, call -> all()))
                 .sub(sub(
@@ -62,13 +62,13 @@ public final class CommandCommands {
         "LIST [FILTERBY (ACLCAT <category>|PATTERN <pattern>|MODULE <module>)]",
         "    Return the names of commands.",
         "INFO [<command-name> ...]",
-        "    Describe commands; all if none is named.",
+        "    Describe the given commands, or all commands.",
         "DOCS [<command-name> ...]",
-        "    Document commands; all if none is named.",
+        "    Return the documentation of the given commands, or of all commands.",
         "GETKEYS <full-command>",
-        "    Return the keys of a call.",
+        "    Return the keys of a full command.",
         "GETKEYSANDFLAGS <full-command>",
-        "    Return the keys of a call and what it does to them.",
+        "    Return the keys of a full command and their access flags.",
     };
 
     private static Command.Builder sub(String name, int arity, Handler handler) {
@@ -168,7 +168,7 @@ public final class CommandCommands {
         List<Reply> replies = new ArrayList<>();
         for (KeySpec spec : command.keys()) {
             List<Integer> indices = spec.told(args);
-            boolean only = spec.isRest() && !indices.isEmpty(); // MIGRATE: an empty key says that all stand behind KEYS
+            boolean only = spec.isRest() && !indices.isEmpty(); // MIGRATE: an empty key means that the keys follow KEYS
             if (only ? args[command.keys().get(0).begin()].length > 0 : indices.isEmpty() && isNeeded(entry, spec)) {
                 throw new CommandException("ERR Invalid arguments specified for command");
             }

@@ -9,7 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 
-/** A command's declaration in the shapes of COMMAND INFO and COMMAND DOCS. */
+/** Formats a command definition for COMMAND INFO and COMMAND DOCS. */
 final class CommandDescription {
     private CommandDescription() {}
 
@@ -39,7 +39,7 @@ final class CommandDescription {
         return new Reply.Members(names.stream().map(Reply::simple).toList());
     }
 
-    /** First key, last key and step, as far as ranges that follow one another can say it. */
+    /** The first key, last key and step, as far as consecutive ranges can express them. */
     private static int[] legacyRange(List<KeySpec> specs) {
         if (specs.size() == 1 && specs.get(0).find() == KeySpec.Find.RANGE) {
             KeySpec only = specs.get(0);

@@ -16,19 +16,18 @@ import io.cairn.server.stats.Counters;
 import java.util.List;
 
 /**
- * COMMANDLOG of Valkey: the slow log, and those of large requests and replies.
+ * Valkey's COMMANDLOG: the logs of slow commands, large requests and large replies.
  *
  * <p><i>Thread-safe.</i>
  */
 public final class CommandLogCommands {
     private final Counters counters;
 
-    /** Commands on the logs of a server. */
     public CommandLogCommands(Counters counters) {
         this.counters = counters;
     }
 
-    /** The declaration. */
+    /** The command definition. */
     public List<Command> commands() {
         return List.of(Command.container("commandlog")
                 .group("server")
@@ -39,13 +38,13 @@ public final class CommandLogCommands {
                         "commandlog",
                         "server",
                         "GET <count> <type>",
-                        "    Return the last commands (-1 for all) of a log: slow, large-request or large-reply.",
-                        "    Of each are told: id, timestamp, microseconds or bytes, arguments, client address,",
+                        "    Return the newest entries (-1 for all) of a log: slow, large-request or large-reply.",
+                        "    Each entry has an id, timestamp, microseconds or bytes, arguments, client address and",
                         "    client name.",
                         "LEN <type>",
-                        "    Return the number of commands that a log has.",
+                        "    Return the number of entries in a log.",
                         "RESET <type>",
-                        "    Forget them."))
+                        "    Clear a log."))
                 .build());
     }
 

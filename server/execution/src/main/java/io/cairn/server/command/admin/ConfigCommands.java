@@ -32,7 +32,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * CONFIG: reads, changes and writes back the configuration.
+ * CONFIG: reads, changes and rewrites the configuration.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -44,7 +44,7 @@ public final class ConfigCommands {
     private final Consumer<CommandBatch> resetStatistics;
 
     /**
-     * Commands on a configuration; CONFIG RESETSTAT calls {@code resetStatistics}.
+     * Creates the command; CONFIG RESETSTAT calls {@code resetStatistics}.
      *
      * @param mayProtected whether a client may change what {@code enable-protected-configs} protects
      */
@@ -55,13 +55,13 @@ public final class ConfigCommands {
         this.resetStatistics = resetStatistics;
     }
 
-    /** The declaration. */
+    /** The command definition. */
     public List<Command> commands() {
         return List.of(Command.container("config")
                 .group("server")
                 .sub(sub("get", -3, this::get))
                 .sub(sub("set", -4, this::set)
-                        .flags(OFF_LOOP) // listens to sockets, syncs the log
+                        .flags(OFF_LOOP) // may bind sockets or sync the WAL
                         .secrets(this::secretValues))
                 .sub(sub("rewrite", 2, this::rewrite).flags(OFF_LOOP))
                 .sub(sub("resetstat", 2, this::reset))
@@ -71,9 +71,9 @@ public final class ConfigCommands {
                         "GET <pattern> [<pattern> ...]",
                         "    Return directives that match and their values.",
                         "SET <directive> <value> [<directive> <value> ...]",
-                        "    Change directives, all or none.",
+                        "    Set the directives atomically.",
                         "RESETSTAT",
-                        "    Set the figures of INFO to zero.",
+                        "    Reset the statistics that INFO reports.",
                         "REWRITE",
                         "    Write the configuration back to its file."))
                 .build());
@@ -109,7 +109,9 @@ public final class ConfigCommands {
         return new Reply.Pairs(pairs);
     }
 
-    /** Values of secret directives, and of unknown ones: the name may be misspelt, and the password right. */
+    /**
+     * Marks the values of secret directives, and of unknown ones, because a misspelled name may carry a real password.
+     */
     private void secretValues(byte[][] args, IntConsumer secret) {
         for (int i = 3; i < args.length; i += 2) {
             Directive directive = configuration.find(new String(args[i - 1], StandardCharsets.UTF_8));

@@ -15,7 +15,7 @@ import io.cairn.server.command.Reply;
 import java.util.List;
 
 /**
- * FLUSHDB, FLUSHALL, SWAPDB, DBSIZE: whole databases. All in constant time; what a flush leaves is collected later.
+ * FLUSHDB, FLUSHALL, SWAPDB and DBSIZE. All run in constant time; flushed data is reclaimed in the background.
  *
  * <p><i>Immutable.</i>
  */
@@ -23,7 +23,7 @@ public final class DatabaseCommands {
 
     private DatabaseCommands() {}
 
-    /** The declarations. */
+    /** The command definitions. */
     public static List<Command> commands() {
         return List.of(
                 Command.of("flushdb", -1, DatabaseCommands::flushDb)

@@ -26,7 +26,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * DEBUG: what tests and benchmarks need of it.
+ * The subcommands of DEBUG that tests and benchmarks need.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -37,24 +37,23 @@ public final class DebugCommands {
 
     private final Engine engine;
 
-    /** What DEBUG does to the data's keeper. */
+    /** The engine operations that DEBUG uses. */
     public interface Engine {
-        /** Switches the deletion of expired keys in the background on or off. */
+        /** Enables or disables active expiry. */
         void activeExpire(boolean on);
 
-        /** Takes a new replication id. */
+        /** Generates a new replication ID. */
         void renewReplicationId();
 
-        /** Writes all rows to the disk, so that the next start has nothing to do. */
+        /** Flushes all rows to disk, so that the next startup has no WAL to replay. */
         void keepRows() throws IOException;
     }
 
-    /** The command. */
     public DebugCommands(Engine engine) {
         this.engine = engine;
     }
 
-    /** The declaration. */
+    /** The command definition. */
     public List<Command> commands() {
         return List.of(Command.of("debug", -2, this::debug)
                 .flags(ADMIN, NOSCRIPT, LOADING, STALE, OFF_LOOP)
@@ -107,25 +106,25 @@ public final class DebugCommands {
     private static final Reply HELP = Reply.array(Arrays.asList(
             Reply.simple("DEBUG <subcommand> [<arg> [value] [opt] ...]. Subcommands are:"),
             Reply.simple("CHANGE-REPL-ID"),
-            Reply.simple("    Take a new replication id: replicas resynchronize in full."),
+            Reply.simple("    Generate a new replication ID, which forces replicas to do a full resync."),
             Reply.simple("ERROR <string>"),
             Reply.simple("    Return the string as an error."),
             Reply.simple("LOG <message>"),
             Reply.simple("    Write the message to the server's log."),
             Reply.simple("OBJECT <key>"),
-            Reply.simple("    Show how the key's value is held."),
+            Reply.simple("    Show how the key's value is stored."),
             Reply.simple("POPULATE <count> [<prefix>] [<size>]"),
             Reply.simple("    Create <count> string keys named <prefix>:<n>, of <size> bytes if given."),
             Reply.simple("PROTOCOL <type>"),
-            Reply.simple("    Reply with an example of a type of the protocol."),
+            Reply.simple("    Reply with an example of a RESP type."),
             Reply.simple("RELOAD | LOADAOF"),
-            Reply.simple("    Write all rows to the disk, where they stay: there is nothing to load again."),
+            Reply.simple("    Flush all data to disk. Nothing needs to be reloaded."),
             Reply.simple("QUICKLIST-PACKED-THRESHOLD <size>"),
             Reply.simple("    Accepted."),
             Reply.simple("SET-ACTIVE-EXPIRE <0|1>"),
-            Reply.simple("    Switch the deletion of expired keys in the background."),
+            Reply.simple("    Enable or disable active expiry."),
             Reply.simple("SLEEP <seconds>"),
-            Reply.simple("    Answer after <seconds>. Other clients go on."),
+            Reply.simple("    Reply after <seconds>. Other clients are not blocked."),
             Reply.simple("HELP"),
             Reply.simple("    Prints this help.")));
 
@@ -196,7 +195,7 @@ public final class DebugCommands {
         try {
             engine.keepRows();
         } catch (IOException e) {
-            throw new CommandException("ERR the rows could not be written: " + e.getMessage());
+            throw new CommandException("ERR could not flush the data to disk: " + e.getMessage());
         }
         return Reply.OK;
     }

@@ -20,7 +20,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * HOTKEYS: which keys cost most.
+ * HOTKEYS: reports the keys that cost the most time or traffic.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -33,17 +33,17 @@ public final class HotKeysCommands {
     private final Supplier<ProcessorTime> processor;
     private volatile ProcessorTime atStart = new ProcessorTime(0, 0);
 
-    /** Processor time of this process, in milliseconds. */
+    /** CPU time of this process, in milliseconds. */
     public record ProcessorTime(long user, long system) {}
 
-    /** Commands on these; {@code hasSlot} says which slots of a cluster this node has. */
+    /** Creates the command; {@code hasSlot} tests whether this cluster node owns a slot. */
     public HotKeysCommands(HotKeys keys, IntPredicate hasSlot, Supplier<ProcessorTime> processor) {
         this.keys = keys;
         this.hasSlot = hasSlot;
         this.processor = processor;
     }
 
-    /** The declaration. */
+    /** The command definition. */
     public List<Command> commands() {
         return List.of(Command.container("hotkeys")
                 .group("server")
@@ -56,14 +56,14 @@ public final class HotKeysCommands {
                         "server",
                         "START METRICS <count> [CPU] [NET] [COUNT <k>] [DURATION <seconds>] [SAMPLE <ratio>]"
                                 + " [SLOTS <count> <slot> ...]",
-                        "    Begin to count the time (CPU) and the bytes (NET) of commands for each of their keys; return <k>",
-                        "    keys (default: 10), count one command of <ratio>, or only those on some slots of a cluster.",
+                        "    Start tracking command time (CPU) and traffic (NET) per key. Report <k> keys (default: 10),",
+                        "    sample one in <ratio> commands, and optionally track only the given cluster slots.",
                         "STOP",
-                        "    End that; GET still returns what was counted.",
+                        "    Stop tracking. GET still returns the results.",
                         "GET",
-                        "    Return the keys that came to most.",
+                        "    Return the hottest keys.",
                         "RESET",
-                        "    Forget what was counted, after STOP."))
+                        "    Discard the results after STOP."))
                 .build());
     }
 
@@ -77,7 +77,7 @@ public final class HotKeysCommands {
 
     // ---- START
 
-    /** Reads the options. */
+    /** Parses the options of START. */
     private final class Options {
         private final Call call;
         private int at = 4;
@@ -182,7 +182,7 @@ public final class HotKeysCommands {
         return Reply.OK;
     }
 
-    // ---- the others
+    // ---- STOP, RESET, GET
 
     private Reply stop(Call call) {
         return keys.stop(System.currentTimeMillis()) ? Reply.OK : Reply.NULL;
@@ -263,7 +263,7 @@ public final class HotKeysCommands {
         return Reply.array(pairs);
     }
 
-    /** Slots as ranges; one that stands alone is a list of one. */
+    /** Formats slots as ranges; a single slot is a list with one element. */
     private static Reply ranges(@Nullable BitSet slots) {
         if (slots == null) {
             return Reply.array(List.of(Reply.array(List.of(Reply.integer(0), Reply.integer(KeySlot.COUNT - 1)))));

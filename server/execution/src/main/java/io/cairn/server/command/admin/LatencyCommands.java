@@ -23,7 +23,7 @@ import java.util.Objects;
 import java.util.function.Supplier;
 
 /**
- * LATENCY: what took long, and how long commands take.
+ * LATENCY: latency monitor events and command latency histograms.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -34,13 +34,13 @@ public final class LatencyCommands {
     private final Counters counters;
     private final Supplier<CommandTable> table;
 
-    /** Commands on these counters; the table may be made later. */
+    /** {@code table} is a supplier because the command table is built later. */
     public LatencyCommands(Counters counters, Supplier<CommandTable> table) {
         this.counters = counters;
         this.table = table;
     }
 
-    /** The declaration. */
+    /** The command definition. */
     public List<Command> commands() {
         return List.of(Command.container("latency")
                 .group("server")
@@ -56,17 +56,17 @@ public final class LatencyCommands {
 
     private static final String[] HELP = {
         "DOCTOR",
-        "    Report what took long, and what to do.",
+        "    Return a latency report with advice.",
         "GRAPH <event>",
         "    Draw the samples of an event.",
         "HISTORY <event>",
-        "    Return the samples of an event: when, and how many milliseconds.",
+        "    Return the samples of an event as timestamps and milliseconds.",
         "LATEST",
-        "    Return the last sample of each event, and its highest.",
+        "    Return the latest and the maximum latency of each event.",
         "RESET [<event> ...]",
-        "    Forget the samples of events; of all if none is named.",
+        "    Reset the given events, or all events.",
         "HISTOGRAM [<command> ...]",
-        "    Count the calls of commands by the microseconds they took at most.",
+        "    Return cumulative latency histograms of commands, in microseconds.",
     };
 
     private static Command.Builder tell(String name, int arity, Handler handler) {
@@ -113,7 +113,7 @@ public final class LatencyCommands {
         return Reply.integer(counters.latencyEvents.forget(events));
     }
 
-    /** The last samples, oldest first, as columns whose height is the time between the lowest and the highest. */
+    /** Draws the latest samples, oldest first, as columns scaled between the lowest and the highest sample. */
     private Reply graph(Call call) {
         String event = call.text(2);
         LatencyEvents.Series series = counters.latencyEvents.series(event);
@@ -147,9 +147,10 @@ public final class LatencyCommands {
         LatencyEvents events = counters.latencyEvents;
         StringBuilder text = new StringBuilder();
         if (!events.isOn()) {
-            text.append("Nothing is kept. CONFIG SET latency-monitor-threshold <milliseconds> begins with it.\n");
+            text.append(
+                    "Latency monitoring is disabled. Enable it with CONFIG SET latency-monitor-threshold <milliseconds>.\n");
         } else if (events.events().isEmpty()) {
-            text.append("Nothing took as long as latency-monitor-threshold.\n");
+            text.append("No event has reached latency-monitor-threshold.\n");
         }
         for (String event : events.events()) {
             LatencyEvents.Series series = events.series(event);
@@ -169,9 +170,8 @@ public final class LatencyCommands {
         }
         if (!events.events().isEmpty()) {
             text.append(
-                            "SLOWLOG GET names the commands. Commands with many elements take long by themselves; commands on")
-                    .append(
-                            " few that do wait for the disk: compare commands_off_loop in INFO, and give the caches more.\n");
+                            "SLOWLOG GET lists the commands. Commands on many elements are inherently slow. Other slow commands")
+                    .append(" wait for the disk: check commands_off_loop in INFO, and increase the cache sizes.\n");
         }
         return new Reply.Verbatim("txt", text.toString().getBytes(StandardCharsets.UTF_8));
     }
@@ -194,7 +194,7 @@ public final class LatencyCommands {
         return new Reply.Pairs(pairs);
     }
 
-    /** Adds a command that was called: how often, and how many calls took 1, 2, 4, .. microseconds at most. */
+    /** Adds the call count and the cumulative histogram of a command, if it has been called. */
     private void histogram(CommandTable.Entry entry, List<Reply> pairs) {
         LatencyHistogram latency = counters.latency(entry.index());
         long calls = latency.calls();

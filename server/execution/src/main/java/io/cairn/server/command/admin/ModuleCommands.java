@@ -12,7 +12,7 @@ import io.cairn.server.command.Reply;
 import java.util.List;
 
 /**
- * MODULE: there are none, and none can be loaded.
+ * MODULE. Cairn has no modules and cannot load any.
  *
  * <p><i>Immutable.</i>
  */
@@ -23,7 +23,7 @@ public final class ModuleCommands {
 
     private ModuleCommands() {}
 
-    /** The declaration. */
+    /** The command definition. */
     public static List<Command> commands() {
         return List.of(Command.container("module")
                 .group("server")

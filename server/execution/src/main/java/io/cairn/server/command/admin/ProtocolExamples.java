@@ -5,7 +5,7 @@ import io.cairn.server.command.Reply;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 
-/** What DEBUG PROTOCOL replies: the values that a Redis gives, since the tests of client libraries know them. */
+/** The replies of DEBUG PROTOCOL. They match those of Redis, because client library tests expect these values. */
 final class ProtocolExamples {
     private ProtocolExamples() {}
 

@@ -38,36 +38,39 @@ public final class ServerCommands {
     private final Runnable succession;
     private final Replicas replicas;
 
-    /** Ends the server. */
+    /** Shuts down the server. */
     @FunctionalInterface
     public interface Shutdown {
         /**
-         * Writes a snapshot if one is wanted, then begins to end the process, which goes on in the background.
+         * Saves a snapshot if requested, and then starts the shutdown in the background.
          *
-         * @param save whether a snapshot is wanted: null for what the configuration says
-         * @param force whether a failed snapshot is no obstacle
-         * @throws CommandException if it is one
+         * @param save whether to save a snapshot; null to follow the configuration
+         * @param force whether to shut down even if the snapshot fails
+         * @throws CommandException if the snapshot fails and {@code force} is not set
          */
         void begin(@Nullable Boolean save, boolean force);
     }
 
-    /** The replicas, as a server sees them that is about to end. */
+    /** Lets the replicas catch up before a shutdown. */
     public interface Replicas {
-        /** Lets nobody write any more, and waits until they have everything; false if that was aborted, and clients go on. */
+        /**
+         * Pauses writes and waits until the replicas have caught up. Returns false if the wait was aborted and writes
+         * have resumed.
+         */
         boolean await();
 
-        /** Aborts that; false if nobody waits. */
+        /** Aborts the wait; returns false if none is in progress. */
         boolean abort();
 
-        /** They are not waited for. */
+        /** Shuts down without waiting for the replicas. */
         void skip();
     }
 
     /**
-     * The commands.
+     * Creates the commands.
      *
-     * @param votes whether a cluster counts on this node for its elections
-     * @param succession has a replica take the place of this node
+     * @param votes whether this node votes in cluster elections
+     * @param succession fails over to a replica
      */
     public ServerCommands(
             String version, Shutdown shutdown, BooleanSupplier votes, Runnable succession, Replicas replicas) {
@@ -78,7 +81,7 @@ public final class ServerCommands {
         this.votes = votes;
     }
 
-    /** The declarations. */
+    /** The command definitions. */
     public List<Command> commands() {
         return List.of(
                 Command.of("time", 1, ServerCommands::time)
@@ -101,7 +104,7 @@ public final class ServerCommands {
                 List.of(Reply.bulk(Numbers.bytes(micros / 1_000_000)), Reply.bulk(Numbers.bytes(micros % 1_000_000))));
     }
 
-    /** Redis draws, too, where an older version is asked for. */
+    /** Prints only the version, whereas Redis also draws a picture for older VERSION arguments. */
     private Reply lolwut(Call call) {
         if (call.count() > 2 && call.is(1, "version")) {
             call.integer(2);
@@ -149,10 +152,10 @@ public final class ServerCommands {
             return Reply.OK;
         }
         if (safe && !force && votes.getAsBoolean()) {
-            LOG.warn("SHUTDOWN SAFE is refused: this node has slots, and the cluster may go down without it");
+            LOG.warn("SHUTDOWN SAFE is refused: this node owns slots, and the cluster may go down without it");
             throw new CommandException("ERR Errors trying to SHUTDOWN. Check logs.");
         }
-        call.batch().commit(); // what follows is not to hold others up
+        call.batch().commit(); // do not block other clients during the wait
         if (now) {
             replicas.skip();
         } else if (!replicas.await()) {
@@ -162,7 +165,7 @@ public final class ServerCommands {
             succession.run();
         }
         shutdown.begin(save, force);
-        Session.of(call).defer(new Deferral()); // runs nothing more; the end of the connection is the answer
+        Session.of(call).defer(new Deferral()); // no reply: the connection closes
         return Reply.SILENT;
     }
 }

@@ -24,12 +24,11 @@ public final class SlowLogCommands {
 
     private final CommandLog log;
 
-    /** Commands on a slow log. */
     public SlowLogCommands(CommandLog log) {
         this.log = log;
     }
 
-    /** The declaration. */
+    /** The command definition. */
     public List<Command> commands() {
         return List.of(Command.container("slowlog")
                 .group("server")
@@ -43,9 +42,9 @@ public final class SlowLogCommands {
                         "    Return the last slow commands (default: 10, -1 for all): id, timestamp, microseconds,",
                         "    arguments, client address, client name.",
                         "LEN",
-                        "    Return the number of slow commands kept.",
+                        "    Return the number of entries in the slow log.",
                         "RESET",
-                        "    Forget them."))
+                        "    Clear the slow log."))
                 .build());
     }
 

@@ -1,6 +1,4 @@
-/**
- * The commands about the server: its databases, configuration, command table, figures, end.
- */
+/** Administrative commands: databases, configuration, command introspection, statistics and shutdown. */
 @NullMarked
 package io.cairn.server.command.admin;
 

@@ -15,7 +15,7 @@ import java.util.Locale;
 import java.util.function.IntSupplier;
 
 /**
- * The last calls and logins that were refused, as ACL LOG shows them: those alike within a minute stand together.
+ * The ACL LOG: recently denied commands and failed authentications. Similar events within a minute share one entry.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -24,7 +24,7 @@ public final class AccessLog {
     private static final int TEXT_MOST = 256; // a client may try names of any length
     private static final int MAX_CLIENT_CHARS = 4096; // the line contains names that the client has chosen
 
-    private final Deque<Refusal> refusals = new ArrayDeque<>(); // the last one first
+    private final Deque<Refusal> refusals = new ArrayDeque<>(); // newest first
     private final Counters counters;
     private final IntSupplier most;
     private long next;
@@ -48,25 +48,25 @@ public final class AccessLog {
         }
     }
 
-    /** None, and never more than {@code most}. */
+    /** Creates an empty log with at most {@code most} entries. */
     public AccessLog(Counters counters, IntSupplier most) {
         this.counters = counters;
         this.most = most;
     }
 
-    /** Adds a login that failed. */
+    /** Records a failed authentication. */
     void failedLogin(Session session, String command, String name) {
         counters.failedLogins.increment();
         add(session, "auth", command.getBytes(StandardCharsets.UTF_8), name);
     }
 
-    /** Adds a client whose certificate names a user that there is not, or that is off; it stays the default one. */
+    /** Records a certificate that names an unknown or disabled user. The client remains the default user. */
     public void unknownCertificate(Session session, String name) {
         counters.unknownCertificates.increment();
         add(session, "tls-cert", new byte[0], name);
     }
 
-    /** Adds a call that the client's user may not make. */
+    /** Records a denied call. */
     public void denied(Session session, Denial denial) {
         switch (denial.reason()) {
             case COMMAND -> counters.deniedCommands.increment();
@@ -100,7 +100,7 @@ public final class AccessLog {
         }
     }
 
-    /** The refusal, as one with those like it. */
+    /** Merges the event into a similar entry, if there is one. */
     private Refusal joined(Refusal refusal) {
         for (Iterator<Refusal> all = refusals.iterator(); all.hasNext(); ) {
             Refusal old = all.next();
@@ -126,7 +126,7 @@ public final class AccessLog {
         refusals.clear();
     }
 
-    /** The last ones, the newest first. */
+    /** The most recent entries, newest first. */
     synchronized Reply last(long count, long nowMillis) {
         return Reply.array(refusals.stream()
                 .limit(Math.max(0, count))

@@ -30,7 +30,7 @@ import java.util.function.Supplier;
 import java.util.stream.IntStream;
 
 /**
- * ACL: makes and changes users, tells of them and of what they were refused.
+ * ACL: creates, modifies and lists users, and shows the ACL log.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -63,25 +63,25 @@ public final class AclCommands {
                     + " configuration file set) in order to store users in the Redis configuration.";
     private static final String[] HELP = {
         "CAT [<category>]",
-        "    Return the categories of commands, or the commands of one.",
+        "    List the command categories, or the commands in a category.",
         "DELUSER <username> [<username> ...]",
-        "    Delete users and end their connections.",
+        "    Delete users and close their connections.",
         "DRYRUN <username> <command> [<arg> ...]",
-        "    Say whether a user may make a call.",
+        "    Check whether a user may run a command.",
         "GENPASS [<bits>]",
-        "    Return a random password of 256 or so many bits.",
+        "    Return a random password of <bits> bits (default: 256).",
         "GETUSER <username>",
         "    Describe a user.",
         "LIST",
-        "    Return the users as a configuration file has them.",
+        "    List the users in configuration file format.",
         "LOAD",
-        "    Read the users from the file that aclfile names.",
+        "    Reload the users from the aclfile.",
         "LOG [<count>|RESET]",
-        "    Return the last calls and logins that were refused, or forget them.",
+        "    Show or clear the log of denied commands and failed authentications.",
         "SAVE",
-        "    Write the users to the file that aclfile names.",
+        "    Save the users to the aclfile.",
         "SETUSER <username> <rule> [<rule> ...]",
-        "    Make or change a user.",
+        "    Create or modify a user.",
         "USERS",
         "    Return the names of the users.",
         "WHOAMI",
@@ -96,14 +96,13 @@ public final class AclCommands {
     private final AccessLog log;
     private final SecureRandom random = new SecureRandom();
 
-    /** Commands on the users, whose refusals are in {@code log}. */
     public AclCommands(Users users, Supplier<CommandTable> table, AccessLog log) {
         this.users = users;
         this.table = table;
         this.log = log;
     }
 
-    /** The declaration. */
+    /** The command definition. */
     public List<Command> commands() {
         return List.of(Command.container("acl")
                 .group("server")
@@ -191,7 +190,7 @@ public final class AclCommands {
         return user == null ? Reply.NULL : new Reply.Pairs(UserDescription.of(user));
     }
 
-    /** Does what cannot be taken back, once even if its transaction has to begin again. */
+    /** Performs an irreversible change only once, even if the transaction is retried. */
     private static int once(Call call, IntSupplier change) {
         Session session = Session.of(call);
         session.changesUsers(true);

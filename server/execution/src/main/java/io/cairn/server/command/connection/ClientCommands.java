@@ -24,20 +24,19 @@ import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 
 /**
- * CLIENT: what clients there are, what they are called, which may go on.
+ * CLIENT: lists, names, configures, pauses and kills clients.
  *
  * <p><i>Thread-safe.</i>
  */
 public final class ClientCommands {
     private static final byte[] NO_BYTES = new byte[0];
-    /** Options of LIST and KILL as COMMAND DOCS has them. */
     private static final String[] HELP = {
         "CAPA <option> [<option> ...]",
-        "    Tell what this client can do. REDIRECT: a replica may answer with where its primary is.",
+        "    Declare client capabilities. REDIRECT: a replica may redirect the client to its primary.",
         "CACHING (YES|NO)",
-        "    Say whether the next command's keys are cached; with TRACKING ON OPTIN or OPTOUT.",
+        "    Enable or disable tracking of the next command's keys, in OPTIN or OPTOUT mode.",
         "GETREDIR",
-        "    Return the id of the client that is told instead of this one; -1 without TRACKING, 0 if there is none.",
+        "    Return the id of the client that receives invalidations; -1 without TRACKING, 0 without REDIRECT.",
         "GETNAME",
         "    Return the name of this connection.",
         "ID",
@@ -47,33 +46,33 @@ public final class ClientCommands {
         "INFO",
         "    Describe this connection.",
         "KILL <ip:port>",
-        "    End the connection from <ip:port>.",
+        "    Kill the connection from <ip:port>.",
         "KILL <option> <value> [<option> <value> [...]]",
-        "    End connections that all options name: ID <id> [<id> ...], ADDR and LADDR (ip:port), IP, DB, NAME, LIB-NAME,",
-        "    LIB-VER, TYPE (NORMAL|MASTER|REPLICA|PUBSUB), USER, FLAGS, CAPA, or with NOT- in front of these all others;",
-        "    MAXAGE and IDLE (seconds, at least); SKIPME (YES|NO) for this one (default: yes).",
+        "    Kill clients that match all filters: ID <id> [<id> ...], ADDR and LADDR (ip:port), IP, DB, NAME, LIB-NAME,",
+        "    LIB-VER, TYPE (NORMAL|MASTER|REPLICA|PUBSUB), USER, FLAGS, CAPA, each negated by the prefix NOT-;",
+        "    MAXAGE and IDLE (minimum seconds); SKIPME (YES|NO) to skip this connection (default: yes).",
         "LIST [<option> <value> [...]]",
-        "    Describe connections, all or those that the options name, which are those of KILL.",
+        "    List all connections, or those that match the filters of KILL.",
         "NO-EVICT (ON|OFF)",
-        "    End this connection for the memory it holds only if no other holds much.",
+        "    Evict this connection only if no other connection uses much memory.",
         "NO-TOUCH (ON|OFF)",
-        "    Keep the commands of this connection from counting as uses of keys.",
+        "    Do not update the access statistics of keys for this connection's commands.",
         "PAUSE <timeout> [WRITE|ALL]",
-        "    Hold up all, or just writing, clients for <timeout> milliseconds.",
+        "    Suspend all clients, or only writes, for <timeout> milliseconds.",
         "REPLY (ON|OFF|SKIP)",
-        "    Switch the replies to this connection.",
+        "    Control the replies to this connection.",
         "SETINFO (LIB-NAME|LIB-VER) <value>",
         "    Set the name or version of the client library, which CLIENT LIST shows.",
         "SETNAME <name>",
         "    Name this connection.",
         "TRACKING (ON|OFF) [REDIRECT <id>] [BCAST] [PREFIX <prefix> [PREFIX <prefix> ...]] [OPTIN] [OPTOUT] [NOLOOP]",
-        "    Have this connection told when keys that it has read are modified.",
+        "    Send this connection invalidation messages when keys that it has read are modified.",
         "TRACKINGINFO",
-        "    Tell what was set so.",
+        "    Return the tracking settings of this connection.",
         "UNBLOCK <clientid> [TIMEOUT|ERROR]",
-        "    End the waiting of a blocked client, as if its time were over or with an error.",
+        "    Unblock a blocked client with a timeout or an error.",
         "UNPAUSE",
-        "    End a pause.",
+        "    Resume paused clients.",
     };
 
     private final Sessions sessions;
@@ -82,9 +81,9 @@ public final class ClientCommands {
     private final LongSupplier mostTracked;
 
     /**
-     * Commands on these clients.
+     * Creates the command.
      *
-     * @param mostTracked keys that a client with a cache is told of at most; 0 for all
+     * @param mostTracked maximum number of tracked keys per client; 0 means no limit
      */
     public ClientCommands(Sessions sessions, Predicate<String> isUser, Pause pause, LongSupplier mostTracked) {
         this.isUser = isUser;
@@ -93,7 +92,7 @@ public final class ClientCommands {
         this.pause = pause;
     }
 
-    /** The declaration. */
+    /** The command definition. */
     public List<Command> commands() {
         Command.Builder client = Command.container("client")
                 .group("connection")
@@ -110,7 +109,7 @@ public final class ClientCommands {
                 .sub(admin("no-evict", 3, ClientCommands::noEvict))
                 .sub(own("no-touch", 3, ClientCommands::noTouch))
                 .sub(admin("pause", -3, this::pause)
-                        .flags(EXCLUSIVE)) // what was admitted before is committed when it is answered
+                        .flags(EXCLUSIVE)) // earlier commands are committed before the reply
                 .sub(admin("unblock", -3, this::unblock))
                 .sub(admin("unpause", 2, this::unpause))
                 .sub(Help.of("client", "connection", HELP));
@@ -162,7 +161,7 @@ public final class ClientCommands {
         return Reply.OK;
     }
 
-    /** What a server does not know is none of its business. */
+    /** Unknown capabilities are ignored. */
     private static Reply capabilities(Call call) {
         for (int i = 2; i < call.count(); i++) {
             if (call.is(i, "redirect")) {
@@ -252,7 +251,7 @@ public final class ClientCommands {
     }
 
     private static Reply text(List<Session> listed, boolean forList) {
-        long now = System.currentTimeMillis(); // not the batch's: nothing that is stored depends on it
+        long now = System.currentTimeMillis(); // not the batch's time: no stored data depends on it
         StringBuilder text = new StringBuilder();
         for (Session session : listed) {
             text.append(ClientLine.of(session, now)).append('\n');
@@ -301,8 +300,8 @@ public final class ClientCommands {
             if (session == self) {
                 session.closeAfterReply();
             } else {
-                sessions.remove(session); // at once: its own loop comes to it when it can
-                session.forsake(); // nothing is taken for it any more
+                sessions.remove(session); // immediately, because its event loop may be busy
+                session.forsake(); // it must not be served any more
                 session.wire().kill();
             }
         }

@@ -12,8 +12,8 @@ import java.util.Set;
 import java.util.function.Predicate;
 
 /**
- * Which clients CLIENT LIST and CLIENT KILL mean: those that all options accept, which are Valkey 9.1's. Of an option that comes twice the
- * last counts; most have an opposite, {@code NOT-...}.
+ * The filters of CLIENT LIST and CLIENT KILL, as in Valkey 9.1. A client must match all filters. If a filter is
+ * repeated, the last one applies. Most filters have a negated form, {@code NOT-...}.
  *
  * <p><i>Confined to the calling thread.</i>
  */
@@ -34,7 +34,7 @@ final class ClientFilter {
         this.skipsCaller = skipsCaller;
     }
 
-    /** Reads the options from the second argument on; {@code skipsCaller} where SKIPME does not say otherwise. */
+    /** Parses the filters that follow the subcommand; {@code skipsCaller} is the default of SKIPME. */
     static Predicate<Session> parse(Call call, Predicate<String> isUser, boolean skipsCaller) {
         ClientFilter filter = new ClientFilter(call, isUser, skipsCaller);
         while (filter.at < call.count()) {
@@ -168,7 +168,7 @@ final class ClientFilter {
         return letters.chars().allMatch(letter -> all.indexOf(letter) >= 0);
     }
 
-    /** An address without its port, and, of IPv6, without brackets. */
+    /** Strips the port and any IPv6 brackets from an address. */
     private static String host(String address) {
         String host = address.substring(0, Math.max(0, address.lastIndexOf(':')));
         return host.startsWith("[") ? host.substring(1, host.length() - 1) : host;

@@ -4,7 +4,7 @@ import io.cairn.server.session.Session;
 import io.cairn.server.session.Topic;
 import io.cairn.server.session.Tracking;
 
-/** A client as CLIENT LIST shows it: Redis's fields; those of buffers that do not exist here are 0. */
+/** Formats a client for CLIENT LIST with the Redis fields. Fields for buffers that Cairn does not have are 0. */
 final class ClientLine {
     private ClientLine() {}
 

@@ -40,10 +40,10 @@ public final class ConnectionCommands {
     private final Consumer<Session> unsubscribe;
 
     /**
-     * The commands.
+     * Creates the commands.
      *
      * @param role role of the node for HELLO, "master" or "replica"
-     * @param unsubscribe ends all subscriptions of a session
+     * @param unsubscribe removes all subscriptions of a session
      */
     public ConnectionCommands(Users users, AccessLog log, Supplier<String> role, Consumer<Session> unsubscribe) {
         this.users = users;
@@ -52,7 +52,7 @@ public final class ConnectionCommands {
         this.unsubscribe = unsubscribe;
     }
 
-    /** The declarations. */
+    /** The command definitions. */
     public List<Command> commands() {
         return List.of(
                 Command.of("ping", -1, ConnectionCommands::ping)

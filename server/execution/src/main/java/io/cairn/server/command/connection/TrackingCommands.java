@@ -20,7 +20,7 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * CLIENT TRACKING, CACHING, TRACKINGINFO and GETREDIR: caches of clients.
+ * CLIENT TRACKING, CACHING, TRACKINGINFO and GETREDIR: client-side caching.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -29,7 +29,7 @@ final class TrackingCommands {
             " before disabling tracking for this client, and then re-enabling it with a different mode.";
 
     private final Sessions sessions;
-    private final LongSupplier most; // keys that a client is told of
+    private final LongSupplier most; // maximum number of tracked keys per client
 
     TrackingCommands(Sessions sessions, LongSupplier most) {
         this.most = most;
@@ -47,7 +47,7 @@ final class TrackingCommands {
         return Command.of(name, arity, handler).flags(NOSCRIPT, LOADING, STALE).group("connection");
     }
 
-    /** The client that is told instead; 0 for itself, -1 if none is. */
+    /** The ID of the redirect client; 0 without redirection, -1 if tracking is off. */
     static long redirect(Session session) {
         Tracking tracking = session.tracking();
         return tracking == null ? -1 : tracking.mode().redirect();
@@ -123,7 +123,7 @@ final class TrackingCommands {
         throw error("A client can only redirect to a single other client");
     }
 
-    /** Those that there are and more; no key may have two of them. */
+    /** Adds prefixes to the existing ones. Prefixes must not overlap. */
     private static List<byte[]> prefixes(@Nullable Tracking before, List<byte[]> more) {
         List<byte[]> known = before == null ? List.of() : before.mode().prefixes();
         List<byte[]> added = more.isEmpty() ? List.of(new byte[0]) : more;

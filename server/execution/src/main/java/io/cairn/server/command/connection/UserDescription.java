@@ -6,7 +6,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 
-/** A user as ACL GETUSER tells of it. */
+/** Formats a user for ACL GETUSER. */
 final class UserDescription {
     private UserDescription() {}
 

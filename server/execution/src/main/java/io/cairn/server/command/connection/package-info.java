@@ -1,6 +1,6 @@
 /**
- * The commands about the connection itself: {@link io.cairn.server.command.connection.ConnectionCommands} (PING, AUTH,
- * SELECT, HELLO ...) and {@link io.cairn.server.command.connection.ClientCommands} (CLIENT).
+ * Connection commands: {@link io.cairn.server.command.connection.ConnectionCommands} (PING, AUTH, SELECT, HELLO and
+ * others) and {@link io.cairn.server.command.connection.ClientCommands} (CLIENT).
  */
 @NullMarked
 package io.cairn.server.command.connection;

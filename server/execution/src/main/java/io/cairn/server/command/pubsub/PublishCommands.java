@@ -17,20 +17,19 @@ import io.cairn.server.session.Topic;
 import java.util.List;
 
 /**
- * PUBLISH and SPUBLISH: a message is delivered when the batch is committed, and is in the log for the replicas, whose
- * subscribers get it when they apply it.
+ * PUBLISH and SPUBLISH. A message is delivered when its batch is committed. It is also written to the WAL, so that
+ * replicas deliver it to their subscribers.
  *
  * <p><i>Thread-safe.</i>
  */
 public final class PublishCommands {
     private final Broker broker;
 
-    /** Publishes to the broker's subscribers. */
     public PublishCommands(Broker broker) {
         this.broker = broker;
     }
 
-    /** The declarations. */
+    /** The command definitions. */
     public List<Command> commands() {
         return List.of(
                 Command.of("publish", 3, call -> publish(call, Topic.Kind.CHANNEL))
@@ -49,7 +48,7 @@ public final class PublishCommands {
     private Reply publish(Call call, Topic.Kind kind) {
         Topic to = new Topic(kind, call.arg(1));
         call.batch().events().announce(new Message(to, call.arg(2)));
-        if (call.batch().mayLogMessage() && !call.batch().hasSlots()) { // a cluster's nodes tell each other
+        if (call.batch().mayLogMessage() && !call.batch().hasSlots()) { // cluster nodes use the cluster bus instead
             call.changed(0);
         }
         return Reply.integer(call.caller() == null ? 0 : broker.receivers(to));

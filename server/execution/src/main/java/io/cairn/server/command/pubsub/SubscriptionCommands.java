@@ -24,10 +24,10 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * SUBSCRIBE, UNSUBSCRIBE and their kin for patterns and shard channels, PUBSUB, and MONITOR, which listens to commands.
+ * SUBSCRIBE, UNSUBSCRIBE, their pattern and shard variants, PUBSUB, and MONITOR.
  *
- * <p>What precedes in the batch is committed before a subscription begins or ends, so that what was published before is
- * not part of it.
+ * <p>The batch is committed before a subscription starts or ends, so that the change does not affect messages published
+ * earlier.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -38,7 +38,7 @@ public final class SubscriptionCommands {
         "NUMPAT",
         "    Return the number of patterns that have subscribers.",
         "NUMSUB [<channel> ...]",
-        "    Return the number of subscribers of each channel, those of patterns not counted.",
+        "    Return the number of subscribers of each channel, excluding pattern subscribers.",
         "SHARDCHANNELS [<pattern>]",
         "    Return the shard channels that have subscribers and match <pattern> (default: '*').",
         "SHARDNUMSUB [<shardchannel> ...]",
@@ -47,12 +47,11 @@ public final class SubscriptionCommands {
 
     private final Broker broker;
 
-    /** Subscribes to the broker's messages. */
     public SubscriptionCommands(Broker broker) {
         this.broker = broker;
     }
 
-    /** The declarations. */
+    /** The command definitions. */
     public List<Command> commands() {
         return List.of(
                 on("subscribe", -2, Topic.Kind.CHANNEL).build(),

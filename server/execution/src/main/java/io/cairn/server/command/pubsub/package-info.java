@@ -1,8 +1,8 @@
 /**
- * Publishing and subscribing.
+ * The pub/sub commands.
  *
- * <p>{@link io.cairn.server.command.pubsub.PublishCommands} may come out of a stream, {@link
- * io.cairn.server.command.pubsub.SubscriptionCommands} are for connections only.
+ * <p>{@link io.cairn.server.command.pubsub.PublishCommands} can also come from the replication stream, whereas {@link
+ * io.cairn.server.command.pubsub.SubscriptionCommands} require a connection.
  */
 @NullMarked
 package io.cairn.server.command.pubsub;
