@@ -44,6 +44,11 @@ record ChainValidator(TrustStore trust, SecurityLevel securityLevel) {
             if (trust.distrusted().contains(new TrustStore.Distrust(certificate, purpose))) {
                 throw new RejectedCertificateException(certificate, "its trust settings exclude this purpose");
             }
+            // PKIX is not asked about a trusted certificate, because its issuer need not have a CRL.
+            if (trust.certificates().contains(certificate)
+                    && trust.crls().stream().anyMatch(crl -> crl.isRevoked(certificate))) {
+                throw new RejectedCertificateException(certificate, "it is revoked");
+            }
             if (i == 0) {
                 purpose.checkLeaf(certificate);
             } else {

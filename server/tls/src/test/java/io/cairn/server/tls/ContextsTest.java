@@ -220,6 +220,24 @@ class ContextsTest {
                 "tls-crl-file has no valid CRL of its issuer");
     }
 
+    @Test
+    void refusesARevokedIntermediateThatIsInTheCaFile() throws Exception {
+        TestAuthority intermediate = new TestAuthority("Intermediate", authority);
+        intermediate.write(directory, "member", intermediate.issue("member"));
+        Files.writeString(directory.resolve("ca.crt"), authority.pem() + intermediate.pem());
+        Path list = directory.resolve("revoked.pem");
+        String ofIntermediate = intermediate.revoked(Duration.ofDays(1));
+        Files.writeString(list, ofIntermediate);
+        Contexts server = contexts("server", AUTO, "--tls-crl-file", list.toString());
+        assertEquals(null, shakeHands(server, contexts("member", AUTO)).ofServer());
+
+        Files.writeString(list, ofIntermediate + authority.revoked(Duration.ofDays(1), authority.lastSerial()));
+        server = contexts("server", AUTO, "--tls-crl-file", list.toString());
+        assertRefused(
+                shakeHands(server, contexts("member", AUTO)),
+                "CN=Intermediate issued by CN=Good Authority: it is revoked");
+    }
+
     /** PKIX does not check the validity period of a trust anchor. */
     @ParameterizedTest
     @ValueSource(strings = {AUTO, JDK})

@@ -62,6 +62,24 @@ public final class TestAuthority {
                 new BasicConstraints(true));
     }
 
+    /** An intermediate CA. */
+    TestAuthority(String name, TestAuthority issuer) throws GeneralSecurityException {
+        this.name = name(name);
+        keys = keys();
+        certificate = issuer.certificate(
+                name,
+                keys.getPublic(),
+                Duration.ofDays(-9),
+                Duration.ofDays(9),
+                Extension.basicConstraints,
+                new BasicConstraints(true));
+    }
+
+    /** The serial number of the last certificate that it issued. */
+    long lastSerial() {
+        return serial;
+    }
+
     /** A certificate with its key. */
     public record Issued(byte[] certificate, PrivateKey key, long serial) {
         /** The certificate in PEM. */
