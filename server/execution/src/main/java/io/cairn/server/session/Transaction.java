@@ -4,6 +4,7 @@ import io.cairn.server.command.Call;
 import io.cairn.server.command.CommandTable;
 import io.cairn.server.command.Flag;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.function.IntSupplier;
@@ -24,6 +25,9 @@ public final class Transaction {
 
     /** Heap overhead of a queued command, excluding its arguments. */
     private static final int QUEUED_BYTES = 48;
+
+    /** The arguments of INFO that select its Keyspace section. */
+    private static final List<String> KEYSPACE_SECTIONS = List.of("keyspace", "default", "all", "everything");
 
     private final List<Queued> queue = new ArrayList<>();
     /** Results of {@link #once}, keyed by the argument array of the queued command. */
@@ -131,11 +135,19 @@ public final class Transaction {
     /** Whether a queued command counts or iterates keys. */
     public boolean readsKeyspace() {
         for (Queued queued : queue) {
-            if (queued.entry().is(Flag.WHOLE_KEYSPACE) && queued.entry().is(Flag.READONLY)) {
+            CommandTable.Entry entry = queued.entry();
+            if (entry.is(Flag.WHOLE_KEYSPACE) && entry.is(Flag.READONLY)
+                    || entry.command().name().equals("info") && includesKeyspaceSection(queued.args())) {
                 return true;
             }
         }
         return false;
+    }
+
+    private static boolean includesKeyspaceSection(byte[][] info) {
+        return info.length == 1
+                || Arrays.stream(info)
+                        .anyMatch(arg -> KEYSPACE_SECTIONS.stream().anyMatch(name -> Call.is(arg, name)));
     }
 
     /** Whether a queued command must not be served from stale data. */

@@ -18,6 +18,7 @@ import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicIntegerArray;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
 
 /**
  * Checks that concurrent scripts and transactions are strictly serializable, also when they read keys that they do not name.
@@ -87,6 +88,22 @@ final class SerializabilityIT {
             wire.call("CLUSTER", "ADDSLOTSRANGE", "0", "16383");
             awaitText("cluster_state:ok", () -> wire.call("CLUSTER", "INFO"));
             check(play(server, seed, true));
+        }
+    }
+
+    /** A retry would repeat the commands that cannot be rolled back, and return their second result. */
+    @Test
+    void infoDoesNotRetryItsTransaction() throws Exception {
+        try (RunningServer server = RunningServer.inMemory();
+                RawClient wire = server.connect()) {
+            for (String info : List.of("INFO", "INFO default", "INFO server KEYSPACE", "INFO all", "INFO everything")) {
+                wire.call("CLIENT", "SETNAME", "before");
+                wire.call("MULTI");
+                wire.call("CLIENT", "GETNAME");
+                wire.call("CLIENT", "SETNAME", "after");
+                wire.call(info.split(" "));
+                assertTrue(wire.call("EXEC").contains("before"), info);
+            }
         }
     }
 
