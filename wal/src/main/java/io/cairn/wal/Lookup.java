@@ -14,18 +14,22 @@ final class Lookup {
      */
     record Boundary(long position, int db) {}
 
-    private final Wal wal;
+    private final SegmentList segments;
+    private final Pins pins;
+    private final WalStatus status;
 
-    Lookup(Wal wal) {
-        this.wal = wal;
+    Lookup(SegmentList segments, Pins pins, WalStatus status) {
+        this.segments = segments;
+        this.pins = pins;
+        this.status = status;
     }
 
     void check(long position) throws LogTruncatedException {
-        long end = wal.end();
+        long end = status.end();
         if (position > end) {
             throw new IllegalArgumentException("position " + position + " is beyond the end " + end);
         }
-        long start = wal.start();
+        long start = pins.start();
         if (position < start) {
             throw new LogTruncatedException(position, start);
         }
@@ -33,13 +37,13 @@ final class Lookup {
 
     /** The segment that contains the byte after {@code position}. */
     Segment containing(long position) throws LogTruncatedException {
-        return held(wal.segmentList().containing(position), position);
+        return held(segments.containing(position), position);
     }
 
     /** Returns a value obtained from a segment, or throws if it is null because retention has deleted the segment. */
     <T> T held(@Nullable T value, long position) throws LogTruncatedException {
         if (value == null) {
-            throw new LogTruncatedException(position, wal.start());
+            throw new LogTruncatedException(position, pins.start());
         }
         return value;
     }

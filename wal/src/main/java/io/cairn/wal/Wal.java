@@ -4,7 +4,6 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
-import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
@@ -39,13 +38,12 @@ import org.slf4j.LoggerFactory;
  *
  * <pre>
  *   what                        guard
- *   append, parts, roll         the caller: one append at a time
+ *   append, parts, roll         Appender; the caller runs one append at a time
  *   segments                    SegmentList
- *   sync, seal, durable         Wal.syncLock
- *   identity file, retention    Wal.stateLock; taken before syncLock, never after
+ *   sync, seal, durable         Syncer.lock
+ *   identity file, retention    Wal.stateLock; taken before Syncer.lock, never after
  *   start, pins, floor          Pins
- *   end, durable                volatile
- *   failure                     FailureLatch
+ *   end, durable, failure       WalStatus
  * </pre>
  *
  * <p>The caller must serialize appends; all other methods may be called at any time.
@@ -56,14 +54,12 @@ public final class Wal implements Closeable {
     private static final Logger logger = LoggerFactory.getLogger(Wal.class);
     private static final ByteBuffer EMPTY = ByteBuffer.allocate(0);
     private static final String LOCK = "lock";
-    private static final int RECORD_BYTES_MAX = Integer.MAX_VALUE - 8;
 
     /** The number of full, unsynced segments at which writers should stall. */
     private static final int MAX_ROLLED = 4;
 
     private final Directory directory;
     private final Closeable lock;
-    private final long segmentBytes;
     private final String bootId;
     private final RecoveryReport recovery;
     private final SegmentList segments;
@@ -71,25 +67,16 @@ public final class Wal implements Closeable {
     private final Retention retention;
     private final Lookup lookup;
     private final SegmentChecks checks;
-    private final SideFormat.EntryWriter entryWriter = new SideFormat.EntryWriter();
-    private final Listeners<Runnable> onAppend = new Listeners<>();
-    private final Listeners<LongConsumer> onDurable = new Listeners<>();
-    private final FailureLatch failure = new FailureLatch();
+    private final WalStatus status;
+    private final Syncer syncer;
+    private final Appender appender;
 
-    private final Object syncLock = new Object();
     private final Object stateLock = new Object();
 
-    private volatile long end;
-    private volatile long durable;
-    private volatile boolean directoryDirty;
-    private volatile boolean closed;
     private volatile LogIdentity identity;
     private volatile SyncPolicy policy;
 
-    private final LongAdder records = new LongAdder();
-    private boolean rollPending; // a roll failed, so the full segment must not receive more records
     private long recordedStart; // the start stored in the identity file; guarded by stateLock
-    private final LongAdder syncs = new LongAdder();
 
     Wal(
             Directory directory,
@@ -100,19 +87,19 @@ public final class Wal implements Closeable {
             List<Segment> found) {
         this.directory = directory;
         this.lock = lock;
-        this.segmentBytes = options.segmentBytes();
         this.bootId = bootId;
         this.recovery = report;
         this.segments = new SegmentList(found);
-        this.end = report.end();
-        this.durable = report.end();
+        this.status = new WalStatus(report.end());
         this.identity = report.identity();
         this.policy = options.policy();
         this.pins = new Pins(found.get(0).base());
         this.recordedStart = found.get(0).base();
         this.retention = new Retention(directory, options.retentionBytes(), options.retentionMillis());
-        this.lookup = new Lookup(this);
+        this.lookup = new Lookup(segments, pins, status);
         this.checks = new SegmentChecks(lookup);
+        this.syncer = new Syncer(directory, segments, status);
+        this.appender = new Appender(directory, options.segmentBytes(), segments, checks, status, syncer);
     }
 
     /**
@@ -175,7 +162,7 @@ public final class Wal implements Closeable {
     public void identity(LogIdentity next) throws IOException {
         synchronized (stateLock) {
             sync();
-            requireUsable();
+            status.requireUsable();
             writeState(LogState.Status.OPEN, policy, next);
         }
         logger.info(
@@ -197,7 +184,7 @@ public final class Wal implements Closeable {
                 return;
             }
             sync();
-            requireUsable();
+            status.requireUsable();
             writeState(LogState.Status.OPEN, next, identity);
             policy = next;
             sync(); // covers concurrent appends under the old policy
@@ -211,17 +198,17 @@ public final class Wal implements Closeable {
 
     /** The position after the last appended byte. */
     public long end() {
-        return end;
+        return status.end();
     }
 
     /** The position up to which all bytes are known to be on stable storage. */
     public long durable() {
-        return durable;
+        return status.durable();
     }
 
     /** The position up to which data may be sent to replicas under the current sync policy. */
     public long replicable() {
-        return policy == SyncPolicy.ALWAYS ? durable : end;
+        return policy == SyncPolicy.ALWAYS ? durable() : end();
     }
 
     /** The number of segments. */
@@ -231,12 +218,12 @@ public final class Wal implements Closeable {
 
     /** The number of records appended since the WAL was opened. */
     public long records() {
-        return records.sum();
+        return appender.records();
     }
 
     /** The number of group syncs since the WAL was opened. */
     public long syncs() {
-        return syncs.sum();
+        return syncer.syncs();
     }
 
     // ---- appending
@@ -257,39 +244,7 @@ public final class Wal implements Closeable {
 
     /** Appends two buffers as one record, as {@link #append(ByteBuffer, int, long)} does. */
     public long append(ByteBuffer prefix, ByteBuffer bytes, int streamDb, long recordMillis) throws IOException {
-        requireUsable();
-        long length = (long) prefix.remaining() + bytes.remaining();
-        if (length == 0 || length > RECORD_BYTES_MAX) {
-            throw new IllegalArgumentException("invalid record length: " + length + " bytes");
-        }
-        dropParts();
-        Segment active = segmentFor(length);
-        int prefixPosition = prefix.position();
-        int bytesPosition = bytes.position();
-        try {
-            active.append(entryWriter, prefix, bytes, streamDb, recordMillis, durable);
-        } catch (IOException | RuntimeException | Error e) {
-            prefix.position(prefixPosition);
-            bytes.position(bytesPosition);
-            undo(active, e);
-            throw e;
-        }
-        return added(active);
-    }
-
-    private long added(Segment active) {
-        records.increment();
-        long after = active.end();
-        end = after;
-        onAppend.each(Runnable::run);
-        return after;
-    }
-
-    private Segment segmentFor(long length) throws IOException {
-        Segment active = segments.active();
-        // A corrupt segment counts as full, because records appended to it could not be read.
-        boolean isFull = active.bytes() + length > segmentBytes || active.base() < soundFrom();
-        return rollPending || (active.bytes() > 0 && isFull) ? roll(active) : active;
+        return appender.append(prefix, bytes, streamDb, recordMillis);
     }
 
     /**
@@ -300,69 +255,17 @@ public final class Wal implements Closeable {
      * @throws IOException if the write failed; the entire record is discarded
      */
     public void appendPart(ByteBuffer part, long minRemainingBytes) throws IOException {
-        requireUsable();
-        Segment active = segments.active();
-        if (active.parts() + part.remaining() > RECORD_BYTES_MAX) {
-            dropParts();
-            throw new IOException("record is longer than " + RECORD_BYTES_MAX + " bytes");
-        }
-        if (active.parts() == 0) {
-            active = segmentFor(part.remaining() + minRemainingBytes);
-        }
-        try {
-            active.appendPart(part);
-        } catch (IOException | RuntimeException | Error e) {
-            undo(active, e);
-            throw e;
-        }
+        appender.appendPart(part, minRemainingBytes);
     }
 
     /** Publishes the written parts as one record, as {@link #append(ByteBuffer, int, long)} does. */
     public long completeParts(int streamDb, long recordMillis) throws IOException {
-        requireUsable();
-        Segment active = segments.active();
-        if (active.parts() == 0) {
-            throw new IllegalStateException("no part was appended");
-        }
-        try {
-            active.completeParts(entryWriter, streamDb, recordMillis, durable);
-        } catch (IOException | RuntimeException | Error e) {
-            undo(active, e);
-            throw e;
-        }
-        return added(active);
+        return appender.completeParts(streamDb, recordMillis);
     }
 
     /** Discards the parts of an incomplete record, if there are any. */
     public void dropParts() throws IOException {
-        Segment active = segments.active();
-        if (active.parts() > 0) {
-            try {
-                active.rollback();
-            } catch (IOException e) {
-                throw fail(e);
-            }
-        }
-    }
-
-    private void undo(Segment active, Throwable cause) throws RecordInDoubtException {
-        try {
-            active.rollback();
-        } catch (IOException | RuntimeException | Error e) {
-            e.addSuppressed(cause);
-            fail(e);
-            throw new RecordInDoubtException(e);
-        }
-    }
-
-    private Segment roll(Segment full) throws IOException {
-        // Files left by a failed creation are named after the full segment's end, so that end must not move.
-        rollPending = true;
-        Segment next = Segment.create(directory, new SideFormat.Header(full.end(), full.millis(), full.db()));
-        directoryDirty = true;
-        segments.add(next);
-        rollPending = false;
-        return next;
+        appender.dropParts();
     }
 
     /**
@@ -370,7 +273,7 @@ public final class Wal implements Closeable {
      * is about to append and holds no lock should wait until this returns false.
      */
     public boolean isBehind() {
-        return rolled() >= MAX_ROLLED && failure.first() == null && !closed;
+        return rolled() >= MAX_ROLLED && status.failure() == null && !status.isClosed();
     }
 
     /** The number of full segments that are not yet sealed; {@link #sync} seals them. */
@@ -387,83 +290,27 @@ public final class Wal implements Closeable {
      *     retry would prove nothing
      */
     public void sync() throws IOException {
-        long target = end;
-        if (durable >= target && rolled() == 0) {
-            return;
-        }
-        synchronized (syncLock) {
-            requireUsable();
-            if (durable >= target && rolled() == 0) {
-                return;
-            }
-            syncAll();
-        }
-    }
-
-    private void syncAll() throws IOException {
-        long target = end;
-        Segment[] all = segments.all(); // read after end, so it covers all data up to target
-        try {
-            if (directoryDirty) {
-                directoryDirty = false;
-                directory.sync();
-            }
-            for (int i = all.length - 1 - SegmentList.rolled(all); i < all.length; i++) {
-                all[i].sync();
-                if (i < all.length - 1) {
-                    seal(all[i]);
-                }
-            }
-            // An Error or RuntimeException may be hiding a failed sync.
-        } catch (IOException | RuntimeException | Error e) {
-            throw fail(e);
-        }
-        durable = target;
-        syncs.increment();
-        onDurable.each(listener -> listener.accept(target));
-    }
-
-    /** Writes the footer. A full disk only postpones this, because the segment's data is already durable. */
-    private void seal(Segment segment) throws IOException {
-        try {
-            segment.writeFooter();
-        } catch (IOException e) {
-            logger.warn("cannot seal WAL segment, base={} reason={}", segment.base(), e.toString());
-            return;
-        }
-        segment.seal();
-    }
-
-    private LogFailedException fail(Throwable cause) {
-        IOException first = cause instanceof IOException failed ? failed : new IOException(cause.toString(), cause);
-        return failure.fail(first, end, durable);
-    }
-
-    private void requireUsable() throws IOException {
-        failure.requireNone();
-        if (closed) {
-            throw new IOException("The WAL is closed");
-        }
+        syncer.sync();
     }
 
     /** The storage failure that stopped the WAL, or null if there was none. */
     public @Nullable IOException failure() {
-        return failure.first();
+        return status.failure();
     }
 
     /** Calls {@code listener} on the appending thread after each append; it must be cheap and must not append. */
     public Subscription onAppend(Runnable listener) {
-        return onAppend.add(listener);
+        return appender.onAppend(listener);
     }
 
     /** Calls {@code listener} on the syncing thread with each new durable position, in order; it must not block. */
     public Subscription onDurable(LongConsumer listener) {
-        return onDurable.add(listener);
+        return syncer.onDurable(listener);
     }
 
     /** Calls {@code listener} once when the WAL fails, on the thread that detected the failure. */
     public Subscription onFailure(Consumer<IOException> listener) {
-        return failure.add(listener);
+        return status.onFailure(listener);
     }
 
     // ---- reading
@@ -490,7 +337,7 @@ public final class Wal implements Closeable {
      * @throws CorruptLogException at the first corrupt record
      */
     public void verify(long position) throws IOException {
-        checks.checkAll(position, end);
+        checks.checkAll(position, end());
     }
 
     /**
@@ -562,8 +409,8 @@ public final class Wal implements Closeable {
      * @param isReplica whether the reader could replace this node once it has caught up
      */
     public Pin pin(long position, boolean isReplica) throws LogTruncatedException {
-        if (position > end) {
-            throw new IllegalArgumentException("pin position " + position + " is beyond the end " + end);
+        if (position > end()) {
+            throw new IllegalArgumentException("pin position " + position + " is beyond the end " + end());
         }
         return pins.add(position, isReplica);
     }
@@ -578,7 +425,7 @@ public final class Wal implements Closeable {
      * all data is needed.
      */
     public void floor(long position) {
-        pins.floor(Math.min(position, end));
+        pins.floor(Math.min(position, end()));
     }
 
     /** The position before which recovery needs no data. */
@@ -613,28 +460,28 @@ public final class Wal implements Closeable {
      */
     public void retain(long nowMillis, long missingBytes) throws IOException {
         synchronized (stateLock) {
-            requireUsable();
-            long proven = durable; // a segment is sealed shortly before durable advances
+            status.requireUsable();
+            long proven = durable(); // a segment is sealed shortly before durable advances
             long next = pins.raiseStart(
-                    limit -> retention.choose(segments.all(), end, Math.min(limit, proven), nowMillis, missingBytes));
+                    limit -> retention.choose(segments.all(), end(), Math.min(limit, proven), nowMillis, missingBytes));
             if (next > recordedStart) {
-                logger.info("deleting old WAL segments, from={} to={} end={}", recordedStart, next, end);
+                logger.info("deleting old WAL segments, from={} to={} end={}", recordedStart, next, end());
                 writeState(LogState.Status.OPEN, policy, identity);
             }
             retention.delete(segments.removeBefore(next));
         }
     }
 
-    private void writeState(LogState.Status status, SyncPolicy nextPolicy, LogIdentity nextIdentity)
+    private void writeState(LogState.Status nextStatus, SyncPolicy nextPolicy, LogIdentity nextIdentity)
             throws IOException {
         long start = pins.start();
         LogIdentity kept = nextIdentity.reachingTo(start);
-        LogState next = new LogState(status, nextPolicy, start, durable, kept, bootId);
+        LogState next = new LogState(nextStatus, nextPolicy, start, durable(), kept, bootId);
         next.prepare(directory);
         try {
             LogState.publish(directory);
         } catch (IOException e) {
-            throw fail(e); // either version of the identity file may be on disk
+            throw status.fail(e); // either version of the identity file may be on disk
         }
         recordedStart = start;
         identity = kept;
@@ -651,9 +498,9 @@ public final class Wal implements Closeable {
     public void copyTo(Directory target, long to, int dbAtEnd, LogIdentity next) throws IOException {
         lookup.check(to);
         synchronized (stateLock) {
-            if (failure.first() == null) {
+            if (status.failure() == null) {
                 sync();
-                requireUsable();
+                status.requireUsable();
             }
             long start = pins.start();
             LogPrefix.copy(directory, segments.all(), to, dbAtEnd, target);
@@ -670,29 +517,24 @@ public final class Wal implements Closeable {
     @Override
     public void close() throws IOException {
         synchronized (stateLock) {
-            if (closed) {
+            if (status.isClosed()) {
                 return;
             }
             try {
-                if (failure.first() == null) {
-                    synchronized (syncLock) {
-                        dropParts();
-                        directoryDirty |= rollPending && Segment.removeUnfinished(directory, end);
-                        syncAll(); // even if all is durable: a failed append may have been rolled back since
-                        closed = true;
-                    }
+                if (status.failure() == null) {
+                    syncer.close(appender::dropUnfinished);
                     writeState(LogState.Status.CLOSED, policy, identity);
                 } else {
-                    LogState.distrustPageCache(directory, policy, pins.start(), durable, identity);
+                    LogState.distrustPageCache(directory, policy, pins.start(), durable(), identity);
                 }
             } finally {
-                closed = true;
+                status.close();
                 for (Segment segment : segments.all()) {
                     segment.closeWriters();
                 }
                 lock.close();
             }
         }
-        logger.info("WAL closed, id={} start={} end={} durable={}", identity.id(), start(), end, durable);
+        logger.info("WAL closed, id={} start={} end={} durable={}", identity.id(), start(), end(), durable());
     }
 }
