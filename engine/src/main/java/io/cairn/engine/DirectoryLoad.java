@@ -256,7 +256,7 @@ public final class DirectoryLoad implements LoadSteps, Closeable {
      * @throws IOException if {@code load} throws it; the input is then invalid, and everything loaded is discarded
      * @throws StorageException on a disk error; the loaded data is kept for the next attempt
      */
-    public void load(Engine.Load load) throws IOException {
+    public void load(InitialData load) throws IOException {
         discardOnClose = false;
         if (!isAtCommands()) {
             loadKeys(load);
@@ -278,7 +278,7 @@ public final class DirectoryLoad implements LoadSteps, Closeable {
         }
     }
 
-    private void loadKeys(Engine.Load load) throws IOException {
+    private void loadKeys(InitialData load) throws IOException {
         Path rows = data.store(note.generation());
         reachedPosition = state.offset();
         reachedDb = state.streamDb();
@@ -344,7 +344,7 @@ public final class DirectoryLoad implements LoadSteps, Closeable {
         }
     }
 
-    private void runCommands(Engine.Load load) throws IOException {
+    private void runCommands(InitialData load) throws IOException {
         // Commands since the last flush are executed again, so their effects must not be recovered from the journal, as
         // they would be under the same boot ID.
         String noBoot = UUID.randomUUID().toString();

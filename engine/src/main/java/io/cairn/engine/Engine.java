@@ -1,28 +1,18 @@
 package io.cairn.engine;
 
-import io.cairn.engine.entry.EntrySink;
 import io.cairn.engine.keyspace.AppliedState;
 import io.cairn.engine.keyspace.CommandBatch;
 import io.cairn.engine.keyspace.EngineContext;
 import io.cairn.engine.keyspace.Keyspace;
-import io.cairn.engine.keyspace.SlotImports;
-import io.cairn.engine.keyspace.Step;
 import io.cairn.engine.keyspace.StepObserver;
 import io.cairn.engine.replay.CommandExecutor;
-import io.cairn.engine.replay.LogTail;
-import io.cairn.engine.replay.UnitFailedException;
-import io.cairn.engine.resp.ProtocolException;
-import io.cairn.engine.rows.StorageException;
 import io.cairn.engine.rows.StoreFullException;
 import io.cairn.engine.rows.memory.MemoryRowStore;
 import io.cairn.wal.GroupSync;
 import io.cairn.wal.LogIdentity;
-import io.cairn.wal.Pin;
 import io.cairn.wal.Wal;
 import java.io.Closeable;
 import java.io.IOException;
-import java.nio.file.Path;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -41,13 +31,12 @@ import org.slf4j.LoggerFactory;
  * {@link #promote} starts a new history that continues the old one, and {@link #adopt} follows a primary that has done
  * so.
  *
- * <p>Role changes and keyspace replacements are mutually exclusive with each other and with all batches.
+ * <p>Role changes ({@link ReplicationHistory}) and keyspace replacements ({@link KeyspaceReplacer}) are mutually exclusive with each other and with all batches.
  *
  * <p><i>Thread-safe.</i>
  */
 public final class Engine implements Closeable {
     private static final Logger LOG = LoggerFactory.getLogger(Engine.class);
-    private static final long CHUNK_BYTES = 2 << 20;
     private static final String NO_ID = "0".repeat(40);
 
     private final DataDirectory data;
@@ -55,16 +44,13 @@ public final class Engine implements Closeable {
     private final EngineOptions options;
     private final EngineContext handle;
     private final CommandExecutor executor;
-    private final CommandBatch control;
-    private final AtomicLong checkpoints = new AtomicLong();
+    private final ActiveGeneration active;
+    private final ReplicationHistory history;
+    private final KeyspaceReplacer replacer;
     private final Janitor janitor;
     private final Evictor evictor;
     private final Applier applier;
     private final StorageReopener reopener;
-    private volatile @Nullable Generation generation;
-    private volatile boolean replica;
-    private volatile long loadedKeys;
-    private volatile Runnable onRenewal = () -> {};
 
     private Engine(DataDirectory data, EngineOptions options, EngineContext handle, CommandExecutor executor) {
         this.executor = executor;
@@ -73,10 +59,13 @@ public final class Engine implements Closeable {
         this.startupCheck = StartupCheck.start(data, options);
         this.options = options;
         this.handle = handle;
-        this.control = new CommandBatch(handle, true);
-        this.janitor = new Janitor(this, handle, options);
+        CommandBatch control = new CommandBatch(handle, true);
+        this.active = new ActiveGeneration(data, options, handle, control);
+        this.history = new ReplicationHistory(data, options, active, control, executor, applier);
+        this.replacer = new KeyspaceReplacer(data, options, handle, active, executor, applier);
         this.evictor = new Evictor(handle);
-        this.reopener = new StorageReopener(this);
+        this.janitor = new Janitor(active, evictor, handle, options);
+        this.reopener = new StorageReopener(active, replacer);
     }
 
     /**
@@ -125,15 +114,7 @@ public final class Engine implements Closeable {
         DataDirectory.@Nullable Current current = data.current();
         DirectoryLoad.requireNone(data, current);
         detached.primary(current == null || !current.replica());
-        Generation recovered = opening.open(current);
-        handle.alone(() -> {
-            handle.keyspace().close();
-            generation = recovered;
-            replica = current != null && current.replica();
-            handle.primary(!replica);
-            handle.keyspace(recovered.keyspace());
-            handle.announcedTo(recovered.keyspace().end());
-        });
+        active.activate(opening.open(current), current != null && current.replica());
         LostWrites.deleteUnfinished(data.cutOffWrites(), identity(), offset());
         Applier.Stop stop = opening.stop();
         if (stop != null) {
@@ -147,14 +128,6 @@ public final class Engine implements Closeable {
         applier.start();
         reopener.start();
         keyspace().refillCaches();
-    }
-
-    private Generation generation() {
-        Generation current = generation;
-        if (current == null) {
-            throw new IllegalStateException("the data is not recovered yet");
-        }
-        return current;
     }
 
     // ---- components
@@ -171,18 +144,17 @@ public final class Engine implements Closeable {
 
     /** Returns the current keyspace. */
     public Keyspace keyspace() {
-        return handle.keyspace();
+        return active.keyspace();
     }
 
     /** Returns the current WAL, or null if the memory engine runs without one. */
     public @Nullable Wal wal() {
-        return handle.keyspace().wal();
+        return active.wal();
     }
 
     /** Returns the group sync of the current WAL, or null if the memory engine runs without one. */
     public @Nullable GroupSync sync() {
-        Generation current = generation;
-        return current == null ? null : current.sync();
+        return active.sync();
     }
 
     /**
@@ -225,29 +197,33 @@ public final class Engine implements Closeable {
      * after starts that failed before storing anything.
      */
     public boolean isNew() {
-        return !replica && offset() == 0 && identity().formers().isEmpty();
+        return history.isNew();
+    }
+
+    ActiveGeneration active() {
+        return active;
     }
 
     // ---- replication history
 
     /** Replication ids. */
     public LogIdentity identity() {
-        return handle.keyspace().state().identity();
+        return active.identity();
     }
 
     /** Returns the replication offset, which on a replica may be ahead of the applied offset. */
     public long offset() {
-        return handle.keyspace().end();
+        return active.offset();
     }
 
     /** Returns the offset up to which the stream has been applied. */
     public long applied() {
-        return handle.keyspace().state().offset();
+        return active.applied();
     }
 
     /** Returns whether this node is a replica, or was one when it last ran. */
     public boolean isReplica() {
-        return replica;
+        return active.isReplica();
     }
 
     /**
@@ -257,18 +233,7 @@ public final class Engine implements Closeable {
      * {@link #promote promoted} instead.
      */
     public void beginHistory() {
-        if (!replica) {
-            exclusively(this::giveUpImports);
-        }
-        Wal log = wal();
-        if (replica || log == null || log.recovery().created()) {
-            return; // no other node can have a WAL that this process created
-        }
-        exclusively(() -> {
-            String next = options.newId().get();
-            handle.keyspace()
-                    .identity(isNew() ? LogIdentity.of(next) : identity().continuedAs(next, offset()), handle.steps());
-        });
+        history.begin();
     }
 
     /**
@@ -276,13 +241,7 @@ public final class Engine implements Closeable {
      * until the primary provides new ones.
      */
     public void follow() {
-        exclusively(() -> {
-            if (!replica) {
-                recordRole(true);
-                handle.primary(false);
-                replica = true;
-            }
-        });
+        history.follow();
     }
 
     /**
@@ -294,76 +253,7 @@ public final class Engine implements Closeable {
      * resync.
      */
     public void promote() {
-        exclusively(() -> {
-            if (!replica) {
-                return;
-            }
-            boolean isFullyApplied = applyRest(handle.keyspace());
-            LogIdentity next = identity().continuedAs(options.newId().get(), applied());
-            if (isFullyApplied) {
-                handle.keyspace().identity(next, handle.steps());
-            } else {
-                cutLog(() -> generation().cutAtApplied(data, options, next, handle.steps()));
-            }
-            handle.keyspace().forceSelect();
-            recordRole(false);
-            handle.primary(true);
-            replica = false;
-            applier.again();
-            giveUpImports();
-            LOG.info("promoted id={} previous={} offset={}", next.id(), next.previousId(), next.previousEnd());
-        });
-    }
-
-    /**
-     * Aborts the slot imports in progress, since a partial import is useless. In cluster mode the node may own the
-     * slots by now, so the decision is left to the cluster layer.
-     */
-    private void giveUpImports() {
-        SlotImports imports = handle.keyspace().state().imports();
-        if (!imports.isEmpty() && !handle.keyspace().state().hasSlots()) {
-            control.commit();
-            control.begin(options.wallMillis().getAsLong()); // restart the batch on the current keyspace
-            control.whole().giveUpImports();
-            LOG.warn("aborted slot imports in progress moves={}", imports.arriving());
-        }
-    }
-
-    /** Applies the rest of the WAL on the calling thread. Returns false if a command cannot be executed. */
-    private boolean applyRest(Keyspace keyspace) {
-        if (keyspace.lagBytes() == 0) {
-            return true;
-        }
-        try (Replay rest = new Replay(keyspace, control, executor, (offset, isSynced) -> {})) {
-            while (rest.applyChunk(CHUNK_BYTES)) {
-                // Each call applies one chunk.
-            }
-            return true;
-        } catch (UnitFailedException e) {
-            LOG.warn(
-                    "truncating the WAL at a command that cannot be applied offset={} command={} reason=\"{}\" discarded_bytes={}",
-                    e.position(),
-                    e.command(),
-                    e.getMessage(),
-                    keyspace.lagBytes());
-            return false;
-        } catch (IOException | ProtocolException e) {
-            throw new StorageException("MISCONF the WAL cannot be applied to its end: " + e.getMessage(), e);
-        }
-    }
-
-    private interface Cut {
-        Generation make() throws IOException;
-    }
-
-    private void cutLog(Cut making) {
-        try {
-            Generation cut = making.make();
-            handle.keyspace(cut.keyspace());
-            generation = cut;
-        } catch (IOException e) {
-            throw new StorageException("MISCONF the WAL could not be truncated: " + e.getMessage(), e);
-        }
+        history.promote();
     }
 
     /**
@@ -374,57 +264,19 @@ public final class Engine implements Closeable {
      * @return false if {@code isWanted} returned false; nothing has been changed in that case
      */
     public boolean adopt(LogIdentity primary, BooleanSupplier isWanted) {
-        boolean[] adopted = new boolean[1];
-        exclusively(() -> {
-            if (!isWanted.getAsBoolean()) {
-                return;
-            }
-            adopted[0] = true;
-            Keyspace keyspace = handle.keyspace();
-            LogIdentity own = keyspace.state().identity();
-            if (!own.id().equals(primary.id())) {
-                keyspace.identity(own.followedBy(primary, keyspace.end()), handle.steps());
-                LOG.info(
-                        "adopted the primary's replication ID id={} previous={} offset={}",
-                        primary.id(),
-                        own.id(),
-                        keyspace.end());
-            }
-        });
-        return adopted[0];
+        return history.adopt(primary, isWanted);
     }
 
     /** Switches to a new replication ID without a secondary ID, so that no replica can partially resync. */
     public void renewIdentity() {
-        exclusively(() -> {
-            String next = options.newId().get();
-            // Two steps are needed because a crash may leave the rows one ID change behind the WAL, and recovery must
-            // still find that they share a history.
-            handle.keyspace().identity(identity().continuedAs(next, offset()), handle.steps());
-            handle.keyspace().identity(LogIdentity.of(next), handle.steps());
-        });
-    }
-
-    private void recordRole(boolean asReplica) {
-        recordCurrent(generation(), asReplica);
-    }
-
-    private void recordCurrent(Generation current, boolean asReplica) {
-        handle.steps().at(Step.BEFORE_CURRENT);
-        try {
-            data.current(current.name(), asReplica ? DataDirectory.Stage.REPLICA : DataDirectory.Stage.PRIMARY);
-        } catch (IOException e) {
-            throw new StorageException("CURRENT could not be written", e);
-        }
-        handle.steps().at(Step.AFTER_CURRENT);
+        history.renewIdentity();
     }
 
     // ---- checkpoint and replacement
 
     /** Creates a checkpoint of the keyspace and pins the WAL at its offset. */
     public Checkpoint checkpoint() throws IOException {
-        Path path = data.checkpoint("checkpoint-" + checkpoints.incrementAndGet());
-        return Checkpoint.of(handle.keyspace(), path, options.databases());
+        return active.checkpoint();
     }
 
     /**
@@ -432,45 +284,12 @@ public final class Engine implements Closeable {
      * while writes continue.
      */
     public void keepRows() throws IOException {
-        if (kept() < applied()) {
-            handle.steps().at(Step.BEFORE_FLUSH);
-            generation().keepRows(options.databases());
-            handle.steps().at(Step.AFTER_FLUSH);
-        }
-    }
-
-    /** Returns the WAL offset from which a restart would replay, or -1. */
-    long kept() {
-        Image image = generation().image();
-        return image == null ? handle.keyspace().durableOffset() : image.offset();
-    }
-
-    /**
-     * Maintains the rollback points that {@link #rewind} needs, as long as this node takes part in replication.
-     *
-     * @param isShort whether disk space is low, in which case all rollback points are deleted
-     */
-    void maintainRollbackPoints(boolean isShort) throws IOException {
-        RollbackPoints points = generation().rollbackPoints();
-        Wal wal = wal();
-        if (points != null && wal != null) {
-            points.keep(keyspace(), isShort ? Long.MAX_VALUE : wal.start(), reached(wal), options, handle.steps());
-        }
-    }
-
-    /**
-     * Returns the offset reached by every replica that could be promoted in place of this node, or -1 if there is none.
-     */
-    private long reached(Wal wal) {
-        if (replica) {
-            return applied();
-        }
-        return handle.isFollowed() ? Pin.lastReplica(wal.pins()) : -1;
+        active.keepRows();
     }
 
     /** Starts receiving a keyspace that corresponds to {@code offset} in the replication history {@code id}. */
     public Staging stage(String id, long offset) throws IOException {
-        return new Staging(data, options, id, offset, handle.limits());
+        return replacer.stage(id, offset);
     }
 
     /**
@@ -484,81 +303,12 @@ public final class Engine implements Closeable {
      */
     public boolean install(Staging staging, @Nullable LogIdentity primary, BooleanSupplier isWanted)
             throws IOException {
-        return install(loaded(staging), isWanted, (next, detached) -> {
-            Replay.all(detached, executor);
-            if (isWanted.getAsBoolean()) {
-                String snapshotId = next.keyspace().state().identity().id();
-                LostWrites.keepBeforeFullResync(data, keyspace(), identity(), primary, snapshotId);
-            }
-        });
-    }
-
-    private Generation loaded(Staging staging) throws IOException {
-        Generation next = staging.finish();
-        loadedKeys = next.keyspace().state().allKeys();
-        return next;
+        return replacer.install(staging, primary, isWanted);
     }
 
     /** Returns the number of keys in the last snapshot or file loaded since the start. */
     public long loadedKeys() {
-        return loadedKeys;
-    }
-
-    /** Work to do on a keyspace before it is installed. */
-    private interface Preparation {
-        void of(Generation next, EngineContext detached) throws IOException;
-    }
-
-    private boolean install(Generation next, BooleanSupplier isWanted, Preparation preparation) throws IOException {
-        Generation[] old = new Generation[1];
-        try {
-            handle.staged();
-            EngineContext detached = new EngineContext();
-            detached.keyspace(next.keyspace());
-            detached.limits(handle.limits());
-            preparation.of(next, detached);
-            Wal log = next.keyspace().wal();
-            Wal before = wal();
-            if (log != null && before != null) {
-                log.behaveAs(before);
-            }
-            exclusively(() -> {
-                if (isWanted.getAsBoolean()) {
-                    old[0] = generation();
-                    recordCurrent(next, replica);
-                    handle.keyspace(next.keyspace());
-                    handle.announcedTo(-1);
-                    generation = next;
-                    applier.again();
-                }
-            });
-        } catch (IOException | RuntimeException e) {
-            discard(next, e);
-            throw e;
-        }
-        if (handle.keyspace() != next.keyspace()) {
-            LOG.info(
-                    "discarding received keyspace: the role or primary changed generation={} id={}",
-                    next.name(),
-                    next.keyspace().state().identity().id());
-            next.close();
-            data.delete(next.name());
-            return false;
-        }
-        LOG.info(
-                "keyspace replaced generation={} id={} offset={}",
-                next.name(),
-                identity().id(),
-                offset());
-        try {
-            old[0].close();
-        } catch (StorageException e) {
-            LOG.info("replaced keyspace not closed cleanly reason=\"{}\"", e.getMessage());
-        }
-        next.keyspace().refillCaches();
-        handle.steps().at(Step.BEFORE_DELETE);
-        data.delete(old[0].name());
-        return true;
+        return replacer.loadedKeys();
     }
 
     /**
@@ -573,43 +323,8 @@ public final class Engine implements Closeable {
      * @param isWanted evaluated under the exclusive lock, since the role or the primary may have changed meanwhile
      * @return false if {@code isWanted} returned false or no checkpoint is old enough; the data is unchanged then
      */
-    public synchronized boolean rewind(long parting, BooleanSupplier isWanted) throws IOException {
-        Wal wal = wal();
-        if (wal == null || parting < wal.start() || parting >= wal.end()) {
-            return false;
-        }
-        long end = wal.end();
-        LogTail tail = LostWrites.keep(data, wal, parting, identity());
-        LogIdentity next = identity().cutAt(tail.position());
-        boolean isRolledBack = cutUnchanged(tail, next, isWanted);
-        if (!isRolledBack) {
-            Generation earlier = generation().earlier(data, options, tail.position(), tail.db(), next);
-            isRolledBack =
-                    earlier != null && install(earlier, isWanted, (rows, detached) -> Replay.all(detached, executor));
-        }
-        if (isRolledBack) {
-            LOG.info("rolled back id={} from={} to={}", identity().id(), end, offset());
-        } else {
-            LOG.info("cannot roll back id={} from={} to={}", identity().id(), end, tail.position());
-        }
-        return isRolledBack;
-    }
-
-    /** Truncates the WAL if that is sufficient, which is when the applied part of the tail changed no data. */
-    private boolean cutUnchanged(LogTail tail, LogIdentity next, BooleanSupplier isWanted) {
-        long position = tail.position();
-        boolean[] isCut = new boolean[1];
-        exclusively(() -> {
-            Image image = generation().image();
-            boolean isEnough = applied() <= tail.unchangedTo() && (image == null || image.offset() <= position);
-            if (isEnough && isWanted.getAsBoolean()) {
-                cutLog(() -> generation().cutLog(data, options, position, tail.db(), next, handle.steps()));
-                handle.announcedTo(-1);
-                applier.again();
-                isCut[0] = true;
-            }
-        });
-        return isCut[0];
+    public boolean rewind(long parting, BooleanSupplier isWanted) throws IOException {
+        return replacer.rewind(parting, isWanted);
     }
 
     /**
@@ -617,96 +332,18 @@ public final class Engine implements Closeable {
      * Reads continue meanwhile. If the rows are intact, only the WAL is recreated. If the call throws or returns false,
      * the data is unchanged.
      */
-    public synchronized boolean renew() throws IOException {
-        Keyspace stopped = keyspace();
-        if (stopped.failure() == null || !stopped.isRenewable()) {
-            return false;
-        }
-        if (stopped.hasSoundRows()) {
-            generation().copyFailedLog(data, options);
-            exclusively(() -> {
-                if (keyspace() == stopped) {
-                    cutLog(() -> generation().withCopiedLog(data, options, handle.steps()));
-                }
-            });
-        } else {
-            Generation next = generation().again(data, options);
-            BooleanSupplier isSame =
-                    () -> keyspace() == stopped && offset() == next.keyspace().end();
-            if (!install(next, isSame, (rows, detached) -> Replay.all(detached, executor))) {
-                return false;
-            }
-        }
-        onRenewal.run();
-        return true;
+    public boolean renew() throws IOException {
+        return replacer.renew();
     }
 
     /** Registers a task to run after {@link #renew} has replaced the WAL that readers were using. */
     public void onRenewal(Runnable task) {
-        onRenewal = task;
-    }
-
-    /** Keeps the files if CURRENT names them, which happens when the rename succeeded but the sync failed. */
-    private void discard(Generation next, Exception cause) {
-        try {
-            next.close();
-            DataDirectory.Current current = data.current();
-            if (current != null && !current.generation().equals(next.name())) {
-                data.delete(next.name());
-            }
-        } catch (IOException | RuntimeException e) {
-            cause.addSuppressed(e);
-        }
+        replacer.onRenewal(task);
     }
 
     /** Atomically loads this node's empty keyspace, for example from files found in a new data directory. */
-    public void load(Load load) throws IOException {
-        long offset = offset() + 1; // offset 0 always denotes the empty keyspace
-        String own = options.newId().get(); // the empty directory may have been copied
-        try (Staging staging = stage(own, offset)) {
-            load.into(staging.sink());
-            install(loaded(staging), () -> true, (next, detached) -> {
-                Collector collector = new Collector(detached);
-                load.run(new CommandBatch(detached, true), () -> {
-                    while (collector.runOnce()) {
-                        // Repeat until no garbage is left.
-                    }
-                });
-                if (next.keyspace().state().offset() != offset) {
-                    next.keyspace().standsAt(offset, -1);
-                    next.keepRows(options.databases());
-                }
-            });
-        }
-    }
-
-    /** The source of data for an empty keyspace. */
-    @FunctionalInterface
-    public interface Load {
-        /** Sends complete keys to the sink. */
-        void into(EntrySink sink) throws IOException;
-
-        /**
-         * Executes commands against the loaded keys as an already logged stream. The offsets that it reports are
-         * positions in its own input.
-         *
-         * @param collect frees the rows that the commands have deleted; call it periodically
-         */
-        default void run(CommandBatch batch, Runnable collect) throws IOException {}
-    }
-
-    /** Returns the free space of the data directory's file system in bytes. */
-    long usableBytes() {
-        try {
-            return data.usableBytes();
-        } catch (IOException e) {
-            throw new StorageException("free space of " + data.root() + " could not be read", e);
-        }
-    }
-
-    /** Takes the keyspace lock first, because it also guards the control batch. */
-    private void exclusively(Runnable work) {
-        handle.alone(() -> control.exclusively(options.wallMillis().getAsLong(), work));
+    public void load(InitialData load) throws IOException {
+        replacer.load(load);
     }
 
     /** Stops the background work, flushes the rows, closes all files and releases the directory. */
@@ -723,10 +360,7 @@ public final class Engine implements Closeable {
             LOG.warn("could not flush at shutdown; the next start will replay more of the WAL", e);
         } finally {
             try {
-                Generation last = generation;
-                if (last != null) {
-                    last.close();
-                }
+                active.close();
             } finally {
                 startupCheck.await();
                 data.close();

@@ -41,7 +41,8 @@ public final class Janitor {
     private static final long IDLE_MILLIS = 1000;
     private static final int ROLLBACK_SPACE_FACTOR = 4; // rollback points need this multiple of the minimum free space
 
-    private final Engine engine;
+    private final ActiveGeneration active;
+    private final Evictor evictor;
     private final EngineContext handle;
     private final LongSupplier wallMillis;
     private final FreeSpace space;
@@ -57,16 +58,17 @@ public final class Janitor {
     private volatile boolean expires = true;
     private volatile boolean closed;
 
-    Janitor(Engine engine, EngineContext handle, EngineOptions options) {
-        this.engine = engine;
+    Janitor(ActiveGeneration active, Evictor evictor, EngineContext handle, EngineOptions options) {
+        this.active = active;
+        this.evictor = evictor;
         this.handle = handle;
         this.wallMillis = options.wallMillis();
-        space = new FreeSpace(handle, options, engine::usableBytes);
+        space = new FreeSpace(handle, options, active::usableBytes);
         expirer = new Expirer(handle, options.wallMillis());
         ttlStatistics = new TtlStatistics(handle);
         evicting = new CommandBatch(handle, true);
         collector = new Collector(handle);
-        LogRetentionTask retention = new LogRetentionTask(engine, handle, options, space);
+        LogRetentionTask retention = new LogRetentionTask(active, handle, options, space);
         deletions = new Task("janitor", () -> IDLE_MILLIS, handle, this::deleteKeys);
         others = List.of(
                 new Task("log-retention", () -> IDLE_MILLIS, handle, () -> retain(retention)),
@@ -77,8 +79,8 @@ public final class Janitor {
     }
 
     /** Enables or disables active expiry (DEBUG SET-ACTIVE-EXPIRE). */
-    public void expires(boolean active) {
-        expires = active;
+    public void expires(boolean enabled) {
+        expires = enabled;
     }
 
     /** Returns whether expiry lags so far that batches which add keys with a TTL must {@link #help}. */
@@ -193,7 +195,7 @@ public final class Janitor {
 
     private boolean retain(LogRetentionTask retention) throws IOException {
         retention.runOnce();
-        handle.keyspace().store().usableBytes(engine.usableBytes());
+        handle.keyspace().store().usableBytes(active.usableBytes());
         return false;
     }
 
@@ -204,7 +206,7 @@ public final class Janitor {
             usage.clock().at(wallMillis.getAsLong(), handle.usageForm());
         }
         boolean hasMoreToExpire = runSlice(() -> expires && expirer.runOnce());
-        boolean hasMoreToEvict = runSlice(() -> engine.evictor().runOnce(evicting, wallMillis.getAsLong()));
+        boolean hasMoreToEvict = runSlice(() -> evictor.runOnce(evicting, wallMillis.getAsLong()));
         ttlStatistics.runOnce(wallMillis.getAsLong());
         return hasMoreToExpire || hasMoreToEvict;
     }
@@ -229,7 +231,7 @@ public final class Janitor {
     private boolean collect() throws IOException {
         try {
             if (handle.failure() == null) {
-                engine.maintainRollbackPoints(space.isBelow(ROLLBACK_SPACE_FACTOR));
+                active.maintainRollbackPoints(space.isBelow(ROLLBACK_SPACE_FACTOR));
             }
         } catch (StoreFullException e) {
             LOG.debug("skipping rollback points while the disk is full", e);

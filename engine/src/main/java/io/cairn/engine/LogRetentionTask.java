@@ -29,7 +29,7 @@ final class LogRetentionTask {
 
     private static final long EARLY_MILLIS = TimeUnit.SECONDS.toMillis(10);
 
-    private final Engine engine;
+    private final ActiveGeneration active;
     private final EngineContext handle;
     private final EngineOptions options;
     private final FreeSpace space;
@@ -39,8 +39,8 @@ final class LogRetentionTask {
     private boolean isRetaining = true;
     private volatile boolean isKeeping = true;
 
-    LogRetentionTask(Engine engine, EngineContext handle, EngineOptions options, FreeSpace space) {
-        this.engine = engine;
+    LogRetentionTask(ActiveGeneration active, EngineContext handle, EngineOptions options, FreeSpace space) {
+        this.active = active;
         this.handle = handle;
         this.options = options;
         this.space = space;
@@ -110,7 +110,7 @@ final class LogRetentionTask {
     private void keepMemory(Keyspace keyspace, long retainedBytes) {
         long bytesMax =
                 retainedBytes > 0 ? retainedBytes : WalOptions.defaults().retentionBytes();
-        boolean isDue = keyspace.state().offset() - engine.kept() > bytesMax;
+        boolean isDue = keyspace.state().offset() - active.kept() > bytesMax;
         if (isDue && System.nanoTime() - notBeforeNanos >= 0 && keeping.compareAndSet(false, true)) {
             Thread thread = new Thread(this::keepRows, "image");
             thread.setDaemon(true);
@@ -120,7 +120,7 @@ final class LogRetentionTask {
 
     private void keepRows() {
         try {
-            engine.keepRows();
+            active.keepRows();
             isKeeping = true;
         } catch (IOException | RuntimeException | Error e) {
             notBeforeNanos = System.nanoTime() + RETRY_NANOS;

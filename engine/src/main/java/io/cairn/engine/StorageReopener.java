@@ -20,15 +20,17 @@ final class StorageReopener {
     private static final long CHECK_NANOS = TimeUnit.SECONDS.toNanos(1);
     private static final long MAX_BACKOFF_NANOS = TimeUnit.SECONDS.toNanos(30);
 
-    private final Engine engine;
+    private final ActiveGeneration active;
+    private final KeyspaceReplacer replacer;
     private final PeriodicTask task =
             new PeriodicTask("renewal", TimeUnit.NANOSECONDS.toMillis(CHECK_NANOS), this::check);
     private long backoffNanos = CHECK_NANOS; // this and the following fields are confined to the thread
     private long triedNanos = System.nanoTime();
     private @Nullable String lastReason;
 
-    StorageReopener(Engine engine) {
-        this.engine = engine;
+    StorageReopener(ActiveGeneration active, KeyspaceReplacer replacer) {
+        this.active = active;
+        this.replacer = replacer;
     }
 
     void start() {
@@ -36,7 +38,7 @@ final class StorageReopener {
     }
 
     private void check() {
-        Keyspace keyspace = engine.keyspace();
+        Keyspace keyspace = active.keyspace();
         long sinceTried = System.nanoTime() - triedNanos;
         if (keyspace.failure() == null) {
             if (sinceTried > 2 * MAX_BACKOFF_NANOS) {
@@ -55,8 +57,8 @@ final class StorageReopener {
     /** Returns the reason for the failure, or null on success. */
     private @Nullable String attempt() {
         try {
-            if (engine.renew()) {
-                LOG.info("writes accepted again after reopening the row store and WAL offset={}", engine.offset());
+            if (replacer.renew()) {
+                LOG.info("writes accepted again after reopening the row store and WAL offset={}", active.offset());
             }
             return null;
         } catch (IOException | RuntimeException | Error e) { // an out-of-memory condition may be transient

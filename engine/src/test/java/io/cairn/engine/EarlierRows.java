@@ -12,6 +12,6 @@ public final class EarlierRows {
 
     /** Keeps the rows as they are, if it is time for that. */
     public static void keep(Engine engine) throws IOException {
-        engine.maintainRollbackPoints(false);
+        engine.active().maintainRollbackPoints(false);
     }
 }

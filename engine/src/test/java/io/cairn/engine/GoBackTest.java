@@ -137,10 +137,10 @@ class GoBackTest {
             run(engine, 0, "SET", "a", "1");
             try (Pin replica = wal.pin(wal.end());
                     Pin reader = wal.pin(0, false)) {
-                engine.maintainRollbackPoints(false);
+                engine.active().maintainRollbackPoints(false);
                 run(engine, 0, "SET", "a", "x".repeat(2 << 20));
                 replica.advance(wal.end());
-                engine.maintainRollbackPoints(false);
+                engine.active().maintainRollbackPoints(false);
                 assertEquals(0, reader.position());
                 try (Stream<Path> points = Files.list(path.resolve("gen-000001/rollback"))) {
                     assertEquals(2, points.count());
@@ -155,7 +155,7 @@ class GoBackTest {
         try (Engine engine = open(path, memory, StepObserver.NONE)) {
             run(engine, 0, "SET", "a", "1");
             engine.follow(); // a replica keeps earlier rows
-            engine.maintainRollbackPoints(false);
+            engine.active().maintainRollbackPoints(false);
             engine.promote();
             run(engine, 0, "SET", "a", "2");
             run(engine, 2, "SET", "b", "2");
@@ -188,7 +188,7 @@ class GoBackTest {
         try (Engine engine = open(path, false, StepObserver.NONE)) {
             run(engine, 0, "SET", "a", "1");
             engine.follow();
-            engine.maintainRollbackPoints(false);
+            engine.active().maintainRollbackPoints(false);
             engine.promote();
             run(engine, 2, "SET", "b", "2");
             long before = engine.offset();
@@ -208,7 +208,7 @@ class GoBackTest {
             long common = engine.offset();
             run(engine, 0, "SET", "a", "2");
             engine.follow();
-            engine.maintainRollbackPoints(false);
+            engine.active().maintainRollbackPoints(false);
             assertFalse(engine.rewind(common, () -> true));
             assertEquals(Map.of("0a", "2"), contents(engine));
             assertEquals(1, cutOff(path).size(), "the new primary's data will take their place");
@@ -223,7 +223,7 @@ class GoBackTest {
             long common = engine.offset();
             publish(engine);
             engine.follow();
-            engine.maintainRollbackPoints(false);
+            engine.active().maintainRollbackPoints(false);
             assertTrue(engine.rewind(common, () -> true));
             engine.promote();
             run(engine, 0, "SET", "b", "of the next history");
@@ -254,7 +254,7 @@ class GoBackTest {
         try (Engine engine = open(data, false, steps)) {
             run(engine, 0, "SET", "a", "1");
             engine.follow();
-            engine.maintainRollbackPoints(false);
+            engine.active().maintainRollbackPoints(false);
             engine.promote();
             run(engine, 0, "SET", "a", "2");
             common = engine.offset();

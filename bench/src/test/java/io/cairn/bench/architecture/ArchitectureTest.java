@@ -136,14 +136,6 @@ class ArchitectureTest {
      */
     private static final List<Together> CIRCLES = List.of(
             new Together(
-                    "the engine's tasks have it do what is due",
-                    "engine",
-                    "DirectoryLoad",
-                    "Engine",
-                    "Janitor",
-                    "LogRetentionTask",
-                    "StorageReopener"),
-            new Together(
                     "a batch's parts ask for the rest of it",
                     "engine.keyspace",
                     "BatchNeeds",
@@ -266,9 +258,7 @@ class ArchitectureTest {
                     "the log, and what opens, searches and reads it",
                     "wal",
                     "LogOpener",
-                    "Lookup",
                     "RecordClock",
-                    "SegmentChecks",
                     "Wal",
                     "WalReader"),
             new Together("all of them and one of them", "wal", "Pin", "Pins"),

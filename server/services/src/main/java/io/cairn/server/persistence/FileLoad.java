@@ -1,6 +1,6 @@
 package io.cairn.server.persistence;
 
-import io.cairn.engine.Engine;
+import io.cairn.engine.InitialData;
 import io.cairn.engine.LoadSteps;
 import io.cairn.engine.entry.EntrySink;
 import io.cairn.engine.keyspace.CommandBatch;
@@ -35,7 +35,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p><i>Confined to the loading thread.</i>
  */
-public final class FileLoad implements Engine.Load {
+public final class FileLoad implements InitialData {
     private static final Logger LOG = LoggerFactory.getLogger(FileLoad.class);
     private static final long PROGRESS_NANOS = TimeUnit.SECONDS.toNanos(5);
     private static final int PROGRESS_EACH = 1024;

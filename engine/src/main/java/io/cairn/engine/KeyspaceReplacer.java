@@ -1,0 +1,230 @@
+package io.cairn.engine;
+
+import io.cairn.engine.keyspace.CommandBatch;
+import io.cairn.engine.keyspace.EngineContext;
+import io.cairn.engine.keyspace.Keyspace;
+import io.cairn.engine.keyspace.Step;
+import io.cairn.engine.replay.CommandExecutor;
+import io.cairn.engine.replay.LogTail;
+import io.cairn.engine.rows.StorageException;
+import io.cairn.wal.LogIdentity;
+import io.cairn.wal.Wal;
+import java.io.IOException;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Replaces the keyspace of a running engine: for a full resync, an initial load, a rewind, or to reopen storage after a disk failure. {@link Engine} documents each operation.
+ *
+ * <p>The new generation is prepared while batches continue, and they are excluded only for the switch. This object's monitor serializes rewinds and reopenings, and is taken before the keyspace lock.
+ *
+ * <p><i>Thread-safe.</i>
+ */
+final class KeyspaceReplacer {
+    private static final Logger LOG = LoggerFactory.getLogger(KeyspaceReplacer.class);
+
+    private final DataDirectory data;
+    private final EngineOptions options;
+    private final EngineContext handle;
+    private final ActiveGeneration active;
+    private final CommandExecutor executor;
+    private final Applier applier;
+    private volatile long loadedKeys;
+    private volatile Runnable onRenewal = () -> {};
+
+    KeyspaceReplacer(
+            DataDirectory data,
+            EngineOptions options,
+            EngineContext handle,
+            ActiveGeneration active,
+            CommandExecutor executor,
+            Applier applier) {
+        this.data = data;
+        this.options = options;
+        this.handle = handle;
+        this.active = active;
+        this.executor = executor;
+        this.applier = applier;
+    }
+
+    Staging stage(String id, long offset) throws IOException {
+        return new Staging(data, options, id, offset, handle.limits());
+    }
+
+    boolean install(Staging staging, @Nullable LogIdentity primary, BooleanSupplier isWanted) throws IOException {
+        return install(loaded(staging), isWanted, (next, detached) -> {
+            Replay.all(detached, executor);
+            if (isWanted.getAsBoolean()) {
+                String snapshotId = next.keyspace().state().identity().id();
+                LostWrites.keepBeforeFullResync(data, active.keyspace(), active.identity(), primary, snapshotId);
+            }
+        });
+    }
+
+    private Generation loaded(Staging staging) throws IOException {
+        Generation next = staging.finish();
+        loadedKeys = next.keyspace().state().allKeys();
+        return next;
+    }
+
+    long loadedKeys() {
+        return loadedKeys;
+    }
+
+    /** Work to do on a keyspace before it is installed. */
+    private interface Preparation {
+        void of(Generation next, EngineContext detached) throws IOException;
+    }
+
+    private boolean install(Generation next, BooleanSupplier isWanted, Preparation preparation) throws IOException {
+        Generation[] old = new Generation[1];
+        try {
+            handle.staged();
+            EngineContext detached = new EngineContext();
+            detached.keyspace(next.keyspace());
+            detached.limits(handle.limits());
+            preparation.of(next, detached);
+            Wal log = next.keyspace().wal();
+            Wal before = active.wal();
+            if (log != null && before != null) {
+                log.behaveAs(before);
+            }
+            active.exclusively(() -> {
+                if (isWanted.getAsBoolean()) {
+                    old[0] = active.generation();
+                    active.switchTo(next);
+                    applier.again();
+                }
+            });
+        } catch (IOException | RuntimeException e) {
+            discard(next, e);
+            throw e;
+        }
+        if (handle.keyspace() != next.keyspace()) {
+            LOG.info(
+                    "discarding received keyspace: the role or primary changed generation={} id={}",
+                    next.name(),
+                    next.keyspace().state().identity().id());
+            next.close();
+            data.delete(next.name());
+            return false;
+        }
+        LOG.info(
+                "keyspace replaced generation={} id={} offset={}",
+                next.name(),
+                active.identity().id(),
+                active.offset());
+        try {
+            old[0].close();
+        } catch (StorageException e) {
+            LOG.info("replaced keyspace not closed cleanly reason=\"{}\"", e.getMessage());
+        }
+        next.keyspace().refillCaches();
+        handle.steps().at(Step.BEFORE_DELETE);
+        data.delete(old[0].name());
+        return true;
+    }
+
+    /** Keeps the files if CURRENT names them, which happens when the rename succeeded but the sync failed. */
+    private void discard(Generation next, Exception cause) {
+        try {
+            next.close();
+            DataDirectory.Current current = data.current();
+            if (current != null && !current.generation().equals(next.name())) {
+                data.delete(next.name());
+            }
+        } catch (IOException | RuntimeException e) {
+            cause.addSuppressed(e);
+        }
+    }
+
+    synchronized boolean rewind(long parting, BooleanSupplier isWanted) throws IOException {
+        Wal wal = active.wal();
+        if (wal == null || parting < wal.start() || parting >= wal.end()) {
+            return false;
+        }
+        long end = wal.end();
+        LogTail tail = LostWrites.keep(data, wal, parting, active.identity());
+        LogIdentity next = active.identity().cutAt(tail.position());
+        boolean isRolledBack = cutUnchanged(tail, next, isWanted);
+        if (!isRolledBack) {
+            Generation earlier = active.generation().earlier(data, options, tail.position(), tail.db(), next);
+            isRolledBack =
+                    earlier != null && install(earlier, isWanted, (rows, detached) -> Replay.all(detached, executor));
+        }
+        if (isRolledBack) {
+            LOG.info("rolled back id={} from={} to={}", active.identity().id(), end, active.offset());
+        } else {
+            LOG.info("cannot roll back id={} from={} to={}", active.identity().id(), end, tail.position());
+        }
+        return isRolledBack;
+    }
+
+    /** Truncates the WAL if that is sufficient, which is when the applied part of the tail changed no data. */
+    private boolean cutUnchanged(LogTail tail, LogIdentity next, BooleanSupplier isWanted) {
+        long position = tail.position();
+        boolean[] isCut = new boolean[1];
+        active.exclusively(() -> {
+            Image image = active.generation().image();
+            boolean isEnough = active.applied() <= tail.unchangedTo() && (image == null || image.offset() <= position);
+            if (isEnough && isWanted.getAsBoolean()) {
+                active.cutLog(
+                        () -> active.generation().cutLog(data, options, position, tail.db(), next, handle.steps()));
+                handle.announcedTo(-1);
+                applier.again();
+                isCut[0] = true;
+            }
+        });
+        return isCut[0];
+    }
+
+    synchronized boolean renew() throws IOException {
+        Keyspace stopped = active.keyspace();
+        if (stopped.failure() == null || !stopped.isRenewable()) {
+            return false;
+        }
+        if (stopped.hasSoundRows()) {
+            active.generation().copyFailedLog(data, options);
+            active.exclusively(() -> {
+                if (active.keyspace() == stopped) {
+                    active.cutLog(() -> active.generation().withCopiedLog(data, options, handle.steps()));
+                }
+            });
+        } else {
+            Generation next = active.generation().again(data, options);
+            BooleanSupplier isSame = () -> active.keyspace() == stopped
+                    && active.offset() == next.keyspace().end();
+            if (!install(next, isSame, (rows, detached) -> Replay.all(detached, executor))) {
+                return false;
+            }
+        }
+        onRenewal.run();
+        return true;
+    }
+
+    void onRenewal(Runnable task) {
+        onRenewal = task;
+    }
+
+    void load(InitialData load) throws IOException {
+        long offset = active.offset() + 1; // offset 0 always denotes the empty keyspace
+        String own = options.newId().get(); // the empty directory may have been copied
+        try (Staging staging = stage(own, offset)) {
+            load.into(staging.sink());
+            install(loaded(staging), () -> true, (next, detached) -> {
+                Collector collector = new Collector(detached);
+                load.run(new CommandBatch(detached, true), () -> {
+                    while (collector.runOnce()) {
+                        // Repeat until no garbage is left.
+                    }
+                });
+                if (next.keyspace().state().offset() != offset) {
+                    next.keyspace().standsAt(offset, -1);
+                    next.keepRows(options.databases());
+                }
+            });
+        }
+    }
+}

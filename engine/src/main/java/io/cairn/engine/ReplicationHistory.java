@@ -1,0 +1,171 @@
+package io.cairn.engine;
+
+import io.cairn.engine.keyspace.CommandBatch;
+import io.cairn.engine.keyspace.EngineContext;
+import io.cairn.engine.keyspace.Keyspace;
+import io.cairn.engine.keyspace.SlotImports;
+import io.cairn.engine.replay.CommandExecutor;
+import io.cairn.engine.replay.UnitFailedException;
+import io.cairn.engine.resp.ProtocolException;
+import io.cairn.engine.rows.StorageException;
+import io.cairn.wal.LogIdentity;
+import io.cairn.wal.Wal;
+import java.io.IOException;
+import java.util.function.BooleanSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Changes a node's role and its replication IDs. {@link Engine} documents each operation.
+ *
+ * <p>Every change runs while all batches are excluded.
+ *
+ * <p><i>Thread-safe.</i>
+ */
+final class ReplicationHistory {
+    private static final Logger LOG = LoggerFactory.getLogger(ReplicationHistory.class);
+    private static final long CHUNK_BYTES = 2 << 20;
+
+    private final DataDirectory data;
+    private final EngineOptions options;
+    private final EngineContext handle;
+    private final ActiveGeneration active;
+    private final CommandBatch control;
+    private final CommandExecutor executor;
+    private final Applier applier;
+
+    ReplicationHistory(
+            DataDirectory data,
+            EngineOptions options,
+            ActiveGeneration active,
+            CommandBatch control,
+            CommandExecutor executor,
+            Applier applier) {
+        this.data = data;
+        this.options = options;
+        this.handle = control.handle();
+        this.active = active;
+        this.control = control;
+        this.executor = executor;
+        this.applier = applier;
+    }
+
+    boolean isNew() {
+        return !active.isReplica()
+                && active.offset() == 0
+                && active.identity().formers().isEmpty();
+    }
+
+    void begin() {
+        if (!active.isReplica()) {
+            active.exclusively(this::giveUpImports);
+        }
+        Wal log = active.wal();
+        if (active.isReplica() || log == null || log.recovery().created()) {
+            return; // no other node can have a WAL that this process created
+        }
+        active.exclusively(() -> {
+            String next = options.newId().get();
+            handle.keyspace()
+                    .identity(
+                            isNew() ? LogIdentity.of(next) : active.identity().continuedAs(next, active.offset()),
+                            handle.steps());
+        });
+    }
+
+    void follow() {
+        active.exclusively(() -> {
+            if (!active.isReplica()) {
+                active.changeRole(true);
+            }
+        });
+    }
+
+    void promote() {
+        active.exclusively(() -> {
+            if (!active.isReplica()) {
+                return;
+            }
+            boolean isFullyApplied = applyRest(handle.keyspace());
+            LogIdentity next = active.identity().continuedAs(options.newId().get(), active.applied());
+            if (isFullyApplied) {
+                handle.keyspace().identity(next, handle.steps());
+            } else {
+                active.cutLog(() -> active.generation().cutAtApplied(data, options, next, handle.steps()));
+            }
+            handle.keyspace().forceSelect();
+            active.changeRole(false);
+            applier.again();
+            giveUpImports();
+            LOG.info("promoted id={} previous={} offset={}", next.id(), next.previousId(), next.previousEnd());
+        });
+    }
+
+    /**
+     * Aborts the slot imports in progress, since a partial import is useless. In cluster mode the node may own the
+     * slots by now, so the decision is left to the cluster layer.
+     */
+    private void giveUpImports() {
+        SlotImports imports = handle.keyspace().state().imports();
+        if (!imports.isEmpty() && !handle.keyspace().state().hasSlots()) {
+            control.commit();
+            control.begin(options.wallMillis().getAsLong()); // restart the batch on the current keyspace
+            control.whole().giveUpImports();
+            LOG.warn("aborted slot imports in progress moves={}", imports.arriving());
+        }
+    }
+
+    /** Applies the rest of the WAL on the calling thread. Returns false if a command cannot be executed. */
+    private boolean applyRest(Keyspace keyspace) {
+        if (keyspace.lagBytes() == 0) {
+            return true;
+        }
+        try (Replay rest = new Replay(keyspace, control, executor, (offset, isSynced) -> {})) {
+            while (rest.applyChunk(CHUNK_BYTES)) {
+                // Each call applies one chunk.
+            }
+            return true;
+        } catch (UnitFailedException e) {
+            LOG.warn(
+                    "truncating the WAL at a command that cannot be applied offset={} command={} reason=\"{}\" discarded_bytes={}",
+                    e.position(),
+                    e.command(),
+                    e.getMessage(),
+                    keyspace.lagBytes());
+            return false;
+        } catch (IOException | ProtocolException e) {
+            throw new StorageException("MISCONF the WAL cannot be applied to its end: " + e.getMessage(), e);
+        }
+    }
+
+    boolean adopt(LogIdentity primary, BooleanSupplier isWanted) {
+        boolean[] adopted = new boolean[1];
+        active.exclusively(() -> {
+            if (!isWanted.getAsBoolean()) {
+                return;
+            }
+            adopted[0] = true;
+            Keyspace keyspace = handle.keyspace();
+            LogIdentity own = keyspace.state().identity();
+            if (!own.id().equals(primary.id())) {
+                keyspace.identity(own.followedBy(primary, keyspace.end()), handle.steps());
+                LOG.info(
+                        "adopted the primary's replication ID id={} previous={} offset={}",
+                        primary.id(),
+                        own.id(),
+                        keyspace.end());
+            }
+        });
+        return adopted[0];
+    }
+
+    void renewIdentity() {
+        active.exclusively(() -> {
+            String next = options.newId().get();
+            // Two steps are needed because a crash may leave the rows one ID change behind the WAL, and recovery must
+            // still find that they share a history.
+            handle.keyspace().identity(active.identity().continuedAs(next, active.offset()), handle.steps());
+            handle.keyspace().identity(LogIdentity.of(next), handle.steps());
+        });
+    }
+}
