@@ -155,7 +155,7 @@ public final class Replication {
         ReplicaLink current = link;
         link = null;
         if (current != null) {
-            earlierConnects.addAndGet(current.connects());
+            earlierConnects.addAndGet(current.statistics().connects());
             current.stop();
         }
     }

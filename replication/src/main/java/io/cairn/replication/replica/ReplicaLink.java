@@ -11,8 +11,6 @@ import io.cairn.replication.ReplicationSettings;
 import io.cairn.wal.LogIdentity;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.util.Locale;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -44,20 +42,12 @@ public final class ReplicaLink {
     private final Supplier<ReplicationSettings> settings;
     private final LongSupplier wallMillis;
     private final Consumer<String> historyChanged;
+    private final LinkStatistics statistics;
 
     private volatile LinkState state = LinkState.CONNECT;
     private volatile long heardMillis;
-    private volatile long downSinceMillis;
-    private volatile long upSinceMillis;
     private volatile boolean stopped;
     private volatile @Nullable SnapshotDownload transfer;
-    private volatile @Nullable String lastRefused;
-    private final AtomicLong connects = new AtomicLong();
-    private final AtomicLong pastDownMillis = new AtomicLong();
-    private final AtomicLong partials = new AtomicLong();
-    private final AtomicLong fulls = new AtomicLong();
-    private final AtomicLong requested = new AtomicLong();
-    private final AtomicLong refused = new AtomicLong();
 
     private @Nullable PeerChannel channel;
     private int attempt;
@@ -68,12 +58,10 @@ public final class ReplicaLink {
     private final LinkInput input = new LinkInput();
     private final Acknowledgements acknowledgements;
     private @Nullable LinkStream stream;
-    private final ProtocolErrorCounter protocolErrors = new ProtocolErrorCounter();
     private TakeOver takeOver = new TakeOver(null);
     private final Backpressure backpressure;
     private final SnapshotSpace space;
-    private boolean needsFullResync;
-    private boolean rewindFailed; // a rewind failed since the link was last in sync
+    private final ResyncPolicy resync;
 
     /**
      * Creates a link without starting it.
@@ -95,8 +83,8 @@ public final class ReplicaLink {
         this.backpressure = new Backpressure(engine, settings);
         this.space = new SnapshotSpace(context);
         this.historyChanged = historyChanged;
-        this.needsFullResync = forceFullResync;
-        this.downSinceMillis = wallMillis.getAsLong();
+        this.resync = new ResyncPolicy(forceFullResync);
+        this.statistics = new LinkStatistics(wallMillis.getAsLong());
     }
 
     // ---- readable by all threads
@@ -126,24 +114,15 @@ public final class ReplicaLink {
         return heardMillis;
     }
 
-    /** The wall-clock time at which the link went down; meaningless while it is up. */
-    public long downSinceMillis() {
-        return downSinceMillis;
-    }
-
-    /** The wall-clock time at which the link came up; meaningless while it is down. */
-    public long upSinceMillis() {
-        return upSinceMillis;
+    /** The counters of connections and resyncs, and the times at which the link went up and down. */
+    public LinkStatistics statistics() {
+        return statistics;
     }
 
     /** The total time for which the link has been down, including the current outage. */
     public long downMillis() {
-        return pastDownMillis.get() + (state == LinkState.CONNECTED ? 0 : wallMillis.getAsLong() - downSinceMillis);
-    }
-
-    /** The number of connection attempts. */
-    public long connects() {
-        return connects.get();
+        return statistics.pastDownMillis()
+                + (state == LinkState.CONNECTED ? 0 : wallMillis.getAsLong() - statistics.downSinceMillis());
     }
 
     /** The length of the snapshot being received, or -1 if the primary did not announce it. */
@@ -156,29 +135,6 @@ public final class ReplicaLink {
     public long transferReadBytes() {
         SnapshotDownload current = transfer;
         return current == null ? 0 : current.readBytes();
-    }
-
-    /** The number of partial resyncs that this link has completed. */
-    public long partials() {
-        return partials.get();
-    }
-
-    /** The number of full resyncs that this link has completed. */
-    public long fulls() {
-        return fulls.get();
-    }
-
-    /**
-     * The number of full resyncs started: those that this link requested if {@code wasRequested}, otherwise those that
-     * followed a refused partial resync.
-     */
-    public long begun(boolean wasRequested) {
-        return (wasRequested ? requested : refused).get();
-    }
-
-    /** The last partial resync that the primary refused, formatted for INFO, or null if there was none. */
-    public @Nullable String lastRefused() {
-        return lastRefused;
     }
 
     /** Whether reading is paused because the apply lag is too large or the disk is nearly full. */
@@ -279,7 +235,7 @@ public final class ReplicaLink {
             return;
         }
         heardMillis = wallMillis.getAsLong();
-        connects.incrementAndGet();
+        statistics.connecting();
         int current = ++attempt;
         state(LinkState.CONNECTING, "attempt=" + current);
         connector.connect(host, port, new Connector.Events() {
@@ -340,7 +296,7 @@ public final class ReplicaLink {
         handshake = null;
         input.clear();
         if (state == LinkState.CONNECTED) {
-            downSinceMillis = wallMillis.getAsLong();
+            statistics.down(wallMillis.getAsLong());
         }
         if (stopped) {
             state(LinkState.NONE, reason);
@@ -364,7 +320,7 @@ public final class ReplicaLink {
 
     /** Whether the WAL contains a command that cannot be applied, and no full resync has been requested. */
     private boolean isHalted() {
-        return engine.applier().stopped() != null && !needsFullResync;
+        return engine.applier().stopped() != null && !resync.needsFullResync();
     }
 
     private void state(LinkState next, String reason) {
@@ -380,8 +336,7 @@ public final class ReplicaLink {
                     reason);
         }
         if (state != next && next == LinkState.CONNECTED) {
-            upSinceMillis = wallMillis.getAsLong();
-            pastDownMillis.addAndGet(Math.max(0, upSinceMillis - downSinceMillis));
+            statistics.up(wallMillis.getAsLong());
         }
         state = next;
     }
@@ -484,9 +439,8 @@ public final class ReplicaLink {
                 handshake = null;
                 primaryIds = currentHandshake.primaryIds();
                 acknowledgements.hideOffset(currentHandshake.hidesOffset());
-                long commonOffset = needsFullResync || rewindFailed || engine.wal() == null
-                        ? -1
-                        : currentHandshake.divergenceOffset();
+                long commonOffset =
+                        !resync.mayRewind() || engine.wal() == null ? -1 : currentHandshake.divergenceOffset();
                 if (commonOffset >= 0) {
                     rewind(commonOffset);
                 } else {
@@ -510,7 +464,7 @@ public final class ReplicaLink {
 
     private void rewindFinished(boolean done) {
         if (state == LinkState.GO_BACK) {
-            rewindFailed = !done;
+            resync.rewindFinished(done);
             state(LinkState.CONNECT, done ? "rewind completed" : "cannot rewind");
             connect();
         }
@@ -518,12 +472,10 @@ public final class ReplicaLink {
 
     private void synchronize(String id) {
         state(LinkState.PSYNC, "handshake done");
-        String[] position =
-                needsFullResync ? new String[] {"?", "-1"} : new String[] {id, Long.toString(engine.offset() + 1)};
         send(
                 takeOver.isWanted()
                         ? takeOver.request(engine.identity(), engine.offset())
-                        : Handshake.command("PSYNC", position[0], position[1]));
+                        : resync.psync(id, engine.offset()));
     }
 
     private void psyncAnswered(String line) throws IOException, Handshake.RefusedException {
@@ -532,29 +484,14 @@ public final class ReplicaLink {
             disconnect("replica replied to PSYNC FAILOVER with " + line);
             return;
         }
-        String[] words = line.split(" ", -1);
-        switch (words[0].toUpperCase(Locale.ROOT)) {
-            case "+CONTINUE" -> partialResync(words.length > 1 ? PrimaryHistory.ids(line) : null);
-            case "+FULLRESYNC" -> fullResync(SnapshotPoint.of(line));
-            case "-NOMASTERLINK", "-LOADING", "-MASTERDOWN" -> disconnect("primary replied to PSYNC with " + line);
-            default -> {
-                if (line.startsWith("-NOAUTH") || line.startsWith("-NOPERM")) {
-                    throw new Handshake.RefusedException("primary requires different credentials, check masterauth and"
-                            + " masteruser: it replied to PSYNC with " + line);
-                }
-                if (line.contains("NOMASTERLINK")) {
-                    disconnect("primary replied to PSYNC with " + line);
-                } else if (line.startsWith("-")) {
-                    LOG.warn(
-                            "primary does not support PSYNC, sending SYNC primary={}:{} answer=\"{}\"",
-                            host,
-                            port,
-                            line);
-                    beginTransfer(new SnapshotPoint(engine.options().newId().get(), 0));
-                    send(Handshake.command("SYNC"));
-                } else {
-                    throw new IOException("primary replied to PSYNC with \"" + line + "\"");
-                }
+        switch (PsyncReply.of(line)) {
+            case CONTINUE -> partialResync(line.contains(" ") ? PrimaryHistory.ids(line) : null);
+            case FULL_RESYNC -> fullResync(SnapshotPoint.of(line));
+            case TRY_LATER -> disconnect("primary replied to PSYNC with " + line);
+            case UNSUPPORTED -> {
+                LOG.warn("primary does not support PSYNC, sending SYNC primary={}:{} answer=\"{}\"", host, port, line);
+                beginTransfer(new SnapshotPoint(engine.options().newId().get(), 0));
+                send(Handshake.command("SYNC"));
             }
         }
     }
@@ -566,7 +503,7 @@ public final class ReplicaLink {
             }
             historyChanged.accept("primary continues under id " + primary.id());
         }
-        partials.incrementAndGet();
+        statistics.partialResyncCompleted();
         goOnline("partial resynchronization");
     }
 
@@ -577,8 +514,7 @@ public final class ReplicaLink {
 
     private void goOnline(String reason) throws IOException {
         backoff.reset();
-        needsFullResync = false;
-        rewindFailed = false;
+        resync.online();
         int current = attempt;
         stream = LinkStream.open(context, () -> current == attempt && isFollowed(), this::acknowledge);
         state(LinkState.CONNECTED, reason);
@@ -590,11 +526,11 @@ public final class ReplicaLink {
     private void fullResync(SnapshotPoint point) throws IOException {
         String positions = host + ":" + port + ",id=" + point.id() + ",offset=" + point.offset() + ",own_id="
                 + engine.identity().id() + ",own_offset=" + engine.offset();
-        LOG.info("full resynchronization primary={} reason={}", positions, needsFullResync ? "requested" : "refused");
-        (needsFullResync ? requested : refused).incrementAndGet();
-        if (!needsFullResync) {
-            lastRefused = "master=" + positions;
-        }
+        LOG.info(
+                "full resynchronization primary={} reason={}",
+                positions,
+                resync.needsFullResync() ? "requested" : "refused");
+        statistics.fullResyncStarted(resync.needsFullResync(), positions);
         beginTransfer(point);
     }
 
@@ -651,9 +587,9 @@ public final class ReplicaLink {
             disconnect("cannot install the snapshot: " + e.getMessage());
             return;
         }
-        fulls.incrementAndGet();
+        statistics.fullResyncCompleted();
         if (channel == null) {
-            needsFullResync = false;
+            resync.snapshotInstalled();
             backoff.reset();
             disconnect("the connection was closed while the snapshot was being installed");
             return;
@@ -724,14 +660,14 @@ public final class ReplicaLink {
 
     /** Handles a protocol error: retries from the same offset, and requests a full resync if the error persists. */
     private void onProtocolError(ProtocolException e) {
-        needsFullResync |= protocolErrors.isPersistent(engine.offset());
+        resync.protocolError(engine.offset());
         LOG.error(
                 "replication stream is corrupt primary={}:{} id={} offset={} full_resync={}",
                 host,
                 port,
                 engine.identity().id(),
                 engine.offset(),
-                needsFullResync,
+                resync.needsFullResync(),
                 e);
         disconnect("replication stream is corrupt: " + e.getMessage());
     }

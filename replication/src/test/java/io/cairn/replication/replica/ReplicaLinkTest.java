@@ -149,7 +149,7 @@ class ReplicaLinkTest {
         assertEquals(LinkState.TRANSFER, link.state());
         onSnapshot.remove().run();
         run();
-        assertEquals(1, link.fulls());
+        assertEquals(1, link.statistics().fullResyncs());
         assertEquals(PRIMARY, engine.identity().id());
         assertEquals(psync(PRIMARY, 5001), synchronize(""));
         answer("+CONTINUE\r\n");
@@ -168,7 +168,7 @@ class ReplicaLinkTest {
         assertEquals(LinkState.CONNECT, link.state());
         onSnapshot.remove().run();
         run();
-        assertEquals(0, link.fulls());
+        assertEquals(0, link.statistics().fullResyncs());
         assertEquals(id, engine.identity().id());
     }
 
@@ -198,7 +198,7 @@ class ReplicaLinkTest {
         answer("+FULLRESYNC " + PRIMARY + " 5000\r\n$" + snapshot.length() + "\r\n" + snapshot);
         onSnapshot.remove().run();
         run();
-        assertEquals(1, link.fulls());
+        assertEquals(1, link.statistics().fullResyncs());
     }
 
     /** A real Redis takes one id, and would fork for a snapshot if it were the wrong one. */
@@ -265,7 +265,7 @@ class ReplicaLinkTest {
         assertEquals(common, engine.offset());
         assertEquals(psync(id, common + 1), synchronize(history(PRIMARY, id, common + 1)));
         answer("+CONTINUE " + PRIMARY + "\r\n");
-        assertEquals(1, link.partials());
+        assertEquals(1, link.statistics().partialResyncs());
     }
 
     /** Its backlog begins later, or the rows are of behind that point: a snapshot will be sent anyway. */
@@ -354,7 +354,7 @@ class ReplicaLinkTest {
         answer("+FULLRESYNC " + id + " 5000\r\n$" + snapshot.length() + "\r\n" + snapshot);
         onSnapshot.remove().run();
         run();
-        assertEquals(1, link.fulls());
+        assertEquals(1, link.statistics().fullResyncs());
     }
 
     /** The number of SET commands in each file of saved writes. */

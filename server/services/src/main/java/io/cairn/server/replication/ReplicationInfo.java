@@ -115,22 +115,25 @@ final class ReplicationInfo {
             fields.add("master_sync_perc", total <= 0 ? "0.00" : percent(read, total));
             fields.add("master_sync_last_io_seconds_ago", (now - link.heardMillis()) / 1000);
         }
-        fields.add("master_current_sync_attempts", link.connects());
-        fields.add("master_total_sync_attempts", replication.earlierConnects() + link.connects());
+        fields.add("master_current_sync_attempts", link.statistics().connects());
+        fields.add(
+                "master_total_sync_attempts",
+                replication.earlierConnects() + link.statistics().connects());
         if (up) {
-            fields.add("master_link_up_since_seconds", (now - link.upSinceMillis()) / 1000);
+            fields.add("master_link_up_since_seconds", (now - link.statistics().upSinceMillis()) / 1000);
         } else {
-            fields.add("master_link_down_since_seconds", (now - link.downSinceMillis()) / 1000);
+            fields.add(
+                    "master_link_down_since_seconds", (now - link.statistics().downSinceMillis()) / 1000);
         }
         fields.add("total_disconnect_time_sec", link.downMillis() / 1000);
         fields.add("slave_priority", configuration.number(Directives.REPLICA_PRIORITY));
         fields.add("slave_read_only", 1);
         fields.add("replica_announced", configuration.isYes(Directives.REPLICA_ANNOUNCED) ? 1 : 0);
-        fields.add("link_partial_resyncs", link.partials());
-        fields.add("link_full_resyncs", link.fulls());
-        fields.add("link_full_requested", link.begun(true));
-        fields.add("link_full_refused", link.begun(false));
-        addIfAny(fields, "link_last_refused", link.lastRefused());
+        fields.add("link_partial_resyncs", link.statistics().partialResyncs());
+        fields.add("link_full_resyncs", link.statistics().fullResyncs());
+        fields.add("link_full_requested", link.statistics().fullResyncsStarted(true));
+        fields.add("link_full_refused", link.statistics().fullResyncsStarted(false));
+        addIfAny(fields, "link_last_refused", link.statistics().lastRefused());
         if (link.neededBytes() > 0) {
             fields.add("link_waits_for_disk_bytes", link.neededBytes());
         }

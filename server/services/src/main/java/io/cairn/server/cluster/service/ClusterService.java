@@ -314,10 +314,13 @@ public final class ClusterService implements NodePorts, AutoCloseable {
         if (link == null) {
             return 0;
         }
-        if (link.partials() + link.fulls() == 0) {
+        if (link.statistics().partialResyncs() + link.statistics().fullResyncs() == 0) {
             return NEVER_MILLIS; // It has not synchronized since startup.
         }
-        return nowMillis() - (link.state() == LinkState.CONNECTED ? link.heardMillis() : link.downSinceMillis());
+        return nowMillis()
+                - (link.state() == LinkState.CONNECTED
+                        ? link.heardMillis()
+                        : link.statistics().downSinceMillis());
     }
 
     @Override

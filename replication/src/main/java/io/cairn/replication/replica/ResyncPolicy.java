@@ -1,0 +1,62 @@
+package io.cairn.replication.replica;
+
+import java.nio.ByteBuffer;
+
+/**
+ * Decides, from the outcome of earlier attempts, whether a link may resume from this node's data or must request a full resync.
+ *
+ * <p><i>Confined to the link thread.</i>
+ */
+final class ResyncPolicy {
+    /** The number of consecutive protocol errors at one offset after which a full resync is requested. */
+    private static final int MAX_ERRORS = 3;
+
+    private boolean needsFullResync;
+    private boolean rewindFailed; // a rewind failed since the link was last in sync
+    private long errorOffset = -1;
+    private int errors;
+
+    ResyncPolicy(boolean forceFullResync) {
+        needsFullResync = forceFullResync;
+    }
+
+    boolean needsFullResync() {
+        return needsFullResync;
+    }
+
+    /** Whether to try discarding the writes that the primary lacks, so that a partial resync becomes possible. */
+    boolean mayRewind() {
+        return !needsFullResync && !rewindFailed;
+    }
+
+    /** The PSYNC command for a node that has the history {@code id} up to {@code offset}. */
+    ByteBuffer psync(String id, long offset) {
+        return needsFullResync
+                ? Handshake.command("PSYNC", "?", "-1")
+                : Handshake.command("PSYNC", id, Long.toString(offset + 1));
+    }
+
+    void rewindFinished(boolean succeeded) {
+        rewindFailed = !succeeded;
+    }
+
+    /** Counts a protocol error in the stream, and requires a full resync if it keeps recurring at the same offset. */
+    void protocolError(long offset) {
+        errors = offset == errorOffset ? errors + 1 : 1;
+        errorOffset = offset;
+        if (errors >= MAX_ERRORS) {
+            errors = 0;
+            needsFullResync = true;
+        }
+    }
+
+    /** Records that a snapshot was installed although the connection has been lost. */
+    void snapshotInstalled() {
+        needsFullResync = false;
+    }
+
+    void online() {
+        needsFullResync = false;
+        rewindFailed = false;
+    }
+}
