@@ -278,7 +278,7 @@ public final class Evictor {
 
     /** Picks a random time between the earliest and the latest expiry. Used when few keys have a TTL. */
     private static long randomExpiryTime(CommandBatch batch) {
-        try (RowCursor cursor = batch.cursor(Family.EXPIRES, SystemRows.EMPTY, null)) {
+        try (RowCursor cursor = batch.rows().cursor(Family.EXPIRES, SystemRows.EMPTY, null)) {
             cursor.seekToFirst();
             if (!cursor.valid()) {
                 return 0;
@@ -293,7 +293,7 @@ public final class Evictor {
     private List<Candidate> expiring(CommandBatch batch, byte[] from, int max) {
         List<Candidate> found = new ArrayList<>();
         AppliedState state = handle.keyspace().state();
-        try (RowCursor cursor = batch.cursor(Family.EXPIRES, from, null)) {
+        try (RowCursor cursor = batch.rows().cursor(Family.EXPIRES, from, null)) {
             for (cursor.seekToFirst(); cursor.valid() && found.size() < max; cursor.next()) {
                 Candidate candidate = candidate(state, cursor.key());
                 if (candidate != null && !batch.isGone(candidate.db(), candidate.key())) {

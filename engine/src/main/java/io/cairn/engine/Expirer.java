@@ -175,7 +175,7 @@ final class Expirer {
             return;
         }
         int seen = 0;
-        try (RowCursor cursor = batch.cursor(Family.EXPIRES, from, end)) {
+        try (RowCursor cursor = batch.rows().cursor(Family.EXPIRES, from, end)) {
             for (cursor.seekToFirst(); cursor.valid(); cursor.next()) {
                 byte[] row = cursor.key();
                 if (seen++ == LOOKED_UP_PER_TURN) {
@@ -194,7 +194,7 @@ final class Expirer {
     }
 
     private long firstExpiryFrom(byte[] end) {
-        try (RowCursor cursor = batch.cursor(Family.EXPIRES, end, null)) {
+        try (RowCursor cursor = batch.rows().cursor(Family.EXPIRES, end, null)) {
             cursor.seekToFirst();
             return cursor.valid() ? ByteBuffer.wrap(cursor.key()).getLong() : Long.MAX_VALUE;
         }

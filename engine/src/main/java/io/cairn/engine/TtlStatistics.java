@@ -89,7 +89,7 @@ final class TtlStatistics {
         }
         int walked = 0;
         byte[] end = SystemRows.expiry(Long.MAX_VALUE, 0, SystemRows.EMPTY);
-        try (RowCursor cursor = batch.cursor(Family.EXPIRES, from, end)) {
+        try (RowCursor cursor = batch.rows().cursor(Family.EXPIRES, from, end)) {
             for (cursor.seekToFirst(); cursor.valid(); cursor.next()) {
                 ByteBuffer entry = ByteBuffer.wrap(cursor.key());
                 if (walked++ == ROWS_PER_ROUND) {

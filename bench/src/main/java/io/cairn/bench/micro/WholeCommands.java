@@ -90,7 +90,7 @@ public class WholeCommands {
         keyspace = new Keyspace(store, null, AppliedState.empty(LogIdentity.of("a".repeat(40)), 1, 0, -1));
         handle.keyspace(keyspace);
         batch = new CommandBatch(handle, true);
-        batch.streaming(true);
+        batch.mode().streaming(true);
         List<Command> commands = new ArrayList<>(StreamCommands.commands());
         commands.addAll(GeoCommands.commands());
         commands.addAll(BitmapCommands.commands());

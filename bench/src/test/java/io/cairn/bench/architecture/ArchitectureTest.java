@@ -143,6 +143,7 @@ class ArchitectureTest {
                     "Gathered",
                     "Isolation",
                     "KeyWalk",
+                    "RowAccess",
                     "WholeDatabases"),
             new Together("an obstacle is over when the lock says so", "engine.keyspace", "KeyspaceLock", "Obstacle"),
             new Together(

@@ -113,7 +113,7 @@ public final class BatchNeeds {
      * @throws StorageException if the amount exceeds the total budget
      */
     private void requireHeapForChanges() {
-        boolean force = batch.isStreaming(); // a replayed command has already succeeded and cannot be refused
+        boolean force = batch.mode().isStreaming(); // a replayed command has already succeeded and cannot be refused
         long needed = heapBytes + changedBytes;
         long max = heapBytesMost();
         if (needed > max && !force) {

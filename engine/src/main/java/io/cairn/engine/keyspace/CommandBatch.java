@@ -1,15 +1,9 @@
 package io.cairn.engine.keyspace;
 
 import io.cairn.engine.rows.Family;
-import io.cairn.engine.rows.MergedCursor;
 import io.cairn.engine.rows.ReadOptions;
-import io.cairn.engine.rows.RowChanges;
-import io.cairn.engine.rows.RowCursor;
-import io.cairn.engine.rows.RowStore;
 import io.cairn.engine.rows.WouldBlockException;
 import java.util.List;
-import java.util.Map;
-import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -42,7 +36,8 @@ public final class CommandBatch {
 
     private final EngineContext handle;
     private final int owner;
-    private final boolean mayWaitForDisk;
+    private final KeyspaceAccess access;
+    private final BatchMode mode;
     private final MetaOverlay metas = new MetaOverlay();
     private final RowOverlays rows = new RowOverlays();
     private final BatchEffects log = new BatchEffects();
@@ -57,16 +52,10 @@ public final class CommandBatch {
     private final BatchCommit changes;
     private final BatchNeeds wants = new BatchNeeds(this);
     private final KeyLookups lookups = new KeyLookups();
+    private final RowAccess rowAccess;
 
-    private @Nullable Keyspace keyspace;
-    private boolean open;
-    private boolean exclusive;
-    private boolean stream;
-    private boolean importing;
-    private boolean quiet;
     private boolean writing;
     private long replayedTo = -1;
-    private long nowMillis;
     private long cycle;
 
     /**
@@ -75,8 +64,10 @@ public final class CommandBatch {
      */
     public CommandBatch(EngineContext handle, boolean mayWaitForDisk) {
         this.handle = handle;
-        this.mayWaitForDisk = mayWaitForDisk;
         this.owner = handle.newOwner(mayWaitForDisk);
+        this.access = new KeyspaceAccess(handle, owner, mayWaitForDisk);
+        this.mode = new BatchMode(handle);
+        this.rowAccess = new RowAccess(access, mode, rows, metas, undo, trash, wants);
         this.held = new HeldStripes(handle, owner);
         this.isolation = new Isolation(this, handle.latestReadMicros);
         this.events = new BatchEvents(handle);
@@ -87,21 +78,16 @@ public final class CommandBatch {
 
     /** Begins the batch if necessary, and sets the wall clock that it uses for expiry and for the WAL record. */
     public void begin(long nowMillis) {
-        this.nowMillis = nowMillis;
-        if (open) {
-            return;
+        mode.clock(nowMillis);
+        if (!access.isOpen()) {
+            access.open();
+            events.begin();
         }
-        if (!exclusive) {
-            handle.keyspaceLock.enter(owner);
-        }
-        open = true;
-        events.begin();
-        keyspace = handle.keyspace();
     }
 
     /** Whether the batch has begun and not yet committed. */
     public boolean isOpen() {
-        return open;
+        return access.isOpen();
     }
 
     /**
@@ -114,14 +100,14 @@ public final class CommandBatch {
      *     reply for the batch's writes
      */
     public long commit() {
-        if (!open) {
+        if (!access.isOpen()) {
             return handle.keyspace().state().offset();
         }
         Keyspace current = current();
         long offset;
         try {
             if (isDirty()) {
-                current.commit(changes.of(current, replayedTo, nowMillis, exclusive));
+                current.commit(changes.of(current, replayedTo, mode.nowMillis(), access.isExclusive()));
                 handle.counted(log.changes());
             } else {
                 metas.tell(handle.watches()); // even an LTRIM that trims nothing counts as a modification
@@ -140,7 +126,7 @@ public final class CommandBatch {
 
     /** Discards all uncommitted changes and releases all stripes. */
     public void abandon() {
-        if (open) {
+        if (access.isOpen()) {
             end();
             outcomes.failed(null);
         }
@@ -152,10 +138,7 @@ public final class CommandBatch {
         }
         clear();
         held.release();
-        open = false;
-        if (!exclusive) {
-            handle.keyspaceLock.leave(owner);
-        }
+        access.close();
         changes.clear();
     }
 
@@ -173,13 +156,13 @@ public final class CommandBatch {
      * Commits, runs {@code work} in exclusive mode, and commits again. Reads in exclusive mode may wait for the disk.
      */
     public void exclusively(long nowMillis, Runnable work) {
-        if (exclusive) {
+        if (access.isExclusive()) {
             begin(nowMillis);
             work.run();
             return;
         }
         commit();
-        handle.keyspaceLock.lockAlone();
+        access.lockExclusive();
         runAlone(nowMillis, work);
     }
 
@@ -189,7 +172,7 @@ public final class CommandBatch {
      */
     public @Nullable Obstacle tryExclusively(long nowMillis, Runnable work) {
         commit();
-        Obstacle obstacle = handle.keyspaceLock.tryLockAlone();
+        Obstacle obstacle = access.tryLockExclusive();
         if (obstacle == null) {
             runAlone(nowMillis, work);
         }
@@ -197,15 +180,13 @@ public final class CommandBatch {
     }
 
     private void runAlone(long nowMillis, Runnable work) {
-        exclusive = true;
         try {
             begin(nowMillis);
             work.run();
             commit();
         } finally {
             abandon();
-            exclusive = false;
-            handle.keyspaceLock.unlockAlone();
+            access.unlockExclusive();
         }
     }
 
@@ -214,18 +195,18 @@ public final class CommandBatch {
      * and has no changes.
      */
     public boolean runUnlocked(Runnable work) {
-        if (!exclusive || (open && isDirty())) {
+        if (!access.isExclusive() || (access.isOpen() && isDirty())) {
             return false;
         }
         commit();
         handle.keyspaceLock.runUnlocked(work);
-        begin(nowMillis);
+        begin(mode.nowMillis());
         return true;
     }
 
     /** Returns whether the batch is in exclusive mode, in which no other batch runs. */
     public boolean isExclusive() {
-        return exclusive;
+        return access.isExclusive();
     }
 
     private boolean isDirty() {
@@ -234,7 +215,7 @@ public final class CommandBatch {
                 || !rows.isEmpty()
                 || replayedTo >= 0
                 || layout.isChanged()
-                || (exclusive && current().state().layoutChanged());
+                || (access.isExclusive() && current().state().layoutChanged());
     }
 
     private void clear() {
@@ -254,20 +235,12 @@ public final class CommandBatch {
 
     /** Wall clock of the batch, Unix milliseconds. */
     public long nowMillis() {
-        return nowMillis;
+        return mode.nowMillis();
     }
 
-    /**
-     * The time that stored expiry times are compared with. Nothing is expired for a replication stream or an import
-     * source: their commands ran earlier on another server, which also sends the deletions.
-     */
-    public long expiryClockMillis() {
-        return stream || importing ? Long.MIN_VALUE : nowMillis;
-    }
-
-    /** Whether a command that sets this expiry time deletes the key or field instead, because the time has passed. */
-    public boolean expiresImmediately(long expireAtMillis) {
-        return expireAtMillis <= nowMillis && !stream && !handle.importMode();
+    /** Returns the settings that depend on the origin of the commands. */
+    public BatchMode mode() {
+        return mode;
     }
 
     /** Thresholds of packed encodings. */
@@ -288,6 +261,11 @@ public final class CommandBatch {
     /** Returns the operations on whole databases and cluster slots. */
     public WholeDatabases whole() {
         return whole;
+    }
+
+    /** Returns access to the rows in which large collections are stored. */
+    public RowAccess rows() {
+        return rowAccess;
     }
 
     /** Number of databases. */
@@ -315,51 +293,11 @@ public final class CommandBatch {
         return current().state().hasSlots();
     }
 
-    /**
-     * Sets streaming mode, which applies a primary's stream or replays the WAL: expired keys count as live, and no
-     * effects are logged.
-     */
-    public void streaming(boolean applying) {
-        stream = applying;
-    }
-
-    /**
-     * Sets whether the current command is an import source's (see {@link #expiryClockMillis}), and returns the previous
-     * value.
-     */
-    public boolean importing(boolean now) {
-        boolean before = importing;
-        importing = now;
-        return before;
-    }
-
-    /** Sets whether subsequent reads leave the keys' LRU and LFU state unchanged. */
-    public void quiet(boolean now) {
-        quiet = now || handle.usageForm().changesOnly();
-    }
-
-    /** Returns whether the batch is in streaming mode. */
-    public boolean isStreaming() {
-        return stream;
-    }
-
-    /** Returns whether a read-only command may update a key as a side effect, such as to cache a result. */
-    public boolean mayWrite() {
-        return stream || handle.primary() && handle.writeError() == null;
-    }
-
-    /**
-     * Returns whether commands that change no data are logged for replicas, which starts once a replica has connected.
-     */
-    public boolean mayLogMessage() {
-        return mayWrite() && (stream || handle.isFollowed());
-    }
-
     // ---- stripes
 
     /** Takes the key's stripe until the commit; false if another batch has it. */
     public boolean tryLock(int db, byte[] key) {
-        return exclusive || held.tryTake(KeyHash.of(namespace(db, key), key));
+        return access.isExclusive() || held.tryTake(KeyHash.of(namespace(db, key), key));
     }
 
     /**
@@ -367,7 +305,7 @@ public final class CommandBatch {
      * after {@link #begin}.
      */
     public void lockAll(List<DbKey> keys) {
-        if (!exclusive) {
+        if (!access.isExclusive()) {
             held.takeAll(hashes(keys));
         }
     }
@@ -377,7 +315,7 @@ public final class CommandBatch {
      * long-running batch that holds a stripe.
      */
     public @Nullable Obstacle tryLockAll(List<DbKey> keys) {
-        return exclusive ? null : held.tryTakeAll(hashes(keys), !mayWaitForDisk);
+        return access.isExclusive() ? null : held.tryTakeAll(hashes(keys), access.isOnEventLoop());
     }
 
     /**
@@ -404,7 +342,11 @@ public final class CommandBatch {
     }
 
     boolean holdsAllKeys() {
-        return exclusive || held.holdsEveryStripe();
+        return access.isExclusive() || held.holdsEveryStripe();
+    }
+
+    private boolean holds(int hash) {
+        return access.isExclusive() || held.holds(hash);
     }
 
     boolean holds(int db, byte[] key) {
@@ -425,10 +367,6 @@ public final class CommandBatch {
     /** Returns the batch's ID as an owner of stripes. May be called from any thread. */
     public int owner() {
         return owner;
-    }
-
-    private boolean holds(int hash) {
-        return exclusive || held.holds(hash);
     }
 
     /** Returns the interface through which the current command requests resources that it did not declare. */
@@ -469,7 +407,7 @@ public final class CommandBatch {
             lockForRead(hash);
             row = lookup(namespace, key, hash);
         }
-        if (row == null || !isHidden(row)) {
+        if (row == null || !mode.isHidden(row)) {
             return row;
         }
         return writing && holds(hash) ? write(db, key) : null;
@@ -491,7 +429,7 @@ public final class CommandBatch {
 
     private MetaOverlay.Entry loadAlive(int db, byte[] key) {
         MetaOverlay.Entry entry = load(db, key);
-        if (entry.row != null && isHidden(entry.row)) {
+        if (entry.row != null && mode.isHidden(entry.row)) {
             change(entry, null);
             log.effect(db, handle.expireCommand(), key);
             events.expired(db, key);
@@ -554,7 +492,7 @@ public final class CommandBatch {
                 throw new IllegalStateException("write to a key whose stripe is not held");
             }
             entry = new MetaOverlay.Entry(
-                    hash, db, namespace, key, current().store().meta(hash, namespace, key, mode()));
+                    hash, db, namespace, key, current().store().meta(hash, namespace, key, access.readOptions()));
             metas.add(entry);
         }
         return entry;
@@ -575,7 +513,7 @@ public final class CommandBatch {
             return entry.row;
         }
         held.awaitPublication(hash);
-        return current().store().meta(hash, namespace, key, mode(quiet));
+        return current().store().meta(hash, namespace, key, access.readOptions(mode.isQuiet()));
     }
 
     /**
@@ -587,118 +525,16 @@ public final class CommandBatch {
                 throw new IllegalStateException("a unit in progress must already have locked its keys");
             }
             commit();
-            begin(nowMillis);
-            if (!held.take(hash, !mayWaitForDisk)) {
+            begin(mode.nowMillis());
+            if (!held.take(hash, access.isOnEventLoop())) {
                 throw WouldBlockException.INSTANCE;
             }
         }
     }
 
-    private boolean isHidden(byte[] row) {
-        long expireAtMillis = MetaRow.expireAtMillis(row);
-        return expireAtMillis != MetaRow.NO_EXPIRY && expireAtMillis <= expiryClockMillis();
-    }
-
-    // ---- rows
-
-    /** A row of ROWS, SCORES or SYSTEM as the batch sees it, or null. The array must not be changed. */
-    public byte @Nullable [] row(Family family, byte[] key) {
-        wants.countRow();
-        byte[] own = rows.of(family).find(key);
-        byte[] row = own == null ? current().store().get(family, key, mode()) : own;
-        return row == RowChanges.DELETED ? null : row;
-    }
-
-    /**
-     * Reads a large ROWS row and caches it in the batch, because later commands are likely to need it. {@code once}
-     * means that no other batch is likely to.
-     */
-    public byte @Nullable [] keptRow(byte[] key, boolean once) {
-        wants.countRow();
-        byte[] known = rows.element(key);
-        byte[] row = known == null ? rows.keep(key, current().store().get(Family.ROWS, key, mode(once))) : known;
-        return row == RowChanges.DELETED ? null : row;
-    }
-
-    /** Gives a read-ahead hint, see {@link io.cairn.engine.rows.RowView#reading}. */
-    public void reading(Family family, byte[] key, byte[] last, boolean missed) {
-        current().store().reading(family, key, last, missed);
-    }
-
-    /** Sets a row of ROWS or SCORES, or of SYSTEM in an exclusive batch. */
-    public void putRow(Family family, byte[] key, byte[] value) {
-        changeRow(family, key, value, false);
-    }
-
-    /** Sets a row that is known not to exist. If it is deleted again soon, it never reaches the disk. */
-    public void putNewRow(Family family, byte[] key, byte[] value) {
-        changeRow(family, key, value, true);
-    }
-
-    /** Deletes a row of ROWS or SCORES. */
-    public void deleteRow(Family family, byte[] key) {
-        changeRow(family, key, RowChanges.DELETED, false);
-    }
-
-    /**
-     * Modifies part of a row that {@link #row} returned. The edit is in place if the batch already has its own copy.
-     */
-    public void editRow(Family family, byte[] key, byte[] row, RowEdit edit) {
-        undo.edit(rows.of(family), key, row, edit);
-    }
-
-    private void changeRow(Family family, byte[] key, byte[] value, boolean isNew) {
-        wants.countRowChange(key, value);
-        undo.row(rows.of(family), key, rows.of(family).put(key, value, isNew));
-    }
-
-    /** A cursor over rows of any family as the batch sees them (EXPIRES: only what is committed). */
-    public RowCursor cursor(Family family, byte[] from, byte @Nullable [] to) {
-        RowCursor stored = current().store().cursor(family, from, to, mode(quiet));
-        RowCursor seen = switch (family) {
-            case META ->
-                metas.anyChanged() ? new MergedCursor(List.of(new MapCursor(metas.changes(from, to))), stored) : stored;
-            case EXPIRES -> stored;
-            default -> rows.of(family).over(stored, from, to);
-        };
-        return mayWaitForDisk() ? seen : new CountedCursor(seen, wants::countRow);
-    }
-
-    /**
-     * Like {@link RowStore#random}, but draws one row as the batch sees them. Returns null if none can be drawn this
-     * way.
-     */
-    public RowCursor.@Nullable Pick random(Family family, byte[] from, byte[] to, long count, RandomGenerator random) {
-        return rows.random(
-                family, from, wanted -> current().store().random(family, from, to, count, wanted, mode(), random));
-    }
-
-    /** Returns the value types' read-ahead buffers by version. The map is cleared when the batch ends or rolls back. */
-    public Map<Long, Object> ahead() {
-        return rows.ahead();
-    }
-
-    /** Allocates a version for a new collection in rows. Versions are never reused within a keyspace. */
-    public long newVersion() {
-        return trash.allocated(current().newVersion());
-    }
-
-    /** Like {@link #newVersion}, for a collection whose code looks up each row before adding it and declares it new. */
-    public long newVersionOfElements() {
-        return trash.ofElements(newVersion());
-    }
-
-    ReadOptions mode() {
-        return mayWaitForDisk() ? ReadOptions.DISK : ReadOptions.MEMORY;
-    }
-
-    private ReadOptions mode(boolean once) {
-        return once ? mode().once() : mode();
-    }
-
     /** Returns whether the thread may block, which an event loop may do only in exclusive mode. */
     public boolean mayWaitForDisk() {
-        return mayWaitForDisk || exclusive;
+        return access.mayWaitForDisk();
     }
 
     // ---- units and effects
@@ -752,7 +588,7 @@ public final class CommandBatch {
      * Adds a command to the unit in the form that replicas and recovery execute: deterministic, with absolute times.
      */
     public void effect(int db, byte[]... args) {
-        if (!stream) {
+        if (!mode.isStreaming()) {
             log.effect(db, args);
         }
     }
@@ -795,18 +631,16 @@ public final class CommandBatch {
         log.outOfBand(args);
     }
 
-    // ---- commit
-
     /** Returns what the batch will append to the WAL so far. */
     BatchEffects log() {
         return log;
     }
 
+    ReadOptions readOptions() {
+        return access.readOptions();
+    }
+
     Keyspace current() {
-        Keyspace now = keyspace;
-        if (now == null || !open) {
-            throw new IllegalStateException("batch has not begun");
-        }
-        return now;
+        return access.keyspace();
     }
 }

@@ -31,7 +31,7 @@ public final class KeyWalk implements AutoCloseable {
         this.batch = batch;
         this.spaces = spaces;
         this.prefix = prefix;
-        this.rows = batch.cursor(Family.META, from, to);
+        this.rows = batch.rows().cursor(Family.META, from, to);
     }
 
     /** The keys of a database that begin with {@code prefix}. */

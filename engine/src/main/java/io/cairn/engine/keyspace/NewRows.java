@@ -41,7 +41,7 @@ public final class NewRows implements AutoCloseable {
 
     /** Allocates the version under which the rows are put. */
     public long newVersion() {
-        return files == null ? batch.newVersion() : newEarlyVersion();
+        return files == null ? batch.rows().newVersion() : newEarlyVersion();
     }
 
     private long newEarlyVersion() {
@@ -64,7 +64,7 @@ public final class NewRows implements AutoCloseable {
     /** Puts a row. */
     public void put(Family family, byte[] key, byte[] value) {
         if (files == null) {
-            batch.putNewRow(family, key, value);
+            batch.rows().putNew(family, key, value);
         } else {
             files.put(family, key, value);
             hold(files.heapBytes());

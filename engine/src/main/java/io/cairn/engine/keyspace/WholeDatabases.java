@@ -138,7 +138,7 @@ public final class WholeDatabases {
     private RowCursor.@Nullable Pick storedKey(int db, long stored, RandomGenerator random) {
         AppliedState state = state();
         RowStore store = batch.current().store();
-        ReadOptions mode = batch.mode();
+        ReadOptions mode = batch.readOptions();
         if (!state.hasSlots()) {
             return store.randomKey(batch.namespace(db), stored, mode, random);
         }
@@ -204,7 +204,7 @@ public final class WholeDatabases {
 
     /** Flushes a database. This also aborts the slot imports in progress, whose data would be incomplete. */
     public void flush(int db) {
-        if (!batch.isStreaming()) {
+        if (!batch.mode().isStreaming()) {
             giveUpImports();
         }
         batch.handle().watches().tellAll((of, key) -> of == db ? lost(db, key) : null);
@@ -250,7 +250,7 @@ public final class WholeDatabases {
      */
     public void lose(BitSet slots) {
         change().imports = layout.imports(state()).withLost(slots);
-        if (!batch.isStreaming()) {
+        if (!batch.mode().isStreaming()) {
             batch.logOutOfBand(SlotNote.lost(slots));
         }
     }

@@ -167,7 +167,7 @@ public final class StreamApplier {
             batch.replayed(applied, appliedDb);
         }
         batch.commit();
-        batch.streaming(false);
+        batch.mode().streaming(false);
         committed = applied;
         units = 0;
     }
@@ -175,7 +175,7 @@ public final class StreamApplier {
     /** Discards uncommitted changes. Intended for a {@code finally} block. */
     public void abandon() {
         batch.abandon();
-        batch.streaming(false);
+        batch.mode().streaming(false);
     }
 
     private void complete(long end, long nowMillis) {
@@ -242,7 +242,7 @@ public final class StreamApplier {
             batch.abandon();
             throw new StreamEndedException();
         }
-        batch.streaming(true);
+        batch.mode().streaming(true);
     }
 
     private void execute(long end) {

@@ -44,7 +44,9 @@ final class BatchElements implements RowView, RowBatch {
 
     @Override
     public byte @Nullable [] get(Family family, byte[] key, ReadOptions mode) {
-        return keeping && family == Family.ROWS ? batch.keptRow(key, false) : batch.row(family, key);
+        return keeping && family == Family.ROWS
+                ? batch.rows().getAndKeep(key, false)
+                : batch.rows().get(family, key);
     }
 
     @Override
@@ -54,12 +56,12 @@ final class BatchElements implements RowView, RowBatch {
 
     @Override
     public RowCursor cursor(Family family, byte[] from, byte @Nullable [] to, ReadOptions mode) {
-        return batch.cursor(family, from, to);
+        return batch.rows().cursor(family, from, to);
     }
 
     @Override
     public void reading(Family family, byte[] key, byte[] last, boolean missed) {
-        batch.reading(family, key, last, missed);
+        batch.rows().reading(family, key, last, missed);
     }
 
     @Override
@@ -79,7 +81,7 @@ final class BatchElements implements RowView, RowBatch {
     @Override
     public void put(Family family, byte[] key, byte[] value) {
         if (newRows == null) {
-            batch.putRow(family, key, value);
+            batch.rows().put(family, key, value);
         } else {
             newRows.put(family, key, value);
         }
@@ -88,7 +90,7 @@ final class BatchElements implements RowView, RowBatch {
 
     @Override
     public void delete(Family family, byte[] key) {
-        batch.deleteRow(family, key);
+        batch.rows().delete(family, key);
         changes++;
     }
 

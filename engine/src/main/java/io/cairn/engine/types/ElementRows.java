@@ -135,7 +135,7 @@ final class ElementRows {
     /** A cursor over all elements of the collection as the batch sees them. */
     static RowCursor cursor(CommandBatch batch, byte[] meta) {
         long version = MetaRow.version(meta);
-        return batch.cursor(Family.ROWS, bound(version, 0), end(version));
+        return batch.rows().cursor(Family.ROWS, bound(version, 0), end(version));
     }
 
     /**

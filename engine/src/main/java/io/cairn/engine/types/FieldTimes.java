@@ -115,7 +115,7 @@ final class FieldTimes {
 
     /** Returns a field's expiry time. */
     static long of(CommandBatch batch, long version, byte[] field) {
-        byte[] value = batch.row(Family.SCORES, byField(version, field));
+        byte[] value = batch.rows().get(Family.SCORES, byField(version, field));
         return value == null ? NEVER : at(value, 0);
     }
 
@@ -125,19 +125,19 @@ final class FieldTimes {
             return;
         }
         if (beforeMillis != NEVER) {
-            batch.deleteRow(Family.SCORES, byTime(version, beforeMillis, field));
+            batch.rows().delete(Family.SCORES, byTime(version, beforeMillis, field));
         }
         if (afterMillis == NEVER) {
-            batch.deleteRow(Family.SCORES, byField(version, field));
+            batch.rows().delete(Family.SCORES, byField(version, field));
         } else {
-            batch.putRow(Family.SCORES, byField(version, field), bytes(afterMillis));
-            batch.putRow(Family.SCORES, byTime(version, afterMillis, field), mark(field));
+            batch.rows().put(Family.SCORES, byField(version, field), bytes(afterMillis));
+            batch.rows().put(Family.SCORES, byTime(version, afterMillis, field), mark(field));
         }
     }
 
     /** Returns the earliest expiry time of any field. */
     static long first(CommandBatch batch, long version) {
-        try (RowCursor cursor = batch.cursor(Family.SCORES, timesStart(version), ElementRows.end(version))) {
+        try (RowCursor cursor = batch.rows().cursor(Family.SCORES, timesStart(version), ElementRows.end(version))) {
             cursor.seekToFirst();
             return cursor.valid() ? timeOf(cursor.key()) : NEVER;
         }
@@ -172,7 +172,7 @@ final class FieldTimes {
      */
     static ExpiredFields due(CommandBatch batch, long version, byte[] from, long nowMillis, int max) {
         List<Due> fields = new ArrayList<>();
-        try (RowCursor cursor = batch.cursor(Family.SCORES, from, ElementRows.end(version))) {
+        try (RowCursor cursor = batch.rows().cursor(Family.SCORES, from, ElementRows.end(version))) {
             for (cursor.seekToFirst(); cursor.valid(); cursor.next()) {
                 byte[] key = cursor.key();
                 if (fields.size() == max || timeOf(key) > nowMillis || isStub(key) && !fields.isEmpty()) {
@@ -199,7 +199,7 @@ final class FieldTimes {
             return due.name();
         }
         byte[] rowKey = due.rowKey(version);
-        byte[] value = batch.row(Family.ROWS, rowKey);
+        byte[] value = batch.rows().get(Family.ROWS, rowKey);
         if (value == null) {
             throw new StorageException("an expiring field is missing from its hash");
         }
@@ -209,8 +209,8 @@ final class FieldTimes {
     /** Counts the expired fields. */
     static long countDue(CommandBatch batch, long version, long nowMillis) {
         long count = 0;
-        try (RowCursor cursor =
-                batch.cursor(Family.SCORES, timesStart(version), byTime(version, nowMillis + 1, ElementRows.NOTHING))) {
+        try (RowCursor cursor = batch.rows()
+                .cursor(Family.SCORES, timesStart(version), byTime(version, nowMillis + 1, ElementRows.NOTHING))) {
             for (cursor.seekToFirst(); cursor.valid(); cursor.next()) {
                 count++;
             }
@@ -220,7 +220,7 @@ final class FieldTimes {
 
     /** Returns whether every field that has an expiry has expired. */
     static boolean isLastDue(CommandBatch batch, long version, long nowMillis) {
-        try (RowCursor cursor = batch.cursor(Family.SCORES, timesStart(version), ElementRows.end(version))) {
+        try (RowCursor cursor = batch.rows().cursor(Family.SCORES, timesStart(version), ElementRows.end(version))) {
             cursor.seekToLast();
             return cursor.valid() && at(cursor.key(), TIME_AT) <= nowMillis;
         }
@@ -229,8 +229,8 @@ final class FieldTimes {
     /** Returns the names of all expired fields. */
     static Set<ByteBuffer> allDue(CommandBatch batch, long version, long nowMillis) {
         Set<ByteBuffer> due = new HashSet<>();
-        try (RowCursor cursor =
-                batch.cursor(Family.SCORES, timesStart(version), byTime(version, nowMillis + 1, ElementRows.NOTHING))) {
+        try (RowCursor cursor = batch.rows()
+                .cursor(Family.SCORES, timesStart(version), byTime(version, nowMillis + 1, ElementRows.NOTHING))) {
             for (cursor.seekToFirst(); cursor.valid(); cursor.next()) {
                 byte[] key = cursor.key();
                 due.add(ByteBuffer.wrap(key, FIELD_AT, key.length - FIELD_AT));

@@ -73,7 +73,7 @@ public final class HashEdit {
         PackedEdit small = packed;
         if (small == null) {
             byte[] rowKey = ElementRows.key(version, field);
-            byte[] value = batch.row(Family.ROWS, rowKey);
+            byte[] value = batch.rows().get(Family.ROWS, rowKey);
             return value == null ? null : ElementRows.own(rowKey, value);
         }
         int at = small.find(field);
@@ -131,11 +131,11 @@ public final class HashEdit {
 
     private boolean putRow(byte[] field, byte[] value) {
         byte[] rowKey = ElementRows.key(version, field);
-        boolean isNew = batch.row(Family.ROWS, rowKey) == null;
+        boolean isNew = batch.rows().get(Family.ROWS, rowKey) == null;
         if (!isNew) {
-            batch.putRow(Family.ROWS, rowKey, LongMemberKey.value(field, value));
+            batch.rows().put(Family.ROWS, rowKey, LongMemberKey.value(field, value));
         } else {
-            batch.putNewRow(Family.ROWS, rowKey, LongMemberKey.value(field, value));
+            batch.rows().putNew(Family.ROWS, rowKey, LongMemberKey.value(field, value));
             count++;
             metaChanged = true;
         }
@@ -153,11 +153,11 @@ public final class HashEdit {
             small.remove(at);
         } else {
             byte[] rowKey = ElementRows.key(version, field);
-            if (batch.row(Family.ROWS, rowKey) == null) {
+            if (batch.rows().get(Family.ROWS, rowKey) == null) {
                 return false;
             }
             forgetTime(field);
-            batch.deleteRow(Family.ROWS, rowKey);
+            batch.rows().delete(Family.ROWS, rowKey);
             count--;
             metaChanged = true;
         }
@@ -170,9 +170,9 @@ public final class HashEdit {
     /** Removes the earliest expiring fields of a hash in rows without reading their rows. */
     void remove(FieldTimes.ExpiredFields due) {
         for (FieldTimes.Due field : due.fields()) {
-            batch.deleteRow(Family.SCORES, field.byTime());
-            batch.deleteRow(Family.SCORES, field.byField(version));
-            batch.deleteRow(Family.ROWS, field.rowKey(version));
+            batch.rows().delete(Family.SCORES, field.byTime());
+            batch.rows().delete(Family.SCORES, field.byField(version));
+            batch.rows().delete(Family.ROWS, field.rowKey(version));
         }
         count -= due.fields().size();
         byte[] next = due.next();
@@ -255,13 +255,13 @@ public final class HashEdit {
         if (small == null) {
             return;
         }
-        version = batch.newVersionOfElements();
+        version = batch.rows().newVersionOfElements();
         count = small.count();
         Packed all = small.reader();
         while (all.next()) {
             byte[] field = all.copy();
             all.next();
-            batch.putNewRow(Family.ROWS, ElementRows.key(version, field), LongMemberKey.value(field, all.copy()));
+            batch.rows().putNew(Family.ROWS, ElementRows.key(version, field), LongMemberKey.value(field, all.copy()));
             if (isTimed()) {
                 all.next();
                 FieldTimes.change(batch, version, field, NEVER, PackedFields.time(all));

@@ -47,14 +47,14 @@ public final class Hashes {
     /** Returns whether the hash has expired fields that are not yet deleted and must be hidden from reads. */
     static boolean hides(CommandBatch batch, byte[] row) {
         long first = MetaRow.fieldsExpireAtMillis(row);
-        return first != MetaRow.NO_EXPIRY && first <= batch.expiryClockMillis();
+        return first != MetaRow.NO_EXPIRY && first <= batch.mode().expiryClockMillis();
     }
 
     /** The value of a field, or null. */
     public static byte @Nullable [] get(CommandBatch batch, byte[] row, byte[] field) {
         if (MetaRow.inRows(row)) {
             byte[] rowKey = ElementRows.key(MetaRow.version(row), field);
-            byte[] value = batch.row(Family.ROWS, rowKey);
+            byte[] value = batch.rows().get(Family.ROWS, rowKey);
             return value == null || hides(batch, row) && isDue(batch, expiry(batch, row, field))
                     ? null
                     : ElementRows.own(rowKey, value);
@@ -100,7 +100,7 @@ public final class Hashes {
         if (!PackedFields.is(row)) {
             return ElementCursor.packed(row, STRIDE);
         }
-        return ElementCursor.timed(row, batch.expiryClockMillis());
+        return ElementCursor.timed(row, batch.mode().expiryClockMillis());
     }
 
     /** A cursor over all fields, including expired ones. */

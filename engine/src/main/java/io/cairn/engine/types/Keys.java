@@ -70,6 +70,6 @@ public final class Keys {
     }
 
     private static RowCursor cursor(CommandBatch batch, Family family, long version) {
-        return batch.cursor(family, SystemRows.versionStart(version), SystemRows.versionStart(version + 1));
+        return batch.rows().cursor(family, SystemRows.versionStart(version), SystemRows.versionStart(version + 1));
     }
 }

@@ -54,13 +54,13 @@ public final class Libraries {
 
     /** The library of that name, or null. */
     public static @Nullable FunctionLibrary find(CommandBatch batch, String name) {
-        byte[] row = batch.row(Family.SYSTEM, key(name));
+        byte[] row = batch.rows().get(Family.SYSTEM, key(name));
         return row == null ? null : library(row);
     }
 
     /** Returns all libraries, ordered by name. */
     public static List<FunctionLibrary> all(CommandBatch batch) {
-        try (RowCursor cursor = batch.cursor(Family.SYSTEM, FROM, TO)) {
+        try (RowCursor cursor = batch.rows().cursor(Family.SYSTEM, FROM, TO)) {
             return all(cursor);
         }
     }
@@ -75,12 +75,12 @@ public final class Libraries {
 
     /** Stores a library, replacing any of the same name. */
     public static void put(CommandBatch batch, FunctionLibrary library) {
-        batch.putRow(Family.SYSTEM, key(library.name()), row(library.code()));
+        batch.rows().put(Family.SYSTEM, key(library.name()), row(library.code()));
     }
 
     /** Deletes the library of that name. */
     public static void delete(CommandBatch batch, String name) {
-        batch.deleteRow(Family.SYSTEM, key(name));
+        batch.rows().delete(Family.SYSTEM, key(name));
     }
 
     /** Sends all stored libraries to the sink. */

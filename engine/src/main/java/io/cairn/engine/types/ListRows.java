@@ -60,7 +60,7 @@ final class ListRows {
     }
 
     static ListRows create(CommandBatch batch, long expireAtMillis) {
-        return new ListRows(batch, batch.newVersion(), expireAtMillis, 0, 0);
+        return new ListRows(batch, batch.rows().newVersion(), expireAtMillis, 0, 0);
     }
 
     static long count(byte[] row) {
@@ -123,7 +123,7 @@ final class ListRows {
         byte @Nullable [] inline = ListBlock.fits(item) ? item : null;
         put(number, before == null, ListBlock.pushed(before, atHead, ListBlock.slot(position), inline));
         if (inline == null) {
-            batch.putRow(Family.ROWS, outsideKey(version, position), item);
+            batch.rows().put(Family.ROWS, outsideKey(version, position), item);
         }
         head = atHead ? position : head;
         count++;
@@ -137,7 +137,7 @@ final class ListRows {
         }
         count--;
         if (ListBlock.slot(atHead ? position + 1 : position) == 0) {
-            batch.deleteRow(Family.ROWS, key(version, ListBlock.number(position)));
+            batch.rows().delete(Family.ROWS, key(version, ListBlock.number(position)));
         }
         return item;
     }
@@ -160,11 +160,12 @@ final class ListRows {
     }
 
     private void reading(long position, boolean forward, boolean missed) {
-        batch.reading(
-                Family.ROWS,
-                key(version, ListBlock.number(position)),
-                key(version, ListBlock.number(forward ? head + count - 1 : head)),
-                missed);
+        batch.rows()
+                .reading(
+                        Family.ROWS,
+                        key(version, ListBlock.number(position)),
+                        key(version, ListBlock.number(forward ? head + count - 1 : head)),
+                        missed);
     }
 
     private byte[] take(long position, boolean passing) {
@@ -172,15 +173,15 @@ final class ListRows {
         if (!block.isOutside()) {
             return block.copy();
         }
-        byte[] item = outside(batch.row(Family.ROWS, outsideKey(version, position)), version, position);
-        batch.deleteRow(Family.ROWS, outsideKey(version, position));
+        byte[] item = outside(batch.rows().get(Family.ROWS, outsideKey(version, position)), version, position);
+        batch.rows().delete(Family.ROWS, outsideKey(version, position));
         return item;
     }
 
     byte[] get(long index) {
         ListBlock block = seek(head + index);
         return block.isOutside()
-                ? outside(batch.row(Family.ROWS, outsideKey(version, head + index)), version, head + index)
+                ? outside(batch.rows().get(Family.ROWS, outsideKey(version, head + index)), version, head + index)
                 : block.copy();
     }
 
@@ -193,7 +194,7 @@ final class ListRows {
     }
 
     private byte[] block(long number, boolean passing) {
-        byte[] block = batch.keptRow(key(version, number), passing);
+        byte[] block = batch.rows().getAndKeep(key(version, number), passing);
         if (block == null) {
             throw missing(version, ListBlock.position(number));
         }
@@ -210,7 +211,8 @@ final class ListRows {
         long start = ListBlock.position(number);
         if (key.length > ListBlocks.KEY_BYTES) {
             long position = start + key[ListBlocks.KEY_BYTES];
-            byte[] item = position < from || position >= to ? null : batch.row(Family.ROWS, key);
+            byte[] item =
+                    position < from || position >= to ? null : batch.rows().get(Family.ROWS, key);
             if (item != null) {
                 visitor.accept(position, item);
             }
@@ -240,7 +242,7 @@ final class ListRows {
     private void visitItem(ListBlock block, long position, ItemVisitor visitor) {
         at(block, position);
         if (block.isOutside()) {
-            byte[] item = outside(batch.row(Family.ROWS, outsideKey(version, position)), version, position);
+            byte[] item = outside(batch.rows().get(Family.ROWS, outsideKey(version, position)), version, position);
             visitor.visit(item, 0, item.length);
         } else {
             visitor.visit(block.bytes(), block.start(), block.end());
@@ -271,12 +273,12 @@ final class ListRows {
                 ListBlock block = blocks.block();
                 for (long position = blocks.first(); position <= blocks.last(); position++) {
                     if (block.seek(ListBlock.slot(position)) && block.isOutside()) {
-                        batch.deleteRow(Family.ROWS, outsideKey(version, position));
+                        batch.rows().delete(Family.ROWS, outsideKey(version, position));
                     }
                 }
                 long number = ListBlock.number(blocks.first());
                 if (ListBlock.number(keptFrom) > number || ListBlock.number(keptTo) < number) {
-                    batch.deleteRow(Family.ROWS, key(version, number));
+                    batch.rows().delete(Family.ROWS, key(version, number));
                 }
             }
         }
@@ -385,9 +387,9 @@ final class ListRows {
      */
     private void put(long number, boolean isNew, byte[] block) {
         if (isNew) {
-            batch.putNewRow(Family.ROWS, key(version, number), block);
+            batch.rows().putNew(Family.ROWS, key(version, number), block);
         } else {
-            batch.putRow(Family.ROWS, key(version, number), block);
+            batch.rows().put(Family.ROWS, key(version, number), block);
         }
     }
 
@@ -413,11 +415,11 @@ final class ListRows {
         if (ListBlock.fits(item)) {
             writer.inline(item, 0, item.length);
             if (wasOutside) {
-                batch.deleteRow(Family.ROWS, outsideKey(version, position));
+                batch.rows().delete(Family.ROWS, outsideKey(version, position));
             }
         } else {
             writer.outside();
-            batch.putRow(Family.ROWS, outsideKey(version, position), item);
+            batch.rows().put(Family.ROWS, outsideKey(version, position), item);
         }
     }
 
@@ -448,7 +450,8 @@ final class ListRows {
         if (block.isOutside()) {
             return !ListBlock.fits(item)
                     && Arrays.equals(
-                            item, outside(batch.row(Family.ROWS, outsideKey(version, position)), version, position));
+                            item,
+                            outside(batch.rows().get(Family.ROWS, outsideKey(version, position)), version, position));
         }
         return block.is(item);
     }

@@ -27,7 +27,7 @@ public final class MemberRows {
         if (!ElementRows.isStub(rowKey)) {
             return Arrays.copyOfRange(rowKey, ElementRows.MEMBER_START, rowKey.length);
         }
-        byte[] value = batch.row(Family.ROWS, rowKey);
+        byte[] value = batch.rows().get(Family.ROWS, rowKey);
         return value == null ? null : ElementRows.element(rowKey, value).member();
     }
 }

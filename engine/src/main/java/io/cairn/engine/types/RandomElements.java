@@ -90,7 +90,7 @@ public final class RandomElements {
     private @Nullable Element drawFromMemory() {
         long version = MetaRow.version(row);
         RowCursor.Pick known =
-                batch.random(Family.ROWS, ElementRows.bound(version, 0), ElementRows.end(version), size, random);
+                batch.rows().random(Family.ROWS, ElementRows.bound(version, 0), ElementRows.end(version), size, random);
         return known == null ? null : element(known);
     }
 

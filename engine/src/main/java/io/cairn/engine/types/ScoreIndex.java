@@ -78,7 +78,7 @@ final class ScoreIndex {
     }
 
     private static ScoreNode node(CommandBatch batch, long version, long number, byte[] key) {
-        byte[] row = batch.row(Family.SCORES, key);
+        byte[] row = batch.rows().get(Family.SCORES, key);
         if (row == null) {
             throw new StorageException(
                     "sorted set of version " + version + " is missing node " + number + " of its index");
@@ -156,7 +156,7 @@ final class ScoreIndex {
             }
             segments.add(start, count);
         }
-        segments.writeTo(version, (key, row) -> batch.putRow(Family.SCORES, key, row));
+        segments.writeTo(version, (key, row) -> batch.rows().put(Family.SCORES, key, row));
     }
 
     // ---- changes
@@ -234,7 +234,7 @@ final class ScoreIndex {
             from = to;
         }
         if (size > 0) {
-            batch.editRow(Family.SCORES, rowKey, node.row(), new ScoreNode.Raise(raised));
+            batch.rows().edit(Family.SCORES, rowKey, node.row(), new ScoreNode.Raise(raised));
         }
     }
 
@@ -299,7 +299,7 @@ final class ScoreIndex {
             return 0;
         }
         long count = 0;
-        try (RowCursor members = batch.cursor(Family.SCORES, from, to)) {
+        try (RowCursor members = batch.rows().cursor(Family.SCORES, from, to)) {
             for (members.seekToFirst(); members.valid(); members.next()) {
                 count++;
             }

@@ -50,10 +50,11 @@ final class ScoreIndexRebalancer {
         } else if (level > 0 && entries.size() == 1) {
             long only = entries.get(0).child();
             ScoreNode child = ScoreIndex.node(batch, version, only);
-            batch.deleteRow(Family.SCORES, ScoreIndex.key(version, only));
+            batch.rows().delete(Family.SCORES, ScoreIndex.key(version, only));
             writeRoot(child.level(), child.list());
         } else {
-            batch.putRow(Family.SCORES, ScoreIndex.key(version, ScoreIndex.ROOT), ScoreNode.row(level, next, entries));
+            batch.rows()
+                    .put(Family.SCORES, ScoreIndex.key(version, ScoreIndex.ROOT), ScoreNode.row(level, next, entries));
         }
     }
 
@@ -130,7 +131,7 @@ final class ScoreIndexRebalancer {
         byte[] start = segment.start();
         byte[] upper = to.length == 0 ? ends.to() : ScoreIndex.from(ends, version, to);
         long left = segment.count();
-        try (RowCursor members = batch.cursor(Family.SCORES, ScoreIndex.from(ends, version, from), upper)) {
+        try (RowCursor members = batch.rows().cursor(Family.SCORES, ScoreIndex.from(ends, version, from), upper)) {
             members.seekToFirst();
             while (left > ScoreIndex.SEGMENT_MAX) {
                 byte[] before = ElementRows.NOTHING;
@@ -224,10 +225,10 @@ final class ScoreIndexRebalancer {
     }
 
     private void delete(long number) {
-        batch.deleteRow(Family.SCORES, ScoreIndex.key(version, number));
+        batch.rows().delete(Family.SCORES, ScoreIndex.key(version, number));
     }
 
     private Entry write(int level, long number, List<Entry> part) {
-        return ScoreIndex.write(version, (key, row) -> batch.putRow(Family.SCORES, key, row), level, number, part);
+        return ScoreIndex.write(version, (key, row) -> batch.rows().put(Family.SCORES, key, row), level, number, part);
     }
 }

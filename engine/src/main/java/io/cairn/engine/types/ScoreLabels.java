@@ -133,7 +133,7 @@ final class ScoreLabels {
     /** A cursor over the rows of the group to which a member belongs. */
     private RowCursor group(double score, byte[] member) {
         byte[] end = ScoreRows.key(version, score, member, ABOVE_ALL);
-        return batch.cursor(Family.SCORES, ScoreRows.key(version, score, member, BELOW_ALL), end);
+        return batch.rows().cursor(Family.SCORES, ScoreRows.key(version, score, member, BELOW_ALL), end);
     }
 
     /** Compares a member with another of its group, which is identified by the value of its SCORES row. */
@@ -141,7 +141,7 @@ final class ScoreLabels {
         if (ScoreRows.isOf(value, name)) {
             return 0;
         }
-        byte[] row = batch.row(Family.ROWS, ScoreRows.rowKey(version, name, value));
+        byte[] row = batch.rows().get(Family.ROWS, ScoreRows.rowKey(version, name, value));
         if (row == null) {
             throw lost();
         }
@@ -159,12 +159,12 @@ final class ScoreLabels {
             }
         }
         for (byte[] key : keys) {
-            batch.deleteRow(Family.SCORES, key);
+            batch.rows().delete(Family.SCORES, key);
         }
         long distance = Long.divideUnsigned(ABOVE_ALL, keys.size() + 1L);
         for (int i = 0; i < keys.size(); i++) {
             byte[] key = ScoreRows.key(version, score, member, distance * (i + 1L));
-            batch.putRow(Family.SCORES, key, values.get(i));
+            batch.rows().put(Family.SCORES, key, values.get(i));
             moves.moved(keys.get(i), key);
         }
     }

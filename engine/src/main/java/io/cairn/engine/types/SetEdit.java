@@ -99,10 +99,10 @@ public final class SetEdit {
 
     private boolean addRow(byte[] member) {
         byte[] rowKey = ElementRows.key(version, member);
-        if (batch.row(Family.ROWS, rowKey) != null) {
+        if (batch.rows().get(Family.ROWS, rowKey) != null) {
             return false;
         }
-        batch.putNewRow(Family.ROWS, rowKey, LongMemberKey.value(member, ElementRows.NOTHING));
+        batch.rows().putNew(Family.ROWS, rowKey, LongMemberKey.value(member, ElementRows.NOTHING));
         return true;
     }
 
@@ -131,7 +131,7 @@ public final class SetEdit {
         if (encoding == Encoding.HASHTABLE) {
             packed = new PackedEdit(1);
         } else {
-            version = batch.newVersionOfElements();
+            version = batch.rows().newVersionOfElements();
         }
         for (int i = 0; i < count; i++) {
             byte[] member = CanonicalInteger.text(values[i]);
@@ -150,7 +150,7 @@ public final class SetEdit {
             small.append(member);
             return;
         }
-        version = batch.newVersionOfElements();
+        version = batch.rows().newVersionOfElements();
         Packed all = small.reader();
         while (all.next()) {
             putRow(all.copy());
@@ -160,8 +160,11 @@ public final class SetEdit {
     }
 
     private void putRow(byte[] member) {
-        batch.putNewRow(
-                Family.ROWS, ElementRows.key(version, member), LongMemberKey.value(member, ElementRows.NOTHING));
+        batch.rows()
+                .putNew(
+                        Family.ROWS,
+                        ElementRows.key(version, member),
+                        LongMemberKey.value(member, ElementRows.NOTHING));
     }
 
     /** Removes a member and returns whether it was present. */
@@ -179,9 +182,9 @@ public final class SetEdit {
             }
         } else {
             byte[] rowKey = ElementRows.key(version, member);
-            removed = batch.row(Family.ROWS, rowKey) != null;
+            removed = batch.rows().get(Family.ROWS, rowKey) != null;
             if (removed) {
-                batch.deleteRow(Family.ROWS, rowKey);
+                batch.rows().delete(Family.ROWS, rowKey);
             }
         }
         if (removed) {
@@ -197,7 +200,7 @@ public final class SetEdit {
             remove(member);
             return;
         }
-        batch.deleteRow(Family.ROWS, ElementRows.key(version, member));
+        batch.rows().delete(Family.ROWS, ElementRows.key(version, member));
         count--;
         modified = true;
     }

@@ -59,7 +59,7 @@ public final class Sets {
     /** Returns whether the set contains the member. */
     public static boolean contains(CommandBatch batch, byte[] row, byte[] member) {
         if (MetaRow.inRows(row)) {
-            return batch.row(Family.ROWS, ElementRows.key(MetaRow.version(row), member)) != null;
+            return batch.rows().get(Family.ROWS, ElementRows.key(MetaRow.version(row), member)) != null;
         }
         if (isIntegers(row)) {
             return CanonicalInteger.isCanonical(member) && Integers.contains(row, CanonicalInteger.parse(member));

@@ -100,7 +100,7 @@ public final class SortedSetEdit {
             return index < 0 ? Double.NaN : small.score(index);
         }
         byte[] rowKey = rowKey(member);
-        byte[] value = batch.row(Family.ROWS, rowKey);
+        byte[] value = batch.rows().get(Family.ROWS, rowKey);
         return value == null ? Double.NaN : ScoreRows.score(rowKey, value);
     }
 
@@ -161,7 +161,7 @@ public final class SortedSetEdit {
                 return false;
             }
             SortedSetFront.forget(batch, version);
-            batch.deleteRow(Family.ROWS, rowKey(member));
+            batch.rows().delete(Family.ROWS, rowKey(member));
             deleteScore(scoreKey(member, score));
             count--;
         }
@@ -206,7 +206,7 @@ public final class SortedSetEdit {
             remove(member);
             return;
         }
-        batch.deleteRow(Family.ROWS, ElementRows.key(version, member));
+        batch.rows().delete(Family.ROWS, ElementRows.key(version, member));
         deleteScore(LongMemberKey.isFor(member) ? scoreKey(member, scored.score()) : ScoreRows.key(version, scored));
         count--;
         changed = true;
@@ -272,7 +272,7 @@ public final class SortedSetEdit {
 
     private void moveToRows(PackedScores small) {
         packed = null;
-        version = batch.newVersionOfElements();
+        version = batch.rows().newVersionOfElements();
         ends = new SortedSetMeta(version);
         count = small.count();
         for (int i = 0; i < small.count(); i++) {
@@ -287,14 +287,14 @@ public final class SortedSetEdit {
         byte[] rowKey = rowKey(member);
         byte[] value = LongMemberKey.value(member, ScoreRows.value(score));
         if (isNew) {
-            batch.putNewRow(Family.ROWS, rowKey, value);
+            batch.rows().putNew(Family.ROWS, rowKey, value);
         } else {
-            batch.putRow(Family.ROWS, rowKey, value);
+            batch.rows().put(Family.ROWS, rowKey, value);
         }
         byte[] scoreKey = LongMemberKey.isFor(member)
                 ? new ScoreLabels(batch, version).newKey(score, member, this::moved)
                 : ScoreRows.key(version, score, member);
-        batch.putNewRow(Family.SCORES, scoreKey, ScoreRows.mark(score, member));
+        batch.rows().putNew(Family.SCORES, scoreKey, ScoreRows.mark(score, member));
         ends.added(scoreKey);
         added++;
         if (counted) {
@@ -318,7 +318,7 @@ public final class SortedSetEdit {
     }
 
     private void deleteScore(byte[] scoreKey) {
-        batch.deleteRow(Family.SCORES, scoreKey);
+        batch.rows().delete(Family.SCORES, scoreKey);
         if (counted) {
             changes.add(new ScoreIndex.Change(scoreKey, -1));
         } else {

@@ -33,10 +33,10 @@ final class SortedSetFront {
     /** Returns the buffer for one end of the set, filled with at least {@code count} members. */
     static SortedSetFront of(CommandBatch batch, byte[] row, boolean highest, int count) {
         long version = MetaRow.version(row);
-        SortedSetFront front = (SortedSetFront) batch.ahead().get(version);
+        SortedSetFront front = (SortedSetFront) batch.rows().ahead().get(version);
         if (front == null || front.highest != highest) {
             front = new SortedSetFront(highest);
-            batch.ahead().put(version, front);
+            batch.rows().ahead().put(version, front);
         }
         if (front.members.size() - front.at < count) {
             front.read(batch, row, count);
@@ -46,8 +46,8 @@ final class SortedSetFront {
 
     /** Invalidates the buffer after the set was changed in another way. */
     static void forget(CommandBatch batch, long version) {
-        if (!batch.ahead().isEmpty()) {
-            batch.ahead().remove(version);
+        if (!batch.rows().ahead().isEmpty()) {
+            batch.rows().ahead().remove(version);
         }
     }
 

@@ -102,7 +102,7 @@ final class SortedSetMeta {
 
     /** A cursor over all members as the batch sees them. */
     RowCursor members(CommandBatch batch) {
-        return batch.cursor(Family.SCORES, from(), to());
+        return batch.rows().cursor(Family.SCORES, from(), to());
     }
 
     /** Returns whether a bound differs from the meta row. */

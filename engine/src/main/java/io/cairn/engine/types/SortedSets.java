@@ -43,7 +43,7 @@ public final class SortedSets {
     public static double score(CommandBatch batch, byte[] row, byte[] member) {
         if (MetaRow.inRows(row)) {
             byte[] rowKey = ElementRows.key(MetaRow.version(row), member);
-            byte[] value = batch.row(Family.ROWS, rowKey);
+            byte[] value = batch.rows().get(Family.ROWS, rowKey);
             return value == null ? Double.NaN : ScoreRows.score(rowKey, value);
         }
         return PackedScores.score(row, member);
@@ -248,7 +248,7 @@ public final class SortedSets {
             return ScoreIndex.between(batch, new SortedSetMeta(row), MetaRow.version(row), span.from, span.to);
         }
         long count = 0;
-        try (RowCursor rows = batch.cursor(Family.SCORES, span.from, span.to)) {
+        try (RowCursor rows = batch.rows().cursor(Family.SCORES, span.from, span.to)) {
             for (rows.seekToFirst(); rows.valid(); rows.next()) {
                 count++;
             }
@@ -408,7 +408,7 @@ public final class SortedSets {
                     ? byRank(batch, row, first, last - offset, true)
                     : byRank(batch, row, first + offset, last, false);
         }
-        RowCursor rows = batch.cursor(Family.SCORES, span.from, span.to);
+        RowCursor rows = batch.rows().cursor(Family.SCORES, span.from, span.to);
         try {
             if (reverse) {
                 rows.seekToLast();
@@ -423,6 +423,6 @@ public final class SortedSets {
     }
 
     private static ScoreRows.Rows byMember(CommandBatch batch) {
-        return key -> batch.row(Family.ROWS, key);
+        return key -> batch.rows().get(Family.ROWS, key);
     }
 }

@@ -66,8 +66,8 @@ public final class StoredStream {
      * differ from the defaults.
      */
     public static StoredStream create(CommandBatch batch) {
-        StoredStream stream = new StoredStream(batch, batch.newVersion(), MetaRow.NO_EXPIRY);
-        if (!batch.isStreaming()) {
+        StoredStream stream = new StoredStream(batch, batch.rows().newVersion(), MetaRow.NO_EXPIRY);
+        if (!batch.mode().isStreaming()) {
             Limits limits = batch.limits();
             stream.producers = new ProducerState(limits.streamIdmpDuration(), limits.streamIdmpMaxsize(), 0, 0, 0);
         }
@@ -151,7 +151,7 @@ public final class StoredStream {
     /** Appends an entry with an ID greater than {@link #lastId}. Its fields and values start at {@code words[from]}. */
     public void append(StreamId id, byte[][] words, int from) {
         byte[] value = StreamRows.words(words, from);
-        batch.putNewRow(Family.ROWS, StreamRows.entryKey(version, id), value);
+        batch.rows().putNew(Family.ROWS, StreamRows.entryKey(version, id), value);
         if (length == 0) {
             firstId = id;
         }
@@ -175,7 +175,7 @@ public final class StoredStream {
 
     private byte @Nullable [] entry(StreamId id) {
         boolean outside = length == 0 || id.isBefore(firstId) || id.isAfter(lastId);
-        return outside ? null : batch.row(Family.ROWS, StreamRows.entryKey(version, id));
+        return outside ? null : batch.rows().get(Family.ROWS, StreamRows.entryKey(version, id));
     }
 
     /** Deletes an entry; false if there is none with this id. */
@@ -183,7 +183,7 @@ public final class StoredStream {
         if (entry(id) == null) {
             return false;
         }
-        batch.deleteRow(Family.ROWS, StreamRows.entryKey(version, id));
+        batch.rows().delete(Family.ROWS, StreamRows.entryKey(version, id));
         StreamFront.forget(this);
         length--;
         if (id.isAfter(maxDeletedId)) {
@@ -211,7 +211,7 @@ public final class StoredStream {
 
     private RowCursor rows(StreamId from, StreamId to) {
         byte[] end = to.isLast() ? StreamRows.end(version, StreamRows.ENTRY) : StreamRows.entryKey(version, to.next());
-        return batch.cursor(Family.ROWS, StreamRows.entryKey(version, from), end);
+        return batch.rows().cursor(Family.ROWS, StreamRows.entryKey(version, from), end);
     }
 
     /** The last entry's id, or zero if there is none. */
@@ -276,7 +276,7 @@ public final class StoredStream {
                     break;
                 }
                 for (byte[] key : keys) {
-                    batch.deleteRow(Family.ROWS, key);
+                    batch.rows().delete(Family.ROWS, key);
                     gone.accept(StreamRows.id(key));
                 }
                 deleted += keys.size();
@@ -302,7 +302,7 @@ public final class StoredStream {
             StreamId next = length == few.size() ? StreamId.ZERO : front.next(first);
             first = next == null ? lost() : next;
         }
-        few.forEach(id -> batch.deleteRow(Family.ROWS, StreamRows.entryKey(version, id)));
+        few.forEach(id -> batch.rows().delete(Family.ROWS, StreamRows.entryKey(version, id)));
         length -= few.size();
         firstId = first;
         changed = true;
@@ -325,7 +325,7 @@ public final class StoredStream {
                 StreamId id = cursor.id();
                 more = length > keep && deleted < max && (before == null || id.isBefore(before));
                 if (more && shouldDelete.test(id)) {
-                    batch.deleteRow(Family.ROWS, cursor.key());
+                    batch.rows().delete(Family.ROWS, cursor.key());
                     length--;
                     deleted++;
                 } else if (first == null) {
@@ -362,7 +362,7 @@ public final class StoredStream {
         if (groups == 0) {
             return null;
         }
-        byte[] row = batch.row(Family.ROWS, StreamRows.groupKey(version, name));
+        byte[] row = batch.rows().get(Family.ROWS, StreamRows.groupKey(version, name));
         return row == null ? null : new StreamGroup(this, name, row);
     }
 
@@ -372,8 +372,11 @@ public final class StoredStream {
         if (groups == 0) {
             return all;
         }
-        try (RowCursor cursor = batch.cursor(
-                Family.ROWS, StreamRows.start(version, StreamRows.GROUP), StreamRows.end(version, StreamRows.GROUP))) {
+        try (RowCursor cursor = batch.rows()
+                .cursor(
+                        Family.ROWS,
+                        StreamRows.start(version, StreamRows.GROUP),
+                        StreamRows.end(version, StreamRows.GROUP))) {
             for (cursor.seekToFirst(); cursor.valid(); cursor.next()) {
                 all.add(new StreamGroup(this, StreamRows.groupName(cursor.key()), cursor.value()));
             }

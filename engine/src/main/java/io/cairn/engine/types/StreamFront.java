@@ -29,20 +29,20 @@ final class StreamFront {
 
     /** Returns the stream's buffer. */
     static StreamFront of(StoredStream stream) {
-        StreamFront known = (StreamFront) stream.batch.ahead().get(stream.version);
+        StreamFront known = (StreamFront) stream.batch.rows().ahead().get(stream.version);
         StreamFront front = new StreamFront(stream);
         if (known != null) {
             front.ids = known.ids;
             front.at = known.at;
             front.ahead = known.ahead;
         }
-        stream.batch.ahead().put(stream.version, front);
+        stream.batch.rows().ahead().put(stream.version, front);
         return front;
     }
 
     /** Invalidates the buffer after entries other than the first were deleted. */
     static void forget(StoredStream stream) {
-        stream.batch.ahead().remove(stream.version);
+        stream.batch.rows().ahead().remove(stream.version);
     }
 
     /** Returns the ID that follows an existing entry, or null if that entry is the last. */

@@ -76,12 +76,12 @@ public final class StreamGroup {
     public void store() {
         for (StreamConsumer consumer : known.values()) {
             if (consumer.hasChanged()) {
-                stream.batch.putRow(Family.ROWS, consumerKey(consumer.name()), consumer.row());
+                stream.batch.rows().put(Family.ROWS, consumerKey(consumer.name()), consumer.row());
             }
         }
         if (changed) {
             byte[] row = StreamRows.group(lastId, entriesRead, pending, consumerCount);
-            stream.batch.putRow(Family.ROWS, StreamRows.groupKey(stream.version, name), row);
+            stream.batch.rows().put(Family.ROWS, StreamRows.groupKey(stream.version, name), row);
         }
     }
 
@@ -91,13 +91,13 @@ public final class StreamGroup {
         for (byte kind : kinds) {
             deleteAll(StreamRows.scope(stream.version, kind, name));
         }
-        stream.batch.deleteRow(Family.ROWS, StreamRows.groupKey(stream.version, name));
+        stream.batch.rows().delete(Family.ROWS, StreamRows.groupKey(stream.version, name));
     }
 
     private void deleteAll(byte[] scope) {
-        try (RowCursor cursor = stream.batch.cursor(Family.ROWS, scope, StreamRows.prefixEnd(scope))) {
+        try (RowCursor cursor = stream.batch.rows().cursor(Family.ROWS, scope, StreamRows.prefixEnd(scope))) {
             for (cursor.seekToFirst(); cursor.valid(); cursor.next()) {
-                stream.batch.deleteRow(Family.ROWS, cursor.key());
+                stream.batch.rows().delete(Family.ROWS, cursor.key());
             }
         }
     }
@@ -108,7 +108,7 @@ public final class StreamGroup {
     public @Nullable StreamConsumer consumer(byte[] consumer) {
         StreamConsumer found = known.get(ByteBuffer.wrap(consumer));
         if (found == null && consumerCount > 0) {
-            byte[] row = stream.batch.row(Family.ROWS, consumerKey(consumer));
+            byte[] row = stream.batch.rows().get(Family.ROWS, consumerKey(consumer));
             if (row != null) {
                 found = new StreamConsumer(consumer, row);
                 known.put(ByteBuffer.wrap(consumer), found);
@@ -132,7 +132,7 @@ public final class StreamGroup {
     public List<StreamConsumer> consumers() {
         List<StreamConsumer> all = new ArrayList<>();
         byte[] scope = StreamRows.scope(stream.version, StreamRows.CONSUMER, name);
-        try (RowCursor cursor = stream.batch.cursor(Family.ROWS, scope, StreamRows.prefixEnd(scope))) {
+        try (RowCursor cursor = stream.batch.rows().cursor(Family.ROWS, scope, StreamRows.prefixEnd(scope))) {
             for (cursor.seekToFirst(); cursor.valid(); cursor.next()) {
                 byte[] key = cursor.key();
                 all.add(new StreamConsumer(Arrays.copyOfRange(key, scope.length, key.length), cursor.value()));
@@ -150,7 +150,7 @@ public final class StreamGroup {
             remove(id, consumer.name());
         }
         pending -= claimed.size();
-        stream.batch.deleteRow(Family.ROWS, consumerKey(consumer.name()));
+        stream.batch.rows().delete(Family.ROWS, consumerKey(consumer.name()));
         known.remove(ByteBuffer.wrap(consumer.name()));
         consumerCount--;
         changed = true;
@@ -164,13 +164,14 @@ public final class StreamGroup {
 
     /** The pending entry with this id, or null. */
     public @Nullable PendingEntry pending(StreamId id) {
-        byte[] row = pending == 0 ? null : stream.batch.row(Family.ROWS, key(StreamRows.PENDING, id));
+        byte[] row = pending == 0 ? null : stream.batch.rows().get(Family.ROWS, key(StreamRows.PENDING, id));
         return row == null ? null : entry(id, row);
     }
 
     private PendingEntry entry(StreamId id, byte[] row) {
         boolean named = StreamRows.isNamed(row);
-        byte[] consumer = named ? StreamRows.consumerOf(row) : stream.batch.row(Family.ROWS, key(StreamRows.OWNER, id));
+        byte[] consumer =
+                named ? StreamRows.consumerOf(row) : stream.batch.rows().get(Family.ROWS, key(StreamRows.OWNER, id));
         if (consumer == null) {
             throw new StorageException(
                     "stream of version " + stream.version + " has a pending entry without a consumer at " + id);
@@ -191,9 +192,9 @@ public final class StreamGroup {
             owner(before).pending(-1);
         }
         byte[] row = StreamRows.pending(millis, deliveries, consumer.name(), before == null || !same || before.named());
-        stream.batch.putRow(Family.ROWS, key(StreamRows.PENDING, id), row);
+        stream.batch.rows().put(Family.ROWS, key(StreamRows.PENDING, id), row);
         if (!same) {
-            stream.batch.putRow(Family.ROWS, claimKey(id, consumer.name()), ElementRows.NOTHING);
+            stream.batch.rows().put(Family.ROWS, claimKey(id, consumer.name()), ElementRows.NOTHING);
             consumer.pending(1);
         }
         if (before == null) {
@@ -220,12 +221,12 @@ public final class StreamGroup {
 
     private void remove(StreamId id, byte[] consumer) {
         byte[] key = key(StreamRows.PENDING, id);
-        byte[] row = stream.batch.row(Family.ROWS, key);
+        byte[] row = stream.batch.rows().get(Family.ROWS, key);
         if (row != null && !StreamRows.isNamed(row)) {
-            stream.batch.deleteRow(Family.ROWS, key(StreamRows.OWNER, id));
+            stream.batch.rows().delete(Family.ROWS, key(StreamRows.OWNER, id));
         }
-        stream.batch.deleteRow(Family.ROWS, key);
-        stream.batch.deleteRow(Family.ROWS, claimKey(id, consumer));
+        stream.batch.rows().delete(Family.ROWS, key);
+        stream.batch.rows().delete(Family.ROWS, claimKey(id, consumer));
     }
 
     /** Visits the pending entries between two IDs, both inclusive, until the visitor returns false. */
@@ -279,7 +280,7 @@ public final class StreamGroup {
 
     private RowCursor between(byte[] scope, StreamId from, StreamId to) {
         byte[] end = to.isLast() ? StreamRows.prefixEnd(scope) : StreamRows.at(scope, to.next());
-        return stream.batch.cursor(Family.ROWS, StreamRows.at(scope, from), end);
+        return stream.batch.rows().cursor(Family.ROWS, StreamRows.at(scope, from), end);
     }
 
     private byte[] key(byte kind, StreamId id) {

@@ -87,7 +87,7 @@ public final class StreamProducers {
 
     /** Returns the message in a row that is keyed by message number, or null if it is no longer tracked. */
     public @Nullable Message message(byte[] rowKey) {
-        byte[] ordered = stream.batch.row(Family.ROWS, rowKey);
+        byte[] ordered = stream.batch.rows().get(Family.ROWS, rowKey);
         return ordered == null
                 ? null
                 : new Message(
@@ -98,7 +98,7 @@ public final class StreamProducers {
         if (stream.producers().producers() == 0) {
             return null;
         }
-        byte[] row = stream.batch.row(Family.ROWS, StreamRows.messageKey(stream.version, producer, message));
+        byte[] row = stream.batch.rows().get(Family.ROWS, StreamRows.messageKey(stream.version, producer, message));
         return row == null ? null : StreamRows.id(row);
     }
 
@@ -125,7 +125,7 @@ public final class StreamProducers {
         StreamId same = stored(name, message);
         byte[] row = stream.producers().producers() == 0
                 ? null
-                : stream.batch.row(Family.ROWS, StreamRows.producerKey(stream.version, name));
+                : stream.batch.rows().get(Family.ROWS, StreamRows.producerKey(stream.version, name));
         Producer producer = row == null ? new Producer(name, 0, 0, id) : Producer.of(name, row);
         long first = producer.first();
         while (first < producer.next()) {
@@ -139,13 +139,16 @@ public final class StreamProducers {
             forget(name, first++, ordered);
             same = oldest.equals(same) ? null : same;
         }
-        stream.batch.putRow(Family.ROWS, StreamRows.messageKey(stream.version, name, message), message(id));
-        stream.batch.putRow(
-                Family.ROWS, StreamRows.orderKey(stream.version, name, producer.next()), order(id, message));
-        stream.batch.putRow(
-                Family.ROWS,
-                StreamRows.producerKey(stream.version, name),
-                new Producer(name, first, producer.next() + 1, id).row());
+        stream.batch.rows().put(Family.ROWS, StreamRows.messageKey(stream.version, name, message), message(id));
+        stream.batch
+                .rows()
+                .put(Family.ROWS, StreamRows.orderKey(stream.version, name, producer.next()), order(id, message));
+        stream.batch
+                .rows()
+                .put(
+                        Family.ROWS,
+                        StreamRows.producerKey(stream.version, name),
+                        new Producer(name, first, producer.next() + 1, id).row());
         stream.producers(stream.producers().withAdded());
         if (row == null) {
             stream.producers(stream.producers().withProducers(stream.producers().producers() + 1));
@@ -154,7 +157,7 @@ public final class StreamProducers {
     }
 
     private byte[] ordered(byte[] producer, long number) {
-        byte[] row = stream.batch.row(Family.ROWS, StreamRows.orderKey(stream.version, producer, number));
+        byte[] row = stream.batch.rows().get(Family.ROWS, StreamRows.orderKey(stream.version, producer, number));
         if (row == null) {
             throw new StorageException("stream of version " + stream.version + " lacks message " + number);
         }
@@ -168,8 +171,8 @@ public final class StreamProducers {
 
     private void forget(byte[] producer, long number, byte[] ordered) {
         byte[] message = Arrays.copyOfRange(ordered, NAME, ordered.length);
-        stream.batch.deleteRow(Family.ROWS, StreamRows.messageKey(stream.version, producer, message));
-        stream.batch.deleteRow(Family.ROWS, StreamRows.orderKey(stream.version, producer, number));
+        stream.batch.rows().delete(Family.ROWS, StreamRows.messageKey(stream.version, producer, message));
+        stream.batch.rows().delete(Family.ROWS, StreamRows.orderKey(stream.version, producer, number));
     }
 
     /** Checks the producers that follow this one, wrapping around to the first, and deletes those that have expired. */
@@ -184,7 +187,7 @@ public final class StreamProducers {
                 for (long number = other.first(); number < other.next(); number++) {
                     forget(other.name(), number, ordered(other.name(), number));
                 }
-                stream.batch.deleteRow(Family.ROWS, StreamRows.producerKey(stream.version, other.name()));
+                stream.batch.rows().delete(Family.ROWS, StreamRows.producerKey(stream.version, other.name()));
                 stream.producers(
                         stream.producers().withProducers(stream.producers().producers() - 1));
             }
@@ -194,7 +197,7 @@ public final class StreamProducers {
     private List<Producer> producers(byte[] from, long most) {
         List<Producer> found = new ArrayList<>();
         byte[] end = StreamRows.end(stream.version, StreamRows.PRODUCER);
-        try (RowCursor cursor = stream.batch.cursor(Family.ROWS, from, end)) {
+        try (RowCursor cursor = stream.batch.rows().cursor(Family.ROWS, from, end)) {
             for (cursor.seekToFirst(); cursor.valid() && found.size() < most; cursor.next()) {
                 found.add(Producer.of(StreamRows.groupName(cursor.key()), cursor.value()));
             }
@@ -228,9 +231,9 @@ public final class StreamProducers {
         if (before.producers() > 0) {
             byte[] from = StreamRows.start(stream.version, StreamRows.PRODUCER);
             try (RowCursor cursor =
-                    stream.batch.cursor(Family.ROWS, from, StreamRows.end(stream.version, StreamRows.ORDER))) {
+                    stream.batch.rows().cursor(Family.ROWS, from, StreamRows.end(stream.version, StreamRows.ORDER))) {
                 for (cursor.seekToFirst(); cursor.valid(); cursor.next()) {
-                    stream.batch.deleteRow(Family.ROWS, cursor.key());
+                    stream.batch.rows().delete(Family.ROWS, cursor.key());
                 }
             }
         }

@@ -103,8 +103,8 @@ public final class Strings {
             batch.set(db, key, MetaRow.of(ValueType.STRING, encoding, false, expireAtMillis, value));
             return;
         }
-        long version = batch.newVersion();
-        putChunks(version, value, (chunkKey, chunk) -> batch.putRow(Family.ROWS, chunkKey, chunk));
+        long version = batch.rows().newVersion();
+        putChunks(version, value, (chunkKey, chunk) -> batch.rows().put(Family.ROWS, chunkKey, chunk));
         batch.set(db, key, chunkedRow(version, value.length, expireAtMillis));
     }
 
@@ -119,13 +119,13 @@ public final class Strings {
             return;
         }
         batch.wants().requireHeap(length);
-        long version = batch.newVersion();
+        long version = batch.rows().newVersion();
         for (long at = 0; at < length; at += COMPOSED_CHUNKS * CHUNK_BYTES) {
             byte[] part = source.part(at, (int) Math.min(length - at, COMPOSED_CHUNKS * CHUNK_BYTES));
             for (int from = 0; from < part.length; from += CHUNK_BYTES) {
                 byte[] chunk = Arrays.copyOfRange(part, from, Math.min(part.length, from + CHUNK_BYTES));
                 if (!isZero(chunk)) {
-                    batch.putRow(Family.ROWS, chunkKey(version, (at + from) / CHUNK_BYTES), chunk);
+                    batch.rows().put(Family.ROWS, chunkKey(version, (at + from) / CHUNK_BYTES), chunk);
                 }
             }
         }
@@ -179,14 +179,17 @@ public final class Strings {
         long last = (from + length - 1) / CHUNK_BYTES;
         if (last - first < POINT_READS_MAX) {
             for (long index = first; index <= last; index++) {
-                byte[] chunk = batch.row(Family.ROWS, chunkKey(version, index));
+                byte[] chunk = batch.rows().get(Family.ROWS, chunkKey(version, index));
                 if (chunk != null) {
                     copy(chunk, index, from, range);
                 }
             }
             return range;
         }
-        copyChunks(() -> batch.cursor(Family.ROWS, chunkKey(version, first), chunkKey(version, last + 1)), from, range);
+        copyChunks(
+                () -> batch.rows().cursor(Family.ROWS, chunkKey(version, first), chunkKey(version, last + 1)),
+                from,
+                range);
         return range;
     }
 
@@ -206,7 +209,7 @@ public final class Strings {
         long version = MetaRow.version(row);
         byte[] first = chunkKey(version, from / CHUNK_BYTES);
         byte[] end = chunkKey(version, (to - 1) / CHUNK_BYTES + 1);
-        try (RowCursor cursor = batch.cursor(Family.ROWS, first, end)) {
+        try (RowCursor cursor = batch.rows().cursor(Family.ROWS, first, end)) {
             for (cursor.seekToFirst(); cursor.valid(); cursor.next()) {
                 byte[] chunk = cursor.value();
                 long chunkStart = ByteBuffer.wrap(cursor.key()).getLong(8) * CHUNK_BYTES;
@@ -252,9 +255,12 @@ public final class Strings {
             batch.set(db, key, changed);
             return;
         }
-        long version = batch.newVersion();
+        long version = batch.rows().newVersion();
         if (row != null) {
-            putChunks(version, MetaRow.payload(row), (chunkKey, chunk) -> batch.putRow(Family.ROWS, chunkKey, chunk));
+            putChunks(
+                    version,
+                    MetaRow.payload(row),
+                    (chunkKey, chunk) -> batch.rows().put(Family.ROWS, chunkKey, chunk));
         }
         writeChunks(batch, version, offset, bytes);
         batch.set(db, key, chunkedRow(version, after, expireAtMillis));
@@ -267,11 +273,11 @@ public final class Strings {
             int at = (int) ((offset + done) % CHUNK_BYTES);
             int part = Math.min(bytes.length - done, CHUNK_BYTES - at);
             byte[] chunkKey = chunkKey(version, index);
-            byte[] before = part == CHUNK_BYTES ? null : batch.row(Family.ROWS, chunkKey);
+            byte[] before = part == CHUNK_BYTES ? null : batch.rows().get(Family.ROWS, chunkKey);
             byte[] chunk =
                     before == null ? new byte[at + part] : Arrays.copyOf(before, Math.max(before.length, at + part));
             System.arraycopy(bytes, done, chunk, at, part);
-            batch.putRow(Family.ROWS, chunkKey, chunk);
+            batch.rows().put(Family.ROWS, chunkKey, chunk);
             done += part;
         }
     }

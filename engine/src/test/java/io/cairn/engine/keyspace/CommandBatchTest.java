@@ -119,8 +119,11 @@ class CommandBatchTest {
 
     private void changeRows(int count) {
         for (int i = 0; i < count; i++) {
-            batch.putRow(
-                    Family.ROWS, ByteBuffer.allocate(12).putLong(1).putInt(i).array(), new byte[0]);
+            batch.rows()
+                    .put(
+                            Family.ROWS,
+                            ByteBuffer.allocate(12).putLong(1).putInt(i).array(),
+                            new byte[0]);
         }
     }
 
@@ -176,28 +179,28 @@ class CommandBatchTest {
     void keepsARowOnlyWhileNobodyElseCanChangeIt() {
         byte[] element = bytes("version1element");
         batch.begin(NOW);
-        batch.putRow(Family.ROWS, element, bytes("one"));
+        batch.rows().put(Family.ROWS, element, bytes("one"));
         batch.endUnit();
         batch.commit();
         batch.begin(NOW);
-        assertArrayEquals(bytes("one"), batch.keptRow(element, false));
-        assertNull(batch.keptRow(bytes("version1other+++t"), true));
+        assertArrayEquals(bytes("one"), batch.rows().getAndKeep(element, false));
+        assertNull(batch.rows().getAndKeep(bytes("version1other+++t"), true));
         CommandBatch.Mark mark = batch.mark();
-        batch.putRow(Family.ROWS, element, bytes("two"));
-        assertArrayEquals(bytes("two"), batch.keptRow(element, false));
-        batch.deleteRow(Family.ROWS, element);
-        assertNull(batch.keptRow(element, false));
+        batch.rows().put(Family.ROWS, element, bytes("two"));
+        assertArrayEquals(bytes("two"), batch.rows().getAndKeep(element, false));
+        batch.rows().delete(Family.ROWS, element);
+        assertNull(batch.rows().getAndKeep(element, false));
         batch.rollback(mark);
-        assertArrayEquals(bytes("one"), batch.keptRow(element, false));
+        assertArrayEquals(bytes("one"), batch.rows().getAndKeep(element, false));
         batch.commit();
 
         CommandBatch other = new CommandBatch(handle, true);
         other.begin(NOW);
-        other.putRow(Family.ROWS, element, bytes("three"));
+        other.rows().put(Family.ROWS, element, bytes("three"));
         other.endUnit();
         other.commit();
         batch.begin(NOW);
-        assertArrayEquals(bytes("three"), batch.keptRow(element, false));
+        assertArrayEquals(bytes("three"), batch.rows().getAndKeep(element, false));
         batch.commit();
     }
 
@@ -256,11 +259,11 @@ class CommandBatchTest {
     void seesExpiredKeysWhileItAppliesAStream() {
         set(0, "k", row("old", NOW - 1));
         batch.commit();
-        batch.streaming(true);
+        batch.mode().streaming(true);
         batch.begin(NOW);
         assertNotNull(batch.read(0, bytes("k")));
         batch.commit();
-        batch.streaming(false);
+        batch.mode().streaming(false);
     }
 
     @Test
@@ -290,14 +293,14 @@ class CommandBatchTest {
         assertTrue(batch.tryLock(0, bytes("b")));
         batch.beginUnit(true);
         batch.set(0, bytes("a"), null);
-        batch.set(0, bytes("b"), collection(batch.newVersion()));
-        batch.putRow(Family.ROWS, bytes("r"), bytes("1"));
+        batch.set(0, bytes("b"), collection(batch.rows().newVersion()));
+        batch.rows().put(Family.ROWS, bytes("r"), bytes("1"));
         batch.effect(0, bytes("DEL"), bytes("a"));
         batch.rollback(mark);
         assertEquals(before, log());
         assertNotNull(batch.read(0, bytes("a")));
         assertNull(batch.read(0, bytes("b")));
-        assertNull(batch.row(Family.ROWS, bytes("r")));
+        assertNull(batch.rows().get(Family.ROWS, bytes("r")));
         batch.commit();
         assertEquals(1, keyspace.state().keys(0));
     }
@@ -344,8 +347,8 @@ class CommandBatchTest {
     void marksDroppedVersionsAsGarbageButNotRenamedOnes() {
         batch.begin(NOW);
         assertTrue(batch.tryLock(0, bytes("a")) && batch.tryLock(0, bytes("b")));
-        long one = batch.newVersion();
-        long two = batch.newVersion();
+        long one = batch.rows().newVersion();
+        long two = batch.rows().newVersion();
         batch.set(0, bytes("a"), collection(one));
         batch.set(0, bytes("b"), collection(two));
         batch.commit();
@@ -430,8 +433,8 @@ class CommandBatchTest {
                 family + " " + new String(row, StandardCharsets.US_ASCII) + " " + other.tryLock(0, bytes("a")));
         handle.watches().listen(listener);
         set(0, "a", row("v", MetaRow.NO_EXPIRY));
-        batch.putRow(Family.ROWS, bytes("put"), bytes("1"));
-        batch.deleteRow(Family.SCORES, bytes("gone"));
+        batch.rows().put(Family.ROWS, bytes("put"), bytes("1"));
+        batch.rows().delete(Family.SCORES, bytes("gone"));
         assertEquals(List.of(), told);
         batch.commit();
         assertEquals(List.of("ROWS put false", "SCORES gone false"), told);
@@ -439,7 +442,7 @@ class CommandBatchTest {
         other.commit();
         handle.watches().ignore(listener);
         set(0, "a", row("w", MetaRow.NO_EXPIRY));
-        batch.putRow(Family.ROWS, bytes("put"), bytes("2"));
+        batch.rows().put(Family.ROWS, bytes("put"), bytes("2"));
         batch.commit();
         assertEquals(2, told.size());
     }
@@ -471,16 +474,16 @@ class CommandBatchTest {
     void cursorMergesUncommittedRowsInBothDirections() {
         batch.begin(NOW);
         for (String key : List.of("b", "d", "f")) {
-            batch.putRow(Family.ROWS, bytes(key), bytes("stored"));
+            batch.rows().put(Family.ROWS, bytes(key), bytes("stored"));
         }
         batch.commit();
         batch.begin(NOW);
-        batch.putRow(Family.ROWS, bytes("a"), bytes("own"));
-        batch.putRow(Family.ROWS, bytes("d"), bytes("own"));
-        batch.deleteRow(Family.ROWS, bytes("f"));
-        batch.putRow(Family.ROWS, bytes("g"), bytes("own"));
-        batch.putRow(Family.ROWS, bytes("z"), bytes("outside"));
-        try (RowCursor cursor = batch.cursor(Family.ROWS, bytes("a"), bytes("h"))) {
+        batch.rows().put(Family.ROWS, bytes("a"), bytes("own"));
+        batch.rows().put(Family.ROWS, bytes("d"), bytes("own"));
+        batch.rows().delete(Family.ROWS, bytes("f"));
+        batch.rows().put(Family.ROWS, bytes("g"), bytes("own"));
+        batch.rows().put(Family.ROWS, bytes("z"), bytes("outside"));
+        try (RowCursor cursor = batch.rows().cursor(Family.ROWS, bytes("a"), bytes("h"))) {
             List<String> forward = new ArrayList<>();
             for (cursor.seekToFirst(); cursor.valid(); cursor.next()) {
                 forward.add(new String(cursor.key(), US_ASCII) + "=" + new String(cursor.value(), US_ASCII));

@@ -35,8 +35,8 @@ class KeyCursorTest {
     private List<String> keys() {
         List<String> keys = new ArrayList<>();
         int namespace = batch.namespace(0);
-        try (RowCursor cursor = batch.cursor(
-                Family.META, SystemRows.namespaceStart(namespace), SystemRows.namespaceStart(namespace + 1))) {
+        try (RowCursor cursor = batch.rows()
+                .cursor(Family.META, SystemRows.namespaceStart(namespace), SystemRows.namespaceStart(namespace + 1))) {
             for (cursor.seekToFirst(); cursor.valid(); cursor.next()) {
                 keys.add(new String(cursor.key(), 4, cursor.key().length - 4, StandardCharsets.US_ASCII));
             }

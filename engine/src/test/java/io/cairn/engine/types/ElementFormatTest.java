@@ -81,7 +81,7 @@ class ElementFormatTest {
             bench.commit();
             bench.batch.exclusively(Workbench.NOW, () -> Libraries.put(bench.batch, library));
             bench.batch.begin(Workbench.NOW);
-            try (RowCursor rows = bench.batch.cursor(Family.SYSTEM, bytes("F"), bytes("G"))) {
+            try (RowCursor rows = bench.batch.rows().cursor(Family.SYSTEM, bytes("F"), bytes("G"))) {
                 rows.seekToFirst();
                 assertDocumented("key of a library", rows.key());
                 assertDocumented("value of a library", rows.value());

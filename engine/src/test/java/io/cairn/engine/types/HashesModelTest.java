@@ -209,7 +209,7 @@ class HashesModelTest extends CollectionModelTest<HashesModelTest.Model> {
 
         RowBatch rowBatch = bench.store.newBatch();
         CollectionLoader loader =
-                Hashes.loader(drained.count, drained.expireAtMillis, limits, rowBatch, bench.batch::newVersion);
+                Hashes.loader(drained.count, drained.expireAtMillis, limits, rowBatch, bench.batch.rows()::newVersion);
         boolean large = drained.count > limits.hashMaxListpackEntries();
         for (int i = 0; i < drained.count; i++) {
             loader.pair(drained.elements.get(i), drained.values.get(i));

@@ -40,7 +40,7 @@ class LargeCollectionsTest {
         Workbench bench = new Workbench(openStore(), Limits.DEFAULT);
         RowBatch rowBatch = bench.store.newBatch();
         CollectionLoader loader = StoredValues.loader(
-                type, ELEMENTS, MetaRow.NO_EXPIRY, Limits.DEFAULT, rowBatch, bench.batch::newVersion);
+                type, ELEMENTS, MetaRow.NO_EXPIRY, Limits.DEFAULT, rowBatch, bench.batch.rows()::newVersion);
         filling.into(loader);
         byte[] row = loader.row();
         bench.store.write(rowBatch);

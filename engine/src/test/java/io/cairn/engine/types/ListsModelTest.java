@@ -189,7 +189,7 @@ class ListsModelTest extends CollectionModelTest<List<String>> {
 
         RowBatch rowBatch = bench.store.newBatch();
         CollectionLoader loader =
-                Lists.loader(drained.count, drained.expireAtMillis, LIMITS, rowBatch, bench.batch::newVersion);
+                Lists.loader(drained.count, drained.expireAtMillis, LIMITS, rowBatch, bench.batch.rows()::newVersion);
         drained.elements.forEach(loader::element);
         byte[] loaded = loader.row();
         bench.store.write(rowBatch);

@@ -63,7 +63,7 @@ class RandomElementsTest {
             }
             byte[] from = ElementRows.bound(MetaRow.version(filled), 0);
             byte[] to = ElementRows.end(MetaRow.version(filled));
-            assertNotNull(bench.batch.random(Family.ROWS, from, to, MEMBERS, random));
+            assertNotNull(bench.batch.rows().random(Family.ROWS, from, to, MEMBERS, random));
             assertEven(bench, filled, 0, MEMBERS, random);
 
             CommandBatch.Mark mark = bench.batch.mark();
@@ -128,13 +128,13 @@ class RandomElementsTest {
     @Test
     void findsMembersWhoseHashesCrowd() {
         try (Workbench bench = new Workbench(new MemoryRowStore(), Limits.DEFAULT)) {
-            long version = bench.batch.newVersion();
+            long version = bench.batch.rows().newVersion();
             for (int i = 0; i < 500; i++) {
                 byte[] member = bytes("crowd" + i);
                 byte[] rowKey = ElementRows.key(version, member);
                 byte[] crowded = ElementRows.bound(version, 77_000 + i % 3);
                 System.arraycopy(crowded, 0, rowKey, 0, crowded.length);
-                bench.batch.putRow(io.cairn.engine.rows.Family.ROWS, rowKey, ElementRows.NOTHING);
+                bench.batch.rows().put(io.cairn.engine.rows.Family.ROWS, rowKey, ElementRows.NOTHING);
             }
             byte[] row = ElementRows.meta(
                     io.cairn.engine.entry.ValueType.SET, io.cairn.engine.keyspace.Encoding.HASHTABLE, -1, version, 500);

@@ -212,7 +212,7 @@ class ScoreIndexTest {
             byte[] from = ScoreIndex.from(ends, version, starts.get(i));
             byte[] to = i + 1 < starts.size() ? ScoreIndex.from(ends, version, starts.get(i + 1)) : ends.to();
             long members = 0;
-            try (RowCursor rows = bench.batch.cursor(Family.SCORES, from, to)) {
+            try (RowCursor rows = bench.batch.rows().cursor(Family.SCORES, from, to)) {
                 for (rows.seekToFirst(); rows.valid(); rows.next()) {
                     members++;
                 }
@@ -224,7 +224,7 @@ class ScoreIndexTest {
         assertEquals(ordered.size(), sum);
         assertEquals(ordered.size(), root.total());
         byte[] first = ByteBuffer.allocate(16).putLong(version).putLong(-1).array();
-        try (RowCursor nodes = bench.batch.cursor(Family.SCORES, first, ElementRows.end(version))) {
+        try (RowCursor nodes = bench.batch.rows().cursor(Family.SCORES, first, ElementRows.end(version))) {
             for (nodes.seekToFirst(); nodes.valid(); nodes.next()) {
                 assertTrue(numbers.remove(ByteBuffer.wrap(nodes.key()).getLong(16)), "a node that nobody knows");
             }
@@ -267,8 +267,8 @@ class ScoreIndexTest {
             Collections.shuffle(order, random);
         }
         RowBatch rowBatch = bench.store.newBatch();
-        CollectionLoader loader =
-                SortedSets.loader(order.size(), MetaRow.NO_EXPIRY, Limits.DEFAULT, rowBatch, bench.batch::newVersion);
+        CollectionLoader loader = SortedSets.loader(
+                order.size(), MetaRow.NO_EXPIRY, Limits.DEFAULT, rowBatch, bench.batch.rows()::newVersion);
         order.forEach(member -> loader.scored(bytes(member), score(member)));
         byte[] row = loader.row();
         bench.store.write(rowBatch);

@@ -174,7 +174,7 @@ class ScoreLabelsTest {
                 SortedSets.drain(0, KEY, read(bench), bench.store, drained);
                 RowBatch rowBatch = bench.store.newBatch();
                 CollectionLoader loader = SortedSets.loader(
-                        drained.count, MetaRow.NO_EXPIRY, Limits.DEFAULT, rowBatch, bench.batch::newVersion);
+                        drained.count, MetaRow.NO_EXPIRY, Limits.DEFAULT, rowBatch, bench.batch.rows()::newVersion);
                 for (int i = 0; i < drained.count; i++) {
                     loader.scored(drained.elements.get((int) (reverse ? drained.count - 1 - i : i)), 3);
                 }

@@ -250,7 +250,7 @@ class SetsModelTest extends CollectionModelTest<SetsModelTest.Model> {
 
         RowBatch rowBatch = bench.store.newBatch();
         CollectionLoader loader =
-                Sets.loader(drained.count, drained.expireAtMillis, limits, rowBatch, bench.batch::newVersion);
+                Sets.loader(drained.count, drained.expireAtMillis, limits, rowBatch, bench.batch.rows()::newVersion);
         Model model = new Model(limits);
         for (byte[] element : drained.elements) {
             loader.element(element);

@@ -105,7 +105,7 @@ class SortedSetsModelTest extends CollectionModelTest<SortedSetsModelTest.Model>
             for (List<String> members : List.of(small, List.of("a", longest, "b"), List.of("a", "b", longest))) {
                 RowBatch rowBatch = bench.store.newBatch();
                 CollectionLoader loader =
-                        SortedSets.loader(3, MetaRow.NO_EXPIRY, limits, rowBatch, bench.batch::newVersion);
+                        SortedSets.loader(3, MetaRow.NO_EXPIRY, limits, rowBatch, bench.batch.rows()::newVersion);
                 members.forEach(member -> loader.scored(bytes(member), -0.0));
                 byte[] row = loader.row();
                 bench.store.write(rowBatch);
@@ -357,8 +357,8 @@ class SortedSetsModelTest extends CollectionModelTest<SortedSetsModelTest.Model>
                 model.ordered(), drained.elements.stream().map(Workbench::text).toList());
 
         RowBatch rowBatch = bench.store.newBatch();
-        CollectionLoader loader =
-                SortedSets.loader(drained.count, drained.expireAtMillis, limits, rowBatch, bench.batch::newVersion);
+        CollectionLoader loader = SortedSets.loader(
+                drained.count, drained.expireAtMillis, limits, rowBatch, bench.batch.rows()::newVersion);
         List<Integer> order = new ArrayList<>();
         for (int i = 0; i < drained.count; i++) {
             order.add(i);

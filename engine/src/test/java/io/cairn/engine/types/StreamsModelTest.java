@@ -426,7 +426,8 @@ class StreamsModelTest extends CollectionModelTest<StreamsModelTest.Model> {
         Workbench.Transcript transcript = new Workbench.Transcript();
         StoredValues.drain(bench.batch, 0, key(number), row, transcript);
         assertEquals(model.entries.size(), transcript.count);
-        StreamLoader loader = new StreamLoader(-1, new BatchElements(bench.batch), bench.batch.newVersion(), keptMax);
+        StreamLoader loader = new StreamLoader(
+                -1, new BatchElements(bench.batch), bench.batch.rows().newVersion(), keptMax);
         transcript.parts.forEach(loader::part);
         byte[] copied = loader.row();
         Model copy = model.copy();
@@ -450,8 +451,9 @@ class StreamsModelTest extends CollectionModelTest<StreamsModelTest.Model> {
 
     private static int rows(Workbench bench, long version) {
         int rows = 0;
-        try (RowCursor cursor = bench.batch.cursor(
-                Family.ROWS, StreamRows.start(version, (byte) 0), StreamRows.start(version, (byte) 9))) {
+        try (RowCursor cursor = bench.batch
+                .rows()
+                .cursor(Family.ROWS, StreamRows.start(version, (byte) 0), StreamRows.start(version, (byte) 9))) {
             for (cursor.seekToFirst(); cursor.valid(); cursor.next()) {
                 rows++;
             }

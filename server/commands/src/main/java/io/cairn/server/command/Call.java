@@ -93,7 +93,7 @@ public final class Call {
     /** An argument as an integer that can be negated. Older servers accepted and logged the smallest long too. */
     public long negatable(int index) {
         long value = integer(index);
-        if (value == Long.MIN_VALUE && !batch.isStreaming()) {
+        if (value == Long.MIN_VALUE && !batch.mode().isStreaming()) {
             throw new CommandException(
                     "ERR value is out of range, value must between " + -Long.MAX_VALUE + " and " + Long.MAX_VALUE);
         }

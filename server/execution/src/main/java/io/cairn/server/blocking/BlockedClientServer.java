@@ -227,7 +227,7 @@ public final class BlockedClientServer {
         CommandBatch.Mark mark = batch.mark();
         try {
             batch.beginUnit(command.is(Flag.WRITE));
-            batch.quiet(waiter.session().noTouch());
+            batch.mode().quiet(waiter.session().noTouch());
             Call call = new Call(batch, waiter.db(), waiter.args(), waiter.session());
             Reply reply = Objects.requireNonNull(command.handler()).run(call);
             boolean blocks = call.waiting() != null;

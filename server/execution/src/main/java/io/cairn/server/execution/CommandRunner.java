@@ -37,7 +37,7 @@ public final class CommandRunner {
             throw new IllegalStateException("'" + command.name() + "' is a container");
         }
         Session session = call.caller() instanceof Session client ? client : null;
-        call.batch().quiet(session != null && session.noTouch());
+        call.batch().mode().quiet(session != null && session.noTouch());
         Reply reply = session != null && session.importSource() ? runImporting(handler, call) : handler.run(call);
         call.finish();
         return reply;
@@ -46,12 +46,12 @@ public final class CommandRunner {
     /** Runs a command of an import source, which sees no key as expired while the server is in import mode. */
     private static Reply runImporting(Handler handler, Call call) {
         CommandBatch batch = call.batch();
-        boolean before =
-                batch.importing(batch.handle().importMode() && batch.handle().primary());
+        boolean before = batch.mode()
+                .importing(batch.handle().importMode() && batch.handle().primary());
         try {
             return handler.run(call);
         } finally {
-            batch.importing(before);
+            batch.mode().importing(before);
         }
     }
 

@@ -155,7 +155,7 @@ final class ScriptRun {
 
     /** Whether it comes from the append-only file of a Redis before 7.0. */
     boolean isReplayed() {
-        return batch.isStreaming();
+        return batch.mode().isStreaming();
     }
 
     /** Whether this thread allows a long-running script. */

@@ -98,7 +98,7 @@ class InterpreterTest {
     @Test
     void aReplayedScriptDrawsTheNumbersOfItsOriginalRun() {
         CommandBatch batch = new CommandBatch(new EngineContext(), true);
-        batch.streaming(true);
+        batch.mode().streaming(true);
         String script = "local first = math.random() math.randomseed(0) return first == math.random()";
         Interpreter interpreter = new Interpreter(new CompiledLibraries(), false);
         assertEquals(Reply.ONE, run(interpreter, script, () -> Reply.OK, batch, List.of(), List.of()));

@@ -112,7 +112,7 @@ final class KeyMigration {
         long givenBytes = batch.wants().givenBytes();
         long heldBytes = batch.wants().heldBytes();
         batch.wants().giveHeap(Long.MAX_VALUE); // The command cannot be retried once keys have been sent.
-        batch.quiet(true); // Migrated keys are unlikely to be read again.
+        batch.mode().quiet(true); // Migrated keys are unlikely to be read again.
         try {
             return moveAll();
         } finally {

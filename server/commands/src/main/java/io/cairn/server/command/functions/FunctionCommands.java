@@ -123,7 +123,7 @@ public final class FunctionCommands {
 
     private void check(Call call, FunctionLibrary library, Collection<FunctionLibrary> others) {
         engine.check(library, others);
-        if (!call.batch().isStreaming()) { // a replica must accept what its primary has accepted
+        if (!call.batch().mode().isStreaming()) { // a replica must accept what its primary has accepted
             engine.checkMemory();
         }
     }

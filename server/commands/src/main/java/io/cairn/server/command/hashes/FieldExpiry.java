@@ -191,7 +191,7 @@ final class FieldExpiry {
         if (time < 0) {
             throw new CommandException("ERR invalid expire time, must be >= 0");
         }
-        long maxMillis = call.batch().isStreaming() ? Long.MAX_VALUE : MAX_MILLIS;
+        long maxMillis = call.batch().mode().isStreaming() ? Long.MAX_VALUE : MAX_MILLIS;
         if (seconds && time > maxMillis / MILLIS) {
             throw Expiry.invalid(command);
         }
@@ -213,7 +213,7 @@ final class FieldExpiry {
         HashEdit hash = Hashes.edit(call.batch(), call.db(), call.arg(1), row);
         List<byte[]> set = new ArrayList<>();
         List<byte[]> deleted = new ArrayList<>();
-        boolean passed = call.batch().expiresImmediately(dueMillis);
+        boolean passed = call.batch().mode().expiresImmediately(dueMillis);
         for (byte[] field : targets.fields()) {
             Reply reply = isVisible(call, hash, field)
                     ? expire(hash, field, targets.condition(), dueMillis, passed)
@@ -265,7 +265,7 @@ final class FieldExpiry {
             return false;
         }
         long dueMillis = hash.expiry(field);
-        return dueMillis == HashEdit.NEVER || dueMillis > call.batch().expiryClockMillis();
+        return dueMillis == HashEdit.NEVER || dueMillis > call.batch().mode().expiryClockMillis();
     }
 
     /** Logs an absolute expiration time for the fields. */

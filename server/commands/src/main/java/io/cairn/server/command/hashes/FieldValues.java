@@ -243,7 +243,7 @@ final class FieldValues {
 
     /** Whether the time is in the past, in which case a primary deletes the field immediately. */
     private static boolean hasPassed(Call call, long dueMillis) {
-        return dueMillis != HashEdit.NEVER && call.batch().expiresImmediately(dueMillis);
+        return dueMillis != HashEdit.NEVER && call.batch().mode().expiresImmediately(dueMillis);
     }
 
     private static Reply hgetex(Call call) {

@@ -57,7 +57,7 @@ final class Counting {
             return Reply.integer(sketch.estimate());
         }
         long estimate = Estimate.of(sketch.histogram());
-        if (batch.mayWrite()) {
+        if (batch.mode().mayWrite()) {
             sketch.remember(estimate);
             store(call, 1, row, sketch);
             call.changed();

@@ -84,7 +84,7 @@ final class Deadlines {
         if (row == null || !conditions.allow(MetaRow.expireAtMillis(row), dueMillis)) {
             return Reply.ZERO;
         }
-        if (call.batch().expiresImmediately(dueMillis)) {
+        if (call.batch().mode().expiresImmediately(dueMillis)) {
             call.batch().set(call.db(), key, null);
             call.notifyDeleted(key);
             call.propagate(call.batch().handle().expireCommand(), key);
@@ -131,7 +131,7 @@ final class Deadlines {
     }
 
     private static Reply left(Call call, boolean seconds, boolean absolute) {
-        call.batch().quiet(true);
+        call.batch().mode().quiet(true);
         byte[] row = call.batch().read(call.db(), call.arg(1));
         if (row == null) {
             return NO_KEY;

@@ -156,7 +156,7 @@ final class Dumps {
         require(hasValidFooter(payload), "ERR DUMP payload version or checksum are wrong");
         byte[] row = value(batch, payload);
         long dueMillis = ttl == 0 ? MetaRow.NO_EXPIRY : options.absolute() ? ttl : ttl + batch.nowMillis();
-        if (ttl != 0 && batch.expiresImmediately(dueMillis)) {
+        if (ttl != 0 && batch.mode().expiresImmediately(dueMillis)) {
             batch.set(call.db(), key, null);
             if (exists) {
                 call.notifyDeleted(key);
@@ -175,7 +175,7 @@ final class Dumps {
             propagateTimed(call, row, dueMillis);
         } else {
             byte[][] effect = call.args().clone();
-            effect[3] = batch.isStreaming() ? payload : portable(call, payload, row);
+            effect[3] = batch.mode().isStreaming() ? payload : portable(call, payload, row);
             call.propagate(ttl != 0 && !options.absolute() ? withAbsoluteTime(effect, dueMillis) : effect);
         }
         return Reply.OK;

@@ -167,6 +167,6 @@ final class Iteration {
 
     private static boolean isAlive(CommandBatch batch, byte[] row) {
         long dueMillis = MetaRow.expireAtMillis(row);
-        return dueMillis == MetaRow.NO_EXPIRY || dueMillis > batch.expiryClockMillis();
+        return dueMillis == MetaRow.NO_EXPIRY || dueMillis > batch.mode().expiryClockMillis();
     }
 }

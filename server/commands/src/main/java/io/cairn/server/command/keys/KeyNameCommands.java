@@ -41,12 +41,12 @@ final class KeyNameCommands {
     }
 
     static Reply touch(Call call) {
-        call.batch().quiet(false);
+        call.batch().mode().quiet(false);
         return count(call);
     }
 
     static Reply exists(Call call) {
-        call.batch().quiet(true);
+        call.batch().mode().quiet(true);
         return count(call);
     }
 
@@ -61,7 +61,7 @@ final class KeyNameCommands {
     }
 
     static Reply type(Call call) {
-        call.batch().quiet(true);
+        call.batch().mode().quiet(true);
         byte[] row = call.batch().read(call.db(), call.arg(1));
         return Reply.simple(row == null ? "none" : MetaRow.type(row).typeName());
     }
@@ -81,7 +81,7 @@ final class KeyNameCommands {
         byte[] from = call.arg(1);
         byte[] to = call.arg(2);
         byte[] row = batch.write(call.db(), from);
-        if (row == null && !batch.isStreaming()) {
+        if (row == null && !batch.mode().isStreaming()) {
             throw new CommandException("ERR no such key");
         }
         if (Arrays.equals(from, to)) {
@@ -119,7 +119,7 @@ final class KeyNameCommands {
         }
         CommandBatch batch = call.batch();
         byte[] row = batch.read(call.db(), call.arg(1));
-        if (row == null && !batch.isStreaming()) {
+        if (row == null && !batch.mode().isStreaming()) {
             return Reply.ZERO;
         }
         byte[] before = batch.write(toDb, call.arg(2));

@@ -78,7 +78,7 @@ final class ObjectCommands {
     }
 
     private static byte @Nullable [] row(Call call) {
-        call.batch().quiet(true);
+        call.batch().mode().quiet(true);
         byte[] row = call.batch().peek(call.db(), call.arg(2));
         call.batch().lookups().add(row != null);
         return row;

@@ -188,11 +188,11 @@ final class Sort implements SortPattern.Values {
     @Override
     public byte @Nullable [] field(byte[] key, byte[] row, byte[] field) {
         CommandBatch batch = call.batch();
-        if (store == null || batch.isStreaming()) {
+        if (store == null || batch.mode().isStreaming()) {
             return Hashes.get(batch, row, field);
         }
         HashEdit hash = Hashes.edit(batch, call.db(), key, row);
-        if (!hash.removeIfDue(field, batch.expiryClockMillis())) {
+        if (!hash.removeIfDue(field, batch.mode().expiryClockMillis())) {
             return hash.get(field);
         }
         hash.store();

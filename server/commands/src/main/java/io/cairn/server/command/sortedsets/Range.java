@@ -64,7 +64,7 @@ interface Range {
 
     /** Redis 7.0 and earlier versions of Cairn accepted and logged more forms of a bound. */
     private static double bound(Call call, byte[] text, int from) {
-        return call.batch().isStreaming() || Doubles.isDecimal(text, from)
+        return call.batch().mode().isStreaming() || Doubles.isDecimal(text, from)
                 ? Doubles.parseBound(text, from)
                 : Double.NaN;
     }

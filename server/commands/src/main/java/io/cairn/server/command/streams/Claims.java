@@ -88,7 +88,8 @@ final class Claims {
             }
             // An impossible time is replaced by the current time, because clients compute it from their own clocks. A
             // logged time is correct by the primary's clock, which may be ahead.
-            boolean ahead = options.deliveredMillis > nowMillis && !call.batch().isStreaming();
+            boolean ahead =
+                    options.deliveredMillis > nowMillis && !call.batch().mode().isStreaming();
             if (options.deliveredMillis < 0 || ahead) {
                 options.deliveredMillis = nowMillis;
             }

@@ -214,7 +214,7 @@ final class EntryWrites {
         }
         StreamPart.State state = stream.state();
         // Redis 7.0 and earlier versions of Cairn accepted and logged such an ID.
-        if (id.isBefore(state.maxDeletedId()) && !call.batch().isStreaming()) {
+        if (id.isBefore(state.maxDeletedId()) && !call.batch().mode().isStreaming()) {
             throw new CommandException("ERR The ID specified in XSETID is smaller than current max_deleted_entry_id");
         }
         if (stream.length() > 0) {

@@ -62,7 +62,7 @@ final class Bits {
     static long requireOffset(Call call, long offset) {
         if (offset < 0
                 || offset >> 3 >= call.batch().limits().stringMaxBytes()
-                        && !call.batch().isStreaming()) {
+                        && !call.batch().mode().isStreaming()) {
             throw new CommandException("ERR bit offset is not an integer or out of range");
         }
         return offset;

@@ -42,7 +42,7 @@ final class Increments {
     static Reply decrby(Call call) {
         long decrement = call.integer(2);
         // Redis before 7.0 accepts the smallest long, whose negation overflows to itself, as in Java.
-        if (decrement == Long.MIN_VALUE && !call.batch().isStreaming()) {
+        if (decrement == Long.MIN_VALUE && !call.batch().mode().isStreaming()) {
             throw new CommandException("ERR decrement would overflow");
         }
         return incrby(call, -decrement);

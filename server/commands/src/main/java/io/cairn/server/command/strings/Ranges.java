@@ -81,7 +81,7 @@ final class Ranges {
     /** Enforces the maximum string size. Commands from a primary are exempt. */
     private static void requireLength(Call call, long length, int more) {
         if (length > call.batch().limits().stringMaxBytes() - more
-                && !call.batch().isStreaming()) {
+                && !call.batch().mode().isStreaming()) {
             throw new CommandException("ERR string exceeds maximum allowed size (proto-max-bulk-len)");
         }
     }

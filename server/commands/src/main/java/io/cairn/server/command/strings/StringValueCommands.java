@@ -50,7 +50,7 @@ final class StringValueCommands {
         Reply reply = options.get() ? StringCalls.reply(call, before) : Reply.OK;
         // A replicated SET XX found a key on the primary. In Redis before 7.0 that may be an empty hash, which no
         // replica has.
-        boolean isMissing = before == null && !call.batch().isStreaming();
+        boolean isMissing = before == null && !call.batch().mode().isStreaming();
         boolean isRefused = comparison != null && !comparison.isMet(call, before, call.arg(options.compared()));
         if (isRefused || options.nx() && before != null || options.xx() && isMissing) {
             return options.get() ? reply : Reply.NULL;
@@ -152,7 +152,7 @@ final class StringValueCommands {
         }
         long dueMillis = options.dueMillis(call, "getex");
         Reply reply = StringCalls.reply(call, row);
-        if (options.unit().isAbsolute() && call.batch().expiresImmediately(dueMillis)) {
+        if (options.unit().isAbsolute() && call.batch().mode().expiresImmediately(dueMillis)) {
             call.batch().set(call.db(), key, null);
             call.notifyDeleted(key);
             call.propagate(call.batch().handle().expireCommand(), key);

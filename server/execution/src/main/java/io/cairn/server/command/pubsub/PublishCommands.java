@@ -48,7 +48,8 @@ public final class PublishCommands {
     private Reply publish(Call call, Topic.Kind kind) {
         Topic to = new Topic(kind, call.arg(1));
         call.batch().events().announce(new Message(to, call.arg(2)));
-        if (call.batch().mayLogMessage() && !call.batch().hasSlots()) { // cluster nodes use the cluster bus instead
+        if (call.batch().mode().mayLogMessage()
+                && !call.batch().hasSlots()) { // cluster nodes use the cluster bus instead
             call.changed(0);
         }
         return Reply.integer(call.caller() == null ? 0 : broker.receivers(to));

@@ -93,7 +93,7 @@ public final class SlotRemoval {
 
     static Reply delete(Call call, BitSet slots) {
         CommandBatch batch = call.batch();
-        if (batch.isStreaming()) {
+        if (batch.mode().isStreaming()) {
             batch.whole().dropSlots(slots);
             return Reply.OK;
         }

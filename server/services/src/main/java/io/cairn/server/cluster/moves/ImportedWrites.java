@@ -47,7 +47,7 @@ final class ImportedWrites {
         this.table = table;
         this.ends = ends;
         this.batch = new CommandBatch(handle, true);
-        batch.streaming(true);
+        batch.mode().streaming(true);
     }
 
     /**

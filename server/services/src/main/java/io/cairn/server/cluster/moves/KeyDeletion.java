@@ -32,7 +32,7 @@ public final class KeyDeletion {
     public KeyDeletion(EngineContext handle) {
         this.handle = handle;
         this.batch = new CommandBatch(handle, true);
-        batch.streaming(true); // This node must not expire these keys.
+        batch.mode().streaming(true); // This node must not expire these keys.
     }
 
     /** Deletes keys for a few milliseconds. Returns whether keys remain. */

@@ -1,0 +1,138 @@
+package io.cairn.engine.keyspace;
+
+import io.cairn.engine.rows.Family;
+import io.cairn.engine.rows.MergedCursor;
+import io.cairn.engine.rows.RowChanges;
+import io.cairn.engine.rows.RowCursor;
+import io.cairn.engine.rows.RowStore;
+import java.util.List;
+import java.util.Map;
+import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads and writes rows through a {@link CommandBatch}'s uncommitted changes. The value types store the elements of large collections with it.
+ *
+ * <p>Changes are recorded in the batch's undo log and count against its row and heap limits.
+ *
+ * <p><i>Confined to the batch's thread.</i>
+ */
+public final class RowAccess {
+    private final KeyspaceAccess access;
+    private final BatchMode mode;
+    private final RowOverlays rows;
+    private final MetaOverlay metas;
+    private final UndoLog undo;
+    private final DroppedVersions trash;
+    private final BatchNeeds wants;
+
+    RowAccess(
+            KeyspaceAccess access,
+            BatchMode mode,
+            RowOverlays rows,
+            MetaOverlay metas,
+            UndoLog undo,
+            DroppedVersions trash,
+            BatchNeeds wants) {
+        this.access = access;
+        this.mode = mode;
+        this.rows = rows;
+        this.metas = metas;
+        this.undo = undo;
+        this.trash = trash;
+        this.wants = wants;
+    }
+
+    /** A row of ROWS, SCORES or SYSTEM as the batch sees it, or null. The array must not be changed. */
+    public byte @Nullable [] get(Family family, byte[] key) {
+        wants.countRow();
+        byte[] own = rows.of(family).find(key);
+        byte[] row = own == null ? access.keyspace().store().get(family, key, access.readOptions()) : own;
+        return row == RowChanges.DELETED ? null : row;
+    }
+
+    /**
+     * Reads a large ROWS row and caches it in the batch, because later commands are likely to need it. {@code once}
+     * means that no other batch is likely to.
+     */
+    public byte @Nullable [] getAndKeep(byte[] key, boolean once) {
+        wants.countRow();
+        byte[] known = rows.element(key);
+        byte[] row = known == null
+                ? rows.keep(key, access.keyspace().store().get(Family.ROWS, key, access.readOptions(once)))
+                : known;
+        return row == RowChanges.DELETED ? null : row;
+    }
+
+    /** Gives a read-ahead hint, see {@link io.cairn.engine.rows.RowView#reading}. */
+    public void reading(Family family, byte[] key, byte[] last, boolean missed) {
+        access.keyspace().store().reading(family, key, last, missed);
+    }
+
+    /** Sets a row of ROWS or SCORES, or of SYSTEM in an exclusive batch. */
+    public void put(Family family, byte[] key, byte[] value) {
+        changeRow(family, key, value, false);
+    }
+
+    /** Sets a row that is known not to exist. If it is deleted again soon, it never reaches the disk. */
+    public void putNew(Family family, byte[] key, byte[] value) {
+        changeRow(family, key, value, true);
+    }
+
+    /** Deletes a row of ROWS or SCORES. */
+    public void delete(Family family, byte[] key) {
+        changeRow(family, key, RowChanges.DELETED, false);
+    }
+
+    /**
+     * Modifies part of a row that {@link #get} returned. The edit is in place if the batch already has its own copy.
+     */
+    public void edit(Family family, byte[] key, byte[] row, RowEdit edit) {
+        undo.edit(rows.of(family), key, row, edit);
+    }
+
+    private void changeRow(Family family, byte[] key, byte[] value, boolean isNew) {
+        wants.countRowChange(key, value);
+        undo.row(rows.of(family), key, rows.of(family).put(key, value, isNew));
+    }
+
+    /** A cursor over rows of any family as the batch sees them (EXPIRES: only what is committed). */
+    public RowCursor cursor(Family family, byte[] from, byte @Nullable [] to) {
+        RowCursor stored = access.keyspace().store().cursor(family, from, to, access.readOptions(mode.isQuiet()));
+        RowCursor seen = switch (family) {
+            case META ->
+                metas.anyChanged() ? new MergedCursor(List.of(new MapCursor(metas.changes(from, to))), stored) : stored;
+            case EXPIRES -> stored;
+            default -> rows.of(family).over(stored, from, to);
+        };
+        return access.mayWaitForDisk() ? seen : new CountedCursor(seen, wants::countRow);
+    }
+
+    /**
+     * Like {@link RowStore#random}, but draws one row as the batch sees them. Returns null if none can be drawn this
+     * way.
+     */
+    public RowCursor.@Nullable Pick random(Family family, byte[] from, byte[] to, long count, RandomGenerator random) {
+        return rows.random(
+                family,
+                from,
+                wanted -> access.keyspace()
+                        .store()
+                        .random(family, from, to, count, wanted, access.readOptions(), random));
+    }
+
+    /** Returns the value types' read-ahead buffers by version. The map is cleared when the batch ends or rolls back. */
+    public Map<Long, Object> ahead() {
+        return rows.ahead();
+    }
+
+    /** Allocates a version for a new collection in rows. Versions are never reused within a keyspace. */
+    public long newVersion() {
+        return trash.allocated(access.keyspace().newVersion());
+    }
+
+    /** Like {@link #newVersion}, for a collection whose code looks up each row before adding it and declares it new. */
+    public long newVersionOfElements() {
+        return trash.ofElements(newVersion());
+    }
+}
