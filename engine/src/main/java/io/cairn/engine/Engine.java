@@ -1,11 +1,26 @@
 package io.cairn.engine;
 
+import io.cairn.engine.directory.ActiveGeneration;
+import io.cairn.engine.directory.Checkpoint;
+import io.cairn.engine.directory.DataDirectory;
+import io.cairn.engine.directory.EngineOptions;
+import io.cairn.engine.directory.InitialData;
+import io.cairn.engine.directory.LostWrites;
+import io.cairn.engine.directory.Staging;
 import io.cairn.engine.keyspace.AppliedState;
 import io.cairn.engine.keyspace.CommandBatch;
 import io.cairn.engine.keyspace.EngineContext;
 import io.cairn.engine.keyspace.Keyspace;
 import io.cairn.engine.keyspace.StepObserver;
+import io.cairn.engine.maintenance.Evictor;
+import io.cairn.engine.maintenance.Janitor;
+import io.cairn.engine.offline.DirectoryLoad;
+import io.cairn.engine.recovery.DirectoryOpener;
+import io.cairn.engine.recovery.SnapshotSource;
+import io.cairn.engine.recovery.StartupCheck;
+import io.cairn.engine.replay.Applier;
 import io.cairn.engine.replay.CommandExecutor;
+import io.cairn.engine.replay.ReplicaLogWriter;
 import io.cairn.engine.rows.StoreFullException;
 import io.cairn.engine.rows.memory.MemoryRowStore;
 import io.cairn.wal.GroupSync;

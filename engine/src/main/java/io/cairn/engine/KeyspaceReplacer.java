@@ -1,11 +1,22 @@
 package io.cairn.engine;
 
+import io.cairn.engine.directory.ActiveGeneration;
+import io.cairn.engine.directory.DataDirectory;
+import io.cairn.engine.directory.EngineOptions;
+import io.cairn.engine.directory.Generation;
+import io.cairn.engine.directory.Image;
+import io.cairn.engine.directory.InitialData;
+import io.cairn.engine.directory.LostWrites;
+import io.cairn.engine.directory.Staging;
 import io.cairn.engine.keyspace.CommandBatch;
 import io.cairn.engine.keyspace.EngineContext;
 import io.cairn.engine.keyspace.Keyspace;
 import io.cairn.engine.keyspace.Step;
+import io.cairn.engine.maintenance.Collector;
+import io.cairn.engine.replay.Applier;
 import io.cairn.engine.replay.CommandExecutor;
 import io.cairn.engine.replay.LogTail;
+import io.cairn.engine.replay.Replay;
 import io.cairn.engine.rows.StorageException;
 import io.cairn.wal.LogIdentity;
 import io.cairn.wal.Wal;

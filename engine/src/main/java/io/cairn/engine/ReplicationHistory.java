@@ -1,10 +1,15 @@
 package io.cairn.engine;
 
+import io.cairn.engine.directory.ActiveGeneration;
+import io.cairn.engine.directory.DataDirectory;
+import io.cairn.engine.directory.EngineOptions;
 import io.cairn.engine.keyspace.CommandBatch;
 import io.cairn.engine.keyspace.EngineContext;
 import io.cairn.engine.keyspace.Keyspace;
 import io.cairn.engine.keyspace.SlotImports;
+import io.cairn.engine.replay.Applier;
 import io.cairn.engine.replay.CommandExecutor;
+import io.cairn.engine.replay.Replay;
 import io.cairn.engine.replay.UnitFailedException;
 import io.cairn.engine.resp.ProtocolException;
 import io.cairn.engine.rows.StorageException;

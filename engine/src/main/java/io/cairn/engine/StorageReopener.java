@@ -1,5 +1,6 @@
 package io.cairn.engine;
 
+import io.cairn.engine.directory.ActiveGeneration;
 import io.cairn.engine.keyspace.Keyspace;
 import io.cairn.wal.PeriodicTask;
 import java.io.IOException;

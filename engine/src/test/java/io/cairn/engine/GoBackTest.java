@@ -5,10 +5,12 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.cairn.engine.directory.EngineOptions;
 import io.cairn.engine.keyspace.CommandBatch;
 import io.cairn.engine.keyspace.KeyHash;
 import io.cairn.engine.keyspace.Limits;
 import io.cairn.engine.keyspace.StepObserver;
+import io.cairn.engine.recovery.SnapshotSource;
 import io.cairn.engine.rows.rocks.RocksOptions;
 import io.cairn.wal.Pin;
 import io.cairn.wal.Wal;

@@ -1,5 +1,6 @@
 package io.cairn.engine;
 
+import io.cairn.engine.directory.DataDirectory;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;

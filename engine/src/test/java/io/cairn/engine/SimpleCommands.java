@@ -5,7 +5,7 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import io.cairn.engine.keyspace.CommandBatch;
 import io.cairn.engine.keyspace.MetaRow;
 import io.cairn.engine.replay.CommandExecutor;
-import io.cairn.engine.types.Strings;
+import io.cairn.engine.types.string.Strings;
 import java.util.Arrays;
 import java.util.Locale;
 import java.util.function.ObjIntConsumer;

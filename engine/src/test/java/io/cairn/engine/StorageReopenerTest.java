@@ -6,12 +6,14 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.cairn.engine.directory.EngineOptions;
 import io.cairn.engine.keyspace.CommandBatch;
 import io.cairn.engine.keyspace.Step;
 import io.cairn.engine.keyspace.StepObserver;
+import io.cairn.engine.recovery.SnapshotSource;
 import io.cairn.engine.rows.OutcomeUnknownException;
 import io.cairn.engine.rows.StorageException;
-import io.cairn.engine.types.Strings;
+import io.cairn.engine.types.string.Strings;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Map;

@@ -5,9 +5,12 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.cairn.engine.directory.EngineOptions;
+import io.cairn.engine.directory.Staging;
 import io.cairn.engine.keyspace.CommandBatch;
 import io.cairn.engine.keyspace.Limits;
 import io.cairn.engine.keyspace.Step;
+import io.cairn.engine.recovery.SnapshotSource;
 import io.cairn.engine.rows.rocks.RocksOptions;
 import io.cairn.wal.LogIdentity;
 import io.cairn.wal.WalOptions;

@@ -10,7 +10,7 @@ import io.cairn.engine.rows.RowStore;
 import io.cairn.engine.rows.disk.RocksRowStore;
 import io.cairn.engine.rows.memory.MemoryRowStore;
 import io.cairn.engine.rows.rocks.RocksOptions;
-import io.cairn.engine.types.Strings;
+import io.cairn.engine.types.string.Strings;
 import io.cairn.wal.FsDirectory;
 import io.cairn.wal.LogIdentity;
 import io.cairn.wal.Wal;

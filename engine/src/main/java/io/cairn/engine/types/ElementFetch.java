@@ -6,6 +6,7 @@ import io.cairn.engine.keyspace.Keyspace;
 import io.cairn.engine.keyspace.MetaRow;
 import io.cairn.engine.rows.RowHash;
 import io.cairn.engine.rows.RowStore;
+import io.cairn.engine.types.element.ElementRows;
 import java.util.Arrays;
 
 /**

@@ -7,6 +7,7 @@ import io.cairn.engine.keyspace.NewRows;
 import io.cairn.engine.keyspace.SystemRows;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.RowCursor;
+import io.cairn.engine.types.string.Strings;
 import java.nio.ByteBuffer;
 
 /**

@@ -2,6 +2,8 @@ package io.cairn.engine.types;
 
 import io.cairn.engine.keyspace.CommandBatch;
 import io.cairn.engine.rows.Family;
+import io.cairn.engine.types.element.ElementRows;
+import io.cairn.engine.types.element.FieldTimes;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 

@@ -3,12 +3,14 @@ package io.cairn.engine.types;
 import io.cairn.engine.keyspace.CommandBatch;
 import io.cairn.engine.keyspace.MetaRow;
 import io.cairn.engine.rows.RowCursor;
+import io.cairn.engine.types.element.ElementRows;
+import io.cairn.engine.types.zset.ScoreRows;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Looks up members of a set or sorted set in rows with a merge join. The members must be requested in row order, as an
- * {@link ElementCursor} over another collection returns them. Advancing a cursor costs a fraction of a point lookup.
+ * {@link io.cairn.engine.types.element.ElementCursor} over another collection returns them. Advancing a cursor costs a fraction of a point lookup.
  *
  * <p>The collection must not be modified meanwhile, and this object must be closed.
  *

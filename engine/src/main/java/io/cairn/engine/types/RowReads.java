@@ -7,6 +7,7 @@ import io.cairn.engine.keyspace.MetaRow;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.ReadOptions;
 import io.cairn.engine.rows.RowStore;
+import io.cairn.engine.types.element.ElementRows;
 import java.util.ArrayList;
 import java.util.List;
 

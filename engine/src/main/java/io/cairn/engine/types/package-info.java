@@ -1,12 +1,7 @@
 /**
- * The six value types: their row layouts, both packed into the meta row and spread over element rows, and the
- * operations that commands need.
+ * Operations on values of any type, such as loading, exporting and prefetching, and the stored function libraries.
  *
- * <p>Each type has one class (Strings, Hashes, Lists, Sets, SortedSets) with static operations on a
- * {@link io.cairn.engine.keyspace.CommandBatch}, a {@code drain} method that sends a stored value to an
- * {@link io.cairn.engine.entry.EntrySink}, and a {@link io.cairn.engine.types.CollectionLoader} for bulk loads.
- * {@link io.cairn.engine.types.Packed} is the layout shared by small collections. A stream is instead an object,
- * {@link io.cairn.engine.types.StoredStream}, because one command performs several operations on it.
+ * <p>Each of the six value types has a subpackage with its row layouts, both packed into the meta row and spread over element rows, and the operations that commands need. Except for streams, these are static operations on a {@link io.cairn.engine.keyspace.CommandBatch}. Each type can also send a stored value to an {@link io.cairn.engine.entry.EntrySink}, and each collection type has a {@link io.cairn.engine.types.element.CollectionLoader} for bulk loads. The types depend on {@code element}, and not on each other.
  */
 @NullMarked
 package io.cairn.engine.types;

@@ -14,27 +14,27 @@ import java.util.Random;
  *
  * @param <M> what a collection must be
  */
-abstract class CollectionModelTest<M> {
-    static final int KEYS = 3;
+public abstract class CollectionModelTest<M> {
+    public static final int KEYS = 3;
 
-    final Map<Integer, M> models = new HashMap<>();
+    public final Map<Integer, M> models = new HashMap<>();
 
-    RowStore openStore() {
+    public RowStore openStore() {
         return new MemoryRowStore();
     }
 
-    abstract M copyOf(M model);
+    public abstract M copyOf(M model);
 
     /** Changes one collection and its model; may be refused midway. */
-    abstract void change(Workbench bench, Random random);
+    public abstract void change(Workbench bench, Random random);
 
     /** Compares a collection with its model. */
-    abstract void check(Workbench bench, int number, Random random);
+    public abstract void check(Workbench bench, int number, Random random);
 
     /** Compares what a dump and a load of a collection make of it. */
-    abstract void reload(Workbench bench, int number) throws IOException;
+    public abstract void reload(Workbench bench, int number) throws IOException;
 
-    final void changeAndCompare(Workbench bench, Random random, int steps) throws IOException {
+    public final void changeAndCompare(Workbench bench, Random random, int steps) throws IOException {
         models.clear();
         Map<Integer, M> committed = snapshot();
         for (int step = 0; step < steps; step++) {

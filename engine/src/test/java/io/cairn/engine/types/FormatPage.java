@@ -30,7 +30,7 @@ public final class FormatPage {
     }
 
     /** Asserts that a family holds these rows alone: {@code key 1 of the ...}, {@code value 1 of the ...}, and so on. */
-    static void assertDocumentedRows(Workbench bench, Family family, String what, int count) throws IOException {
+    public static void assertDocumentedRows(Workbench bench, Family family, String what, int count) throws IOException {
         try (RowCursor rows = bench.store.cursor(family, new byte[0], null, ReadOptions.DISK)) {
             int number = 0;
             for (rows.seekToFirst(); rows.valid(); rows.next()) {

@@ -3,6 +3,13 @@ package io.cairn.engine.types;
 import io.cairn.engine.rows.RowStore;
 import io.cairn.engine.rows.disk.RocksRowStore;
 import io.cairn.engine.rows.rocks.RocksOptions;
+import io.cairn.engine.types.hash.HashesModelTest;
+import io.cairn.engine.types.list.ListsModelTest;
+import io.cairn.engine.types.set.SetsModelTest;
+import io.cairn.engine.types.stream.StreamsModelTest;
+import io.cairn.engine.types.string.StringsModelTest;
+import io.cairn.engine.types.zset.ScoreIndexTest;
+import io.cairn.engine.types.zset.SortedSetsModelTest;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.io.TempDir;
@@ -19,7 +26,7 @@ class TypesOnDiskTest {
         Path directory;
 
         @Override
-        RowStore openStore() {
+        public RowStore openStore() {
             return open(directory);
         }
     }
@@ -30,7 +37,7 @@ class TypesOnDiskTest {
         Path directory;
 
         @Override
-        RowStore openStore() {
+        public RowStore openStore() {
             return open(directory);
         }
     }
@@ -41,7 +48,7 @@ class TypesOnDiskTest {
         Path directory;
 
         @Override
-        RowStore openStore() {
+        public RowStore openStore() {
             return open(directory);
         }
     }
@@ -52,7 +59,7 @@ class TypesOnDiskTest {
         Path directory;
 
         @Override
-        RowStore openStore() {
+        public RowStore openStore() {
             return open(directory);
         }
     }
@@ -63,7 +70,7 @@ class TypesOnDiskTest {
         Path directory;
 
         @Override
-        RowStore openStore() {
+        public RowStore openStore() {
             return open(directory);
         }
     }
@@ -74,7 +81,7 @@ class TypesOnDiskTest {
         Path directory;
 
         @Override
-        RowStore openStore() {
+        public RowStore openStore() {
             return open(directory);
         }
     }
@@ -85,7 +92,7 @@ class TypesOnDiskTest {
         Path directory;
 
         @Override
-        RowStore openStore() {
+        public RowStore openStore() {
             return open(directory);
         }
     }

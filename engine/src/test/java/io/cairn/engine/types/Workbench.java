@@ -11,6 +11,7 @@ import io.cairn.engine.keyspace.Limits;
 import io.cairn.engine.rows.RowBatch;
 import io.cairn.engine.rows.RowStore;
 import io.cairn.engine.rows.WouldBlockException;
+import io.cairn.engine.types.element.LongMemberKey;
 import io.cairn.wal.LogIdentity;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -23,15 +24,15 @@ import java.util.Random;
  *
  * <p><i>Confined to the calling thread.</i>
  */
-final class Workbench implements AutoCloseable {
-    static final long NOW = 1_700_000_000_000L;
+public final class Workbench implements AutoCloseable {
+    public static final long NOW = 1_700_000_000_000L;
     private static final int DATABASES = 16;
 
-    final RowStore store;
-    final CommandBatch batch;
+    public final RowStore store;
+    public final CommandBatch batch;
     private final EngineContext handle = new EngineContext();
 
-    Workbench(RowStore store, Limits limits) {
+    public Workbench(RowStore store, Limits limits) {
         this(store, limits, true);
     }
 
@@ -41,7 +42,7 @@ final class Workbench implements AutoCloseable {
      * @param random decides whether it is, and when
      * @param oneIn one read in so many is refused
      */
-    static Workbench reluctant(RowStore store, Limits limits, Random random, int oneIn) {
+    public static Workbench reluctant(RowStore store, Limits limits, Random random, int oneIn) {
         return random.nextBoolean()
                 ? new Workbench(store, limits, true)
                 : new Workbench(new ReluctantStore(store, random, oneIn), limits, false);
@@ -56,7 +57,7 @@ final class Workbench implements AutoCloseable {
     }
 
     /** The keys of a store, which may be new. */
-    static Keyspace keyspace(RowStore store) {
+    public static Keyspace keyspace(RowStore store) {
         AppliedState state = Keyspace.readState(store, DATABASES);
         if (state == null) {
             state = AppliedState.empty(LogIdentity.of("f".repeat(40)), DATABASES, 0, -1);
@@ -68,7 +69,7 @@ final class Workbench implements AutoCloseable {
     }
 
     /** The row of a key whose stripe is taken if it is not yet. */
-    byte @org.jspecify.annotations.Nullable [] row(byte[] key) {
+    public byte @org.jspecify.annotations.Nullable [] row(byte[] key) {
         if (!batch.tryLock(0, key)) {
             throw new IllegalStateException("nobody else takes stripes here");
         }
@@ -76,7 +77,7 @@ final class Workbench implements AutoCloseable {
     }
 
     /** Runs reads until none is refused. */
-    static void insist(Work work) throws IOException {
+    public static void insist(Work work) throws IOException {
         for (int tries = 0; tries < 1000; tries++) {
             try {
                 work.run();
@@ -90,26 +91,26 @@ final class Workbench implements AutoCloseable {
 
     /** Something that reads. */
     @FunctionalInterface
-    interface Work {
+    public interface Work {
         void run() throws IOException;
     }
 
-    void commit() {
+    public void commit() {
         batch.commit();
         batch.begin(NOW);
     }
 
-    void abandon() {
+    public void abandon() {
         batch.abandon();
         batch.begin(NOW);
     }
 
-    static byte[] bytes(String text) {
+    public static byte[] bytes(String text) {
         return text.getBytes(StandardCharsets.UTF_8);
     }
 
     /** A name about as long as fits into the key of a row, or longer; many of them differ in their last bytes alone. */
-    static String longName(Random random, int kinds) {
+    public static String longName(Random random, int kinds) {
         String head = (random.nextBoolean() ? "a" : "b").repeat(LongMemberKey.HEAD_BYTES);
         return switch (random.nextInt(6)) {
             case 0 -> head.substring(random.nextInt(3));
@@ -119,7 +120,7 @@ final class Workbench implements AutoCloseable {
         };
     }
 
-    static String text(byte[] bytes) {
+    public static String text(byte[] bytes) {
         return new String(bytes, StandardCharsets.UTF_8);
     }
 
@@ -133,15 +134,15 @@ final class Workbench implements AutoCloseable {
     }
 
     /** Writes down what a drain sends. */
-    static final class Transcript implements EntrySink {
-        final List<byte[]> elements = new ArrayList<>();
-        final List<byte[]> values = new ArrayList<>();
-        byte @org.jspecify.annotations.Nullable [] string;
-        final List<Double> scores = new ArrayList<>();
-        final List<StreamPart> parts = new ArrayList<>();
-        long expireAtMillis;
-        long count = -1;
-        boolean ended;
+    public static final class Transcript implements EntrySink {
+        public final List<byte[]> elements = new ArrayList<>();
+        public final List<byte[]> values = new ArrayList<>();
+        public byte @org.jspecify.annotations.Nullable [] string;
+        public final List<Double> scores = new ArrayList<>();
+        public final List<StreamPart> parts = new ArrayList<>();
+        public long expireAtMillis;
+        public long count = -1;
+        public boolean ended;
 
         @Override
         public void string(int db, byte[] key, long expireAtMillis, byte[] value) {

@@ -1,7 +1,7 @@
 package io.cairn.replication.primary;
 
-import io.cairn.engine.Checkpoint;
-import io.cairn.replication.PeerChannel;
+import io.cairn.engine.directory.Checkpoint;
+import io.cairn.replication.peer.PeerChannel;
 import io.cairn.wal.Pin;
 import io.cairn.wal.Region;
 import io.cairn.wal.Wal;

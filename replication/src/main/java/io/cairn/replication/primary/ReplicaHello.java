@@ -1,6 +1,6 @@
 package io.cairn.replication.primary;
 
-import io.cairn.replication.Capabilities;
+import io.cairn.replication.peer.Capabilities;
 import io.cairn.snapshot.rdb.RdbDialect;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,7 +1,7 @@
 package io.cairn.replication.primary;
 
-import io.cairn.engine.Checkpoint;
 import io.cairn.engine.Engine;
+import io.cairn.engine.directory.Checkpoint;
 import io.cairn.wal.Wal;
 import java.io.IOException;
 import java.util.concurrent.Executor;

@@ -1,8 +1,8 @@
 package io.cairn.replication.primary;
 
-import io.cairn.engine.Checkpoint;
+import io.cairn.engine.directory.Checkpoint;
 import io.cairn.engine.keyspace.AppliedState;
-import io.cairn.replication.PeerChannel;
+import io.cairn.replication.peer.PeerChannel;
 import io.cairn.snapshot.rdb.RdbHeader;
 import io.cairn.snapshot.rdb.RdbOrigin;
 import io.cairn.snapshot.rdb.RdbOutput;

@@ -1,8 +1,8 @@
 package io.cairn.replication.replica;
 
 import io.cairn.engine.Engine;
-import io.cairn.replication.PeerChannel;
-import io.cairn.replication.ReplicationSettings;
+import io.cairn.replication.peer.PeerChannel;
+import io.cairn.replication.peer.ReplicationSettings;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;

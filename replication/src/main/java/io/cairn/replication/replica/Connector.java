@@ -1,6 +1,6 @@
 package io.cairn.replication.replica;
 
-import io.cairn.replication.PeerChannel;
+import io.cairn.replication.peer.PeerChannel;
 import java.nio.ByteBuffer;
 
 /**

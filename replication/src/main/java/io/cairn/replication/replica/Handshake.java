@@ -1,7 +1,7 @@
 package io.cairn.replication.replica;
 
-import io.cairn.replication.Capabilities;
-import io.cairn.replication.ReplicationSettings;
+import io.cairn.replication.peer.Capabilities;
+import io.cairn.replication.peer.ReplicationSettings;
 import io.cairn.wal.LogIdentity;
 import java.io.IOException;
 import java.nio.ByteBuffer;

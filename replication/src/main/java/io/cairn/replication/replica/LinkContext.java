@@ -3,7 +3,7 @@ package io.cairn.replication.replica;
 import io.cairn.engine.Engine;
 import io.cairn.engine.keyspace.CommandBatch;
 import io.cairn.engine.replay.CommandExecutor;
-import io.cairn.replication.ReplicationSettings;
+import io.cairn.replication.peer.ReplicationSettings;
 import java.util.concurrent.Executor;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;

@@ -1,6 +1,6 @@
 package io.cairn.replication.replica;
 
-import io.cairn.engine.ReplicaLogWriter;
+import io.cairn.engine.replay.ReplicaLogWriter;
 import io.cairn.engine.replay.StreamScanner;
 import io.cairn.engine.resp.ProtocolException;
 import java.nio.ByteBuffer;

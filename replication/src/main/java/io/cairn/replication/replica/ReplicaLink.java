@@ -1,13 +1,13 @@
 package io.cairn.replication.replica;
 
-import io.cairn.engine.Applier;
 import io.cairn.engine.Engine;
-import io.cairn.engine.Staging;
+import io.cairn.engine.directory.Staging;
+import io.cairn.engine.replay.Applier;
 import io.cairn.engine.replay.StreamEndedException;
 import io.cairn.engine.replay.UnitFailedException;
 import io.cairn.engine.resp.ProtocolException;
-import io.cairn.replication.PeerChannel;
-import io.cairn.replication.ReplicationSettings;
+import io.cairn.replication.peer.PeerChannel;
+import io.cairn.replication.peer.ReplicationSettings;
 import io.cairn.wal.LogIdentity;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -23,7 +23,7 @@ import org.slf4j.LoggerFactory;
  * replica") lists the state transitions.
  *
  * <p>Complete commands and transactions are appended to the WAL verbatim as they arrive, at the primary's offsets, and
- * the {@link io.cairn.engine.Applier} executes them asynchronously. The applied offset is acknowledged every second and
+ * the {@link io.cairn.engine.replay.Applier} executes them asynchronously. The applied offset is acknowledged every second and
  * on request. Reading pauses while too much of the WAL is unapplied. During a full resync the old keyspace stays
  * unchanged until the snapshot is completely stored.
  *

@@ -1,6 +1,6 @@
 package io.cairn.replication.replica;
 
-import io.cairn.engine.Staging;
+import io.cairn.engine.directory.Staging;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;

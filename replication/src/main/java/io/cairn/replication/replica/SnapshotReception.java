@@ -1,7 +1,7 @@
 package io.cairn.replication.replica;
 
 import io.cairn.engine.Engine;
-import io.cairn.engine.Staging;
+import io.cairn.engine.directory.Staging;
 import io.cairn.snapshot.rdb.RdbFields;
 import io.cairn.snapshot.rdb.RdbOrigin;
 import io.cairn.snapshot.rdb.RdbReadOptions;

@@ -7,12 +7,12 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.engine.Engine;
-import io.cairn.engine.EngineOptions;
 import io.cairn.engine.SimpleCommands;
-import io.cairn.engine.SnapshotSource;
+import io.cairn.engine.directory.EngineOptions;
 import io.cairn.engine.keyspace.CommandBatch;
-import io.cairn.replication.PeerChannel;
-import io.cairn.replication.ReplicationSettings;
+import io.cairn.engine.recovery.SnapshotSource;
+import io.cairn.replication.peer.PeerChannel;
+import io.cairn.replication.peer.ReplicationSettings;
 import io.cairn.snapshot.rdb.RdbHeader;
 import io.cairn.snapshot.rdb.RdbOutput;
 import io.cairn.snapshot.rdb.RdbWriteOptions;

@@ -8,10 +8,10 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.engine.Engine;
-import io.cairn.engine.EngineOptions;
 import io.cairn.engine.SimpleCommands;
-import io.cairn.engine.SnapshotSource;
-import io.cairn.engine.Staging;
+import io.cairn.engine.directory.EngineOptions;
+import io.cairn.engine.directory.Staging;
+import io.cairn.engine.recovery.SnapshotSource;
 import io.cairn.snapshot.rdb.RdbHeader;
 import io.cairn.snapshot.rdb.RdbOutput;
 import io.cairn.snapshot.rdb.RdbWriteOptions;

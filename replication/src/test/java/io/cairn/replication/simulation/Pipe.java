@@ -1,6 +1,6 @@
 package io.cairn.replication.simulation;
 
-import io.cairn.replication.PeerChannel;
+import io.cairn.replication.peer.PeerChannel;
 import io.cairn.wal.Region;
 import java.io.IOException;
 import java.io.UncheckedIOException;

@@ -2,18 +2,18 @@ package io.cairn.replication.simulation;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
-import io.cairn.engine.Checkpoint;
 import io.cairn.engine.EarlierRows;
 import io.cairn.engine.Engine;
-import io.cairn.engine.EngineOptions;
 import io.cairn.engine.LiveCopy;
 import io.cairn.engine.SimpleCommands;
-import io.cairn.engine.SnapshotSource;
+import io.cairn.engine.directory.Checkpoint;
+import io.cairn.engine.directory.EngineOptions;
 import io.cairn.engine.keyspace.CommandBatch;
 import io.cairn.engine.keyspace.Limits;
+import io.cairn.engine.recovery.SnapshotSource;
 import io.cairn.engine.resp.RequestDecoder;
 import io.cairn.replication.Replication;
-import io.cairn.replication.ReplicationSettings;
+import io.cairn.replication.peer.ReplicationSettings;
 import io.cairn.replication.primary.ReplicaFeed;
 import io.cairn.replication.primary.ReplicaFeeds;
 import io.cairn.replication.primary.ReplicaHello;

@@ -1,9 +1,9 @@
 package io.cairn.server;
 
 import io.cairn.engine.Engine;
-import io.cairn.engine.Evictor;
-import io.cairn.engine.Janitor;
 import io.cairn.engine.keyspace.CommandBatch;
+import io.cairn.engine.maintenance.Evictor;
+import io.cairn.engine.maintenance.Janitor;
 import io.cairn.server.acl.Account;
 import io.cairn.server.acl.Denial;
 import io.cairn.server.acl.User;

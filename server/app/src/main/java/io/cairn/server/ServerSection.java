@@ -1,7 +1,7 @@
 package io.cairn.server;
 
 import io.cairn.engine.Engine;
-import io.cairn.engine.EngineOptions;
+import io.cairn.engine.directory.EngineOptions;
 import io.cairn.engine.rows.Refusal;
 import io.cairn.server.command.Compatibility;
 import io.cairn.server.config.Configuration;

@@ -1,6 +1,6 @@
 package io.cairn.server.load;
 
-import io.cairn.engine.DirectoryLoad;
+import io.cairn.engine.offline.DirectoryLoad;
 import io.cairn.server.persistence.Loading;
 import io.cairn.server.tool.ProgressLine;
 import java.util.Locale;

@@ -1,8 +1,8 @@
 package io.cairn.server.backup;
 
-import io.cairn.engine.Checkpoint;
 import io.cairn.engine.Engine;
-import io.cairn.engine.EngineOptions;
+import io.cairn.engine.directory.Checkpoint;
+import io.cairn.engine.directory.EngineOptions;
 import io.cairn.engine.keyspace.AppliedState;
 import io.cairn.wal.CorruptLogException;
 import io.cairn.wal.FsDirectory;

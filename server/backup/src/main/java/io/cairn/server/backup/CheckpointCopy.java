@@ -1,7 +1,7 @@
 package io.cairn.server.backup;
 
-import io.cairn.engine.Checkpoint;
 import io.cairn.engine.Engine;
+import io.cairn.engine.directory.Checkpoint;
 import io.cairn.wal.Wal;
 import java.io.Closeable;
 import java.io.IOException;

@@ -1,6 +1,6 @@
 package io.cairn.server.backup;
 
-import io.cairn.engine.Checkpoint;
+import io.cairn.engine.directory.Checkpoint;
 import io.cairn.engine.keyspace.AppliedState;
 import io.cairn.wal.LogIdentity;
 import java.io.IOException;

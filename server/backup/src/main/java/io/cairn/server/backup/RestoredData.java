@@ -2,11 +2,11 @@ package io.cairn.server.backup;
 
 import static io.cairn.server.command.TextBytes.ascii;
 
-import io.cairn.engine.Checkpoint;
 import io.cairn.engine.Engine;
-import io.cairn.engine.EngineOptions;
-import io.cairn.engine.SnapshotSource;
+import io.cairn.engine.directory.Checkpoint;
+import io.cairn.engine.directory.EngineOptions;
 import io.cairn.engine.keyspace.CommandBatch;
+import io.cairn.engine.recovery.SnapshotSource;
 import io.cairn.server.command.Reply;
 import io.cairn.server.config.Configuration;
 import io.cairn.server.config.EngineSettings;

@@ -1,10 +1,10 @@
 package io.cairn.server.config;
 
 import io.cairn.engine.Engine;
-import io.cairn.engine.EngineOptions;
-import io.cairn.engine.Evictor;
+import io.cairn.engine.directory.EngineOptions;
 import io.cairn.engine.keyspace.EngineContext;
 import io.cairn.engine.keyspace.Limits;
+import io.cairn.engine.maintenance.Evictor;
 import io.cairn.engine.rows.UsageClock;
 import io.cairn.engine.rows.rocks.DirectReads;
 import io.cairn.engine.rows.rocks.MemoryBudget;

@@ -2,15 +2,15 @@ package io.cairn.server.crash;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.cairn.engine.Checkpoint;
 import io.cairn.engine.Engine;
-import io.cairn.engine.EngineOptions;
-import io.cairn.engine.SnapshotSource;
+import io.cairn.engine.directory.Checkpoint;
+import io.cairn.engine.directory.EngineOptions;
 import io.cairn.engine.keyspace.AppliedState;
 import io.cairn.engine.keyspace.CommandBatch;
 import io.cairn.engine.keyspace.EngineContext;
 import io.cairn.engine.keyspace.Keyspace;
 import io.cairn.engine.keyspace.Limits;
+import io.cairn.engine.recovery.SnapshotSource;
 import io.cairn.engine.replay.CommandExecutor;
 import io.cairn.engine.replay.StreamApplier;
 import io.cairn.engine.rows.memory.MemoryRowStore;

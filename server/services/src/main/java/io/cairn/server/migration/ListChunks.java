@@ -2,7 +2,7 @@ package io.cairn.server.migration;
 
 import io.cairn.engine.entry.ValueType;
 import io.cairn.engine.keyspace.CommandBatch;
-import io.cairn.engine.types.Lists;
+import io.cairn.engine.types.list.Lists;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;

@@ -2,7 +2,7 @@ package io.cairn.server.migration;
 
 import io.cairn.engine.entry.ValueType;
 import io.cairn.engine.keyspace.CommandBatch;
-import io.cairn.engine.types.Strings;
+import io.cairn.engine.types.string.Strings;
 import java.util.List;
 
 /**

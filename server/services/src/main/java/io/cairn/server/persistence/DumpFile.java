@@ -1,10 +1,10 @@
 package io.cairn.server.persistence;
 
-import io.cairn.engine.Checkpoint;
 import io.cairn.engine.Engine;
-import io.cairn.engine.SnapshotSource;
+import io.cairn.engine.directory.Checkpoint;
 import io.cairn.engine.entry.EntrySink;
 import io.cairn.engine.keyspace.AppliedState;
+import io.cairn.engine.recovery.SnapshotSource;
 import io.cairn.server.config.Configuration;
 import io.cairn.server.config.Directives;
 import io.cairn.snapshot.RdbFile;

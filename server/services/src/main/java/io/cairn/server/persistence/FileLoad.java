@@ -1,9 +1,9 @@
 package io.cairn.server.persistence;
 
-import io.cairn.engine.InitialData;
-import io.cairn.engine.LoadSteps;
+import io.cairn.engine.directory.InitialData;
 import io.cairn.engine.entry.EntrySink;
 import io.cairn.engine.keyspace.CommandBatch;
+import io.cairn.engine.offline.LoadSteps;
 import io.cairn.engine.replay.CommandExecutor;
 import io.cairn.engine.replay.StreamApplier;
 import io.cairn.engine.replay.StreamCutException;

@@ -1,7 +1,7 @@
 package io.cairn.server.persistence;
 
 import io.cairn.engine.Engine;
-import io.cairn.engine.LoadSteps;
+import io.cairn.engine.offline.LoadSteps;
 import io.cairn.engine.replay.CommandExecutor;
 import io.cairn.server.config.Configuration;
 import io.cairn.server.config.Directives;

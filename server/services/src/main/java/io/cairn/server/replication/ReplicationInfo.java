@@ -1,8 +1,8 @@
 package io.cairn.server.replication;
 
-import io.cairn.engine.Applier;
 import io.cairn.engine.Engine;
 import io.cairn.engine.keyspace.Divergence;
+import io.cairn.engine.replay.Applier;
 import io.cairn.replication.Failover;
 import io.cairn.replication.Replication;
 import io.cairn.replication.primary.ReplicaFeed;

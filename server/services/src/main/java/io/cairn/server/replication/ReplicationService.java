@@ -5,7 +5,7 @@ import io.cairn.engine.keyspace.CommandBatch;
 import io.cairn.engine.replay.CommandExecutor;
 import io.cairn.replication.Failover;
 import io.cairn.replication.Replication;
-import io.cairn.replication.ReplicationSettings;
+import io.cairn.replication.peer.ReplicationSettings;
 import io.cairn.replication.primary.ReplicaFeeds;
 import io.cairn.replication.replica.LinkContext;
 import io.cairn.replication.replica.ReplicaLink;

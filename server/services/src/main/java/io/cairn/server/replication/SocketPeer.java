@@ -1,6 +1,6 @@
 package io.cairn.server.replication;
 
-import io.cairn.replication.PeerChannel;
+import io.cairn.replication.peer.PeerChannel;
 import io.cairn.server.tls.Tls;
 import io.cairn.wal.Region;
 import io.netty.buffer.ByteBuf;

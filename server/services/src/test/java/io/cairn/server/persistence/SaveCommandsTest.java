@@ -4,9 +4,9 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.engine.Engine;
-import io.cairn.engine.EngineOptions;
 import io.cairn.engine.SimpleCommands;
-import io.cairn.engine.SnapshotSource;
+import io.cairn.engine.directory.EngineOptions;
+import io.cairn.engine.recovery.SnapshotSource;
 import io.cairn.server.config.Configuration;
 import io.cairn.server.config.Directives;
 import java.io.IOException;

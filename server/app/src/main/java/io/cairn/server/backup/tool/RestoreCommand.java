@@ -1,6 +1,6 @@
 package io.cairn.server.backup.tool;
 
-import io.cairn.engine.EngineOptions;
+import io.cairn.engine.directory.EngineOptions;
 import io.cairn.server.backup.Archive;
 import io.cairn.server.backup.Expiring;
 import io.cairn.server.backup.Manifest;

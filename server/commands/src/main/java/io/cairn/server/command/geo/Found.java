@@ -1,6 +1,6 @@
 package io.cairn.server.command.geo;
 
-import io.cairn.engine.types.Scored;
+import io.cairn.engine.types.element.Scored;
 import io.cairn.server.command.PartialSort;
 import java.util.Comparator;
 import java.util.List;

@@ -1,6 +1,6 @@
 package io.cairn.server.command.geo;
 
-import io.cairn.engine.types.SortedSets;
+import io.cairn.engine.types.zset.SortedSets;
 import io.cairn.server.command.Call;
 import io.cairn.server.command.CommandException;
 import io.cairn.server.command.Doubles;

@@ -1,6 +1,6 @@
 package io.cairn.server.command.geo;
 
-import io.cairn.engine.types.ScoreRange;
+import io.cairn.engine.types.element.ScoreRange;
 
 /**
  * A cell of the grid that divides the map into {@code 2^steps} columns (west to east) and as many rows (south to

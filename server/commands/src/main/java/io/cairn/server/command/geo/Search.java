@@ -2,9 +2,9 @@ package io.cairn.server.command.geo;
 
 import io.cairn.engine.entry.ValueType;
 import io.cairn.engine.keyspace.Gathered;
-import io.cairn.engine.types.Scored;
-import io.cairn.engine.types.ScoredCursor;
-import io.cairn.engine.types.SortedSets;
+import io.cairn.engine.types.element.Scored;
+import io.cairn.engine.types.zset.ScoredCursor;
+import io.cairn.engine.types.zset.SortedSets;
 import io.cairn.server.command.Call;
 import io.cairn.server.command.CommandException;
 import io.cairn.server.command.Reply;

@@ -11,8 +11,8 @@ import static io.cairn.server.command.TextBytes.ascii;
 
 import io.cairn.engine.entry.ValueType;
 import io.cairn.engine.keyspace.Event;
-import io.cairn.engine.types.HashEdit;
-import io.cairn.engine.types.Hashes;
+import io.cairn.engine.types.hash.HashEdit;
+import io.cairn.engine.types.hash.Hashes;
 import io.cairn.server.command.Call;
 import io.cairn.server.command.Command;
 import io.cairn.server.command.CommandException;

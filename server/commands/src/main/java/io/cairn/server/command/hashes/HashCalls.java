@@ -1,8 +1,8 @@
 package io.cairn.server.command.hashes;
 
 import io.cairn.engine.entry.ValueType;
-import io.cairn.engine.types.HashEdit;
-import io.cairn.engine.types.Hashes;
+import io.cairn.engine.types.hash.HashEdit;
+import io.cairn.engine.types.hash.Hashes;
 import io.cairn.server.command.Call;
 
 /**

@@ -1,10 +1,10 @@
 package io.cairn.server.command.hashes;
 
 import io.cairn.engine.entry.ValueType;
-import io.cairn.engine.types.Element;
-import io.cairn.engine.types.ElementCursor;
-import io.cairn.engine.types.Hashes;
 import io.cairn.engine.types.RandomElements;
+import io.cairn.engine.types.element.Element;
+import io.cairn.engine.types.element.ElementCursor;
+import io.cairn.engine.types.hash.Hashes;
 import io.cairn.server.command.Call;
 import io.cairn.server.command.CommandException;
 import io.cairn.server.command.Draws;

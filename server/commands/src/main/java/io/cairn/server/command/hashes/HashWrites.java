@@ -1,7 +1,7 @@
 package io.cairn.server.command.hashes;
 
 import io.cairn.engine.keyspace.Event;
-import io.cairn.engine.types.HashEdit;
+import io.cairn.engine.types.hash.HashEdit;
 import io.cairn.server.command.Call;
 import io.cairn.server.command.CommandException;
 import io.cairn.server.command.LongDouble;

@@ -5,7 +5,7 @@ import io.cairn.engine.keyspace.CommandBatch;
 import io.cairn.engine.keyspace.Encoding;
 import io.cairn.engine.keyspace.Event;
 import io.cairn.engine.keyspace.MetaRow;
-import io.cairn.engine.types.Strings;
+import io.cairn.engine.types.string.Strings;
 import io.cairn.server.command.Call;
 import io.cairn.server.command.CommandException;
 import io.cairn.server.command.Reply;

@@ -4,7 +4,7 @@ import io.cairn.engine.entry.ValueType;
 import io.cairn.engine.keyspace.CommandBatch;
 import io.cairn.engine.keyspace.KeySlot;
 import io.cairn.engine.keyspace.MetaRow;
-import io.cairn.engine.types.Strings;
+import io.cairn.engine.types.string.Strings;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 

@@ -2,10 +2,10 @@ package io.cairn.server.command.sets;
 
 import io.cairn.engine.entry.ValueType;
 import io.cairn.engine.keyspace.Event;
-import io.cairn.engine.types.Element;
 import io.cairn.engine.types.RandomElements;
-import io.cairn.engine.types.SetEdit;
-import io.cairn.engine.types.Sets;
+import io.cairn.engine.types.element.Element;
+import io.cairn.engine.types.set.SetEdit;
+import io.cairn.engine.types.set.Sets;
 import io.cairn.server.command.Call;
 import io.cairn.server.command.CommandException;
 import io.cairn.server.command.Draws;

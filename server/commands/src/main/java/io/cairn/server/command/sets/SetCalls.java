@@ -1,8 +1,8 @@
 package io.cairn.server.command.sets;
 
-import io.cairn.engine.types.Element;
-import io.cairn.engine.types.SetEdit;
-import io.cairn.engine.types.Sets;
+import io.cairn.engine.types.element.Element;
+import io.cairn.engine.types.set.SetEdit;
+import io.cairn.engine.types.set.Sets;
 import io.cairn.server.command.Call;
 import io.cairn.server.command.Reply;
 import org.jspecify.annotations.Nullable;

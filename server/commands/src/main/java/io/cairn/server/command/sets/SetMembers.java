@@ -2,9 +2,9 @@ package io.cairn.server.command.sets;
 
 import io.cairn.engine.entry.ValueType;
 import io.cairn.engine.keyspace.Event;
-import io.cairn.engine.types.ElementCursor;
-import io.cairn.engine.types.SetEdit;
-import io.cairn.engine.types.Sets;
+import io.cairn.engine.types.element.ElementCursor;
+import io.cairn.engine.types.set.SetEdit;
+import io.cairn.engine.types.set.Sets;
 import io.cairn.server.command.Call;
 import io.cairn.server.command.ElementScan;
 import io.cairn.server.command.Parts;

@@ -6,7 +6,7 @@ import static io.cairn.server.command.KeySpec.Access.RO;
 import static io.cairn.server.command.KeySpec.Access.UPDATE;
 
 import io.cairn.engine.keyspace.Gathered;
-import io.cairn.engine.types.Scored;
+import io.cairn.engine.types.element.Scored;
 import io.cairn.server.command.Call;
 import io.cairn.server.command.Command;
 import io.cairn.server.command.CommandException;

@@ -5,7 +5,7 @@ import static io.cairn.server.command.KeySpec.Access.DELETE;
 import static io.cairn.server.command.KeySpec.Access.RW;
 
 import io.cairn.engine.entry.ValueType;
-import io.cairn.engine.types.Scored;
+import io.cairn.engine.types.element.Scored;
 import io.cairn.server.command.BlockRequest;
 import io.cairn.server.command.Call;
 import io.cairn.server.command.Command;

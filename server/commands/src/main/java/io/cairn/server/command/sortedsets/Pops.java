@@ -6,10 +6,10 @@ import static io.cairn.server.command.KeySpec.Access.RW;
 
 import io.cairn.engine.entry.ValueType;
 import io.cairn.engine.keyspace.Event;
-import io.cairn.engine.types.Scored;
-import io.cairn.engine.types.ScoredCursor;
-import io.cairn.engine.types.SortedSetEdit;
-import io.cairn.engine.types.SortedSets;
+import io.cairn.engine.types.element.Scored;
+import io.cairn.engine.types.zset.ScoredCursor;
+import io.cairn.engine.types.zset.SortedSetEdit;
+import io.cairn.engine.types.zset.SortedSets;
 import io.cairn.server.command.Call;
 import io.cairn.server.command.Command;
 import io.cairn.server.command.CommandException;

@@ -1,10 +1,10 @@
 package io.cairn.server.command.sortedsets;
 
 import io.cairn.engine.keyspace.CommandBatch;
-import io.cairn.engine.types.LexRange;
-import io.cairn.engine.types.ScoreRange;
-import io.cairn.engine.types.ScoredCursor;
-import io.cairn.engine.types.SortedSets;
+import io.cairn.engine.types.element.LexRange;
+import io.cairn.engine.types.element.ScoreRange;
+import io.cairn.engine.types.zset.ScoredCursor;
+import io.cairn.engine.types.zset.SortedSets;
 import io.cairn.server.command.Call;
 import io.cairn.server.command.CommandException;
 import io.cairn.server.command.Doubles;

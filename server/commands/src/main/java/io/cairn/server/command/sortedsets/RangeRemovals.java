@@ -5,8 +5,8 @@ import static io.cairn.server.command.KeySpec.Access.RW;
 
 import io.cairn.engine.entry.ValueType;
 import io.cairn.engine.keyspace.Event;
-import io.cairn.engine.types.ScoredCursor;
-import io.cairn.engine.types.SortedSetEdit;
+import io.cairn.engine.types.zset.ScoredCursor;
+import io.cairn.engine.types.zset.SortedSetEdit;
 import io.cairn.server.command.Call;
 import io.cairn.server.command.Command;
 import io.cairn.server.command.Flag;

@@ -7,7 +7,7 @@ import static io.cairn.server.command.KeySpec.Access.UPDATE;
 
 import io.cairn.engine.entry.ValueType;
 import io.cairn.engine.keyspace.Event;
-import io.cairn.engine.types.SortedSetEdit;
+import io.cairn.engine.types.zset.SortedSetEdit;
 import io.cairn.server.command.Call;
 import io.cairn.server.command.Command;
 import io.cairn.server.command.CommandException;

@@ -4,11 +4,11 @@ import static io.cairn.server.command.KeySpec.Access.ACCESS;
 import static io.cairn.server.command.KeySpec.Access.RO;
 
 import io.cairn.engine.entry.ValueType;
-import io.cairn.engine.types.Element;
-import io.cairn.engine.types.LexRange;
 import io.cairn.engine.types.RandomElements;
-import io.cairn.engine.types.ScoreRange;
-import io.cairn.engine.types.SortedSets;
+import io.cairn.engine.types.element.Element;
+import io.cairn.engine.types.element.LexRange;
+import io.cairn.engine.types.element.ScoreRange;
+import io.cairn.engine.types.zset.SortedSets;
 import io.cairn.server.command.Call;
 import io.cairn.server.command.Command;
 import io.cairn.server.command.CommandException;

@@ -1,6 +1,6 @@
 package io.cairn.server.command.sortedsets;
 
-import io.cairn.engine.types.Scored;
+import io.cairn.engine.types.element.Scored;
 import io.cairn.server.command.Call;
 import io.cairn.server.command.Doubles;
 import java.nio.charset.StandardCharsets;

@@ -1,7 +1,7 @@
 package io.cairn.server.command.sortedsets;
 
 import io.cairn.engine.keyspace.Gathered;
-import io.cairn.engine.types.Scored;
+import io.cairn.engine.types.element.Scored;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;

@@ -4,7 +4,7 @@ import static io.cairn.server.command.KeySpec.Access.ACCESS;
 import static io.cairn.server.command.KeySpec.Access.RO;
 
 import io.cairn.engine.entry.StreamId;
-import io.cairn.engine.types.StoredStream;
+import io.cairn.engine.types.stream.StoredStream;
 import io.cairn.server.command.Call;
 import io.cairn.server.command.Command;
 import io.cairn.server.command.CommandException;

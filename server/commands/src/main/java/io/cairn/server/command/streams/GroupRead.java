@@ -2,12 +2,12 @@ package io.cairn.server.command.streams;
 
 import io.cairn.engine.entry.StreamId;
 import io.cairn.engine.entry.StreamPart;
-import io.cairn.engine.types.EntryCursor;
-import io.cairn.engine.types.Packed;
-import io.cairn.engine.types.PendingEntry;
-import io.cairn.engine.types.StoredStream;
-import io.cairn.engine.types.StreamConsumer;
-import io.cairn.engine.types.StreamGroup;
+import io.cairn.engine.types.element.Packed;
+import io.cairn.engine.types.stream.EntryCursor;
+import io.cairn.engine.types.stream.PendingEntry;
+import io.cairn.engine.types.stream.StoredStream;
+import io.cairn.engine.types.stream.StreamConsumer;
+import io.cairn.engine.types.stream.StreamGroup;
 import io.cairn.server.command.Call;
 import io.cairn.server.command.CommandException;
 import io.cairn.server.command.Parts;

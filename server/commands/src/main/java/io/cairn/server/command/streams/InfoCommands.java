@@ -5,10 +5,10 @@ import static io.cairn.server.command.KeySpec.Access.RO;
 
 import io.cairn.engine.entry.StreamId;
 import io.cairn.engine.entry.StreamPart;
-import io.cairn.engine.types.StoredStream;
-import io.cairn.engine.types.StreamConsumer;
-import io.cairn.engine.types.StreamGroup;
-import io.cairn.engine.types.StreamProducers;
+import io.cairn.engine.types.stream.StoredStream;
+import io.cairn.engine.types.stream.StreamConsumer;
+import io.cairn.engine.types.stream.StreamGroup;
+import io.cairn.engine.types.stream.StreamProducers;
 import io.cairn.server.command.Call;
 import io.cairn.server.command.Command;
 import io.cairn.server.command.CommandException;

@@ -7,10 +7,10 @@ import static io.cairn.server.command.KeySpec.Access.RW;
 import static io.cairn.server.command.KeySpec.Access.UPDATE;
 
 import io.cairn.engine.entry.StreamId;
-import io.cairn.engine.types.PendingEntry;
-import io.cairn.engine.types.StoredStream;
-import io.cairn.engine.types.StreamConsumer;
-import io.cairn.engine.types.StreamGroup;
+import io.cairn.engine.types.stream.PendingEntry;
+import io.cairn.engine.types.stream.StoredStream;
+import io.cairn.engine.types.stream.StreamConsumer;
+import io.cairn.engine.types.stream.StreamGroup;
 import io.cairn.server.command.Call;
 import io.cairn.server.command.Command;
 import io.cairn.server.command.CommandException;

@@ -3,9 +3,9 @@ package io.cairn.server.command.streams;
 import static io.cairn.server.command.TextBytes.ascii;
 
 import io.cairn.engine.entry.StreamId;
-import io.cairn.engine.types.ProducerState;
-import io.cairn.engine.types.StoredStream;
-import io.cairn.engine.types.StreamProducers;
+import io.cairn.engine.types.stream.ProducerState;
+import io.cairn.engine.types.stream.StoredStream;
+import io.cairn.engine.types.stream.StreamProducers;
 import io.cairn.server.command.Call;
 import io.cairn.server.command.CommandException;
 import io.cairn.server.command.Numbers;

@@ -2,8 +2,8 @@ package io.cairn.server.command.streams;
 
 import static io.cairn.server.command.TextBytes.ascii;
 
-import io.cairn.engine.types.StreamConsumer;
-import io.cairn.engine.types.StreamGroup;
+import io.cairn.engine.types.stream.StreamConsumer;
+import io.cairn.engine.types.stream.StreamGroup;
 import io.cairn.server.command.Call;
 import io.cairn.server.command.Numbers;
 

@@ -2,7 +2,7 @@ package io.cairn.server.command.streams;
 
 import io.cairn.engine.entry.StreamId;
 import io.cairn.engine.entry.ValueType;
-import io.cairn.engine.types.StoredStream;
+import io.cairn.engine.types.stream.StoredStream;
 import io.cairn.server.command.BlockRequest;
 import io.cairn.server.command.Call;
 import io.cairn.server.command.Reply;

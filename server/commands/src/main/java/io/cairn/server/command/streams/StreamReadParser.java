@@ -1,7 +1,7 @@
 package io.cairn.server.command.streams;
 
 import io.cairn.engine.entry.StreamId;
-import io.cairn.engine.types.StoredStream;
+import io.cairn.engine.types.stream.StoredStream;
 import io.cairn.server.command.Call;
 import io.cairn.server.command.CommandException;
 import io.cairn.server.command.Timeouts;

@@ -1,7 +1,7 @@
 package io.cairn.server.command.strings;
 
 import com.dynatrace.hash4j.hashing.Hashing;
-import io.cairn.engine.types.Strings;
+import io.cairn.engine.types.string.Strings;
 import io.cairn.server.command.Call;
 import io.cairn.server.command.CommandException;
 import java.nio.charset.StandardCharsets;

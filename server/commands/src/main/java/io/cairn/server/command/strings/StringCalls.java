@@ -1,7 +1,7 @@
 package io.cairn.server.command.strings;
 
 import io.cairn.engine.keyspace.MetaRow;
-import io.cairn.engine.types.Strings;
+import io.cairn.engine.types.string.Strings;
 import io.cairn.server.command.Call;
 import io.cairn.server.command.Reply;
 import org.jspecify.annotations.Nullable;

@@ -5,7 +5,7 @@ import static io.cairn.server.command.TextBytes.ascii;
 import io.cairn.engine.entry.ValueType;
 import io.cairn.engine.keyspace.Event;
 import io.cairn.engine.keyspace.MetaRow;
-import io.cairn.engine.types.Strings;
+import io.cairn.engine.types.string.Strings;
 import io.cairn.server.command.Call;
 import io.cairn.server.command.CommandException;
 import io.cairn.server.command.Expiry;

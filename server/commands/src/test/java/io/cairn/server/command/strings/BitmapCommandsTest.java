@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.RowStore;
 import io.cairn.engine.rows.memory.MemoryRowStore;
-import io.cairn.engine.types.Strings;
+import io.cairn.engine.types.string.Strings;
 import io.cairn.server.command.CommandScript;
 import io.cairn.server.differential.Node;
 import java.io.IOException;

@@ -2,7 +2,7 @@ package io.cairn.server.cluster.moves;
 
 import static io.cairn.server.command.TextBytes.ascii;
 
-import io.cairn.engine.Checkpoint;
+import io.cairn.engine.directory.Checkpoint;
 import io.cairn.engine.keyspace.EngineContext;
 import io.cairn.server.cluster.ClusterNode;
 import io.cairn.server.cluster.NodeFlag;

@@ -6,11 +6,11 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.engine.Engine;
-import io.cairn.engine.EngineOptions;
 import io.cairn.engine.SimpleCommands;
-import io.cairn.engine.SnapshotSource;
+import io.cairn.engine.directory.EngineOptions;
 import io.cairn.engine.keyspace.CommandBatch;
 import io.cairn.engine.keyspace.KeySlot;
+import io.cairn.engine.recovery.SnapshotSource;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.BitSet;

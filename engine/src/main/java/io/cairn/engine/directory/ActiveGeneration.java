@@ -1,0 +1,197 @@
+package io.cairn.engine.directory;
+
+import io.cairn.engine.keyspace.CommandBatch;
+import io.cairn.engine.keyspace.EngineContext;
+import io.cairn.engine.keyspace.Keyspace;
+import io.cairn.engine.keyspace.Step;
+import io.cairn.engine.rows.StorageException;
+import io.cairn.wal.GroupSync;
+import io.cairn.wal.LogIdentity;
+import io.cairn.wal.Pin;
+import io.cairn.wal.Wal;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The generation that a running engine serves, and the node's role. The CURRENT file records both.
+ *
+ * <p>They change only while all batches are excluded, and may be read at any time.
+ *
+ * <p><i>Thread-safe.</i>
+ */
+public final class ActiveGeneration {
+    private final DataDirectory data;
+    private final EngineOptions options;
+    private final EngineContext handle;
+    private final CommandBatch control;
+    private final AtomicLong checkpoints = new AtomicLong();
+    private volatile @Nullable Generation generation;
+    private volatile boolean replica;
+
+    /** Creates the holder, which runs exclusive work in the batch {@code control}. */
+    public ActiveGeneration(DataDirectory data, EngineOptions options, EngineContext handle, CommandBatch control) {
+        this.data = data;
+        this.options = options;
+        this.handle = handle;
+        this.control = control;
+    }
+
+    public Generation generation() {
+        Generation current = generation;
+        if (current == null) {
+            throw new IllegalStateException("the data is not recovered yet");
+        }
+        return current;
+    }
+
+    @Nullable
+    public GroupSync sync() {
+        Generation current = generation;
+        return current == null ? null : current.sync();
+    }
+
+    public Keyspace keyspace() {
+        return handle.keyspace();
+    }
+
+    @Nullable
+    public Wal wal() {
+        return handle.keyspace().wal();
+    }
+
+    public LogIdentity identity() {
+        return handle.keyspace().state().identity();
+    }
+
+    public long offset() {
+        return handle.keyspace().end();
+    }
+
+    public long applied() {
+        return handle.keyspace().state().offset();
+    }
+
+    public boolean isReplica() {
+        return replica;
+    }
+
+    /** Activates the generation that recovery has opened, in place of the empty keyspace used until then. */
+    public void activate(Generation recovered, boolean asReplica) {
+        handle.alone(() -> {
+            handle.keyspace().close();
+            generation = recovered;
+            replica = asReplica;
+            handle.primary(!replica);
+            handle.keyspace(recovered.keyspace());
+            handle.announcedTo(recovered.keyspace().end());
+        });
+    }
+
+    /** Durably changes the node's role. Call it within {@link #exclusively}. */
+    public void changeRole(boolean asReplica) {
+        recordCurrent(generation(), asReplica);
+        handle.primary(!asReplica);
+        replica = asReplica;
+    }
+
+    /** Durably switches to another generation, without closing the old one. Call it within {@link #exclusively}. */
+    public void switchTo(Generation next) {
+        recordCurrent(next, replica);
+        handle.keyspace(next.keyspace());
+        handle.announcedTo(-1);
+        generation = next;
+    }
+
+    private void recordCurrent(Generation current, boolean asReplica) {
+        handle.steps().at(Step.BEFORE_CURRENT);
+        try {
+            data.current(current.name(), asReplica ? DataDirectory.Stage.REPLICA : DataDirectory.Stage.PRIMARY);
+        } catch (IOException e) {
+            throw new StorageException("CURRENT could not be written", e);
+        }
+        handle.steps().at(Step.AFTER_CURRENT);
+    }
+
+    /** Recreates the active generation with the same rows and a truncated or copied WAL. */
+    public interface Cut {
+        Generation make() throws IOException;
+    }
+
+    /** Switches to the generation that {@code making} returns. Call it within {@link #exclusively}. */
+    public void cutLog(Cut making) {
+        try {
+            Generation cut = making.make();
+            handle.keyspace(cut.keyspace());
+            generation = cut;
+        } catch (IOException e) {
+            throw new StorageException("MISCONF the WAL could not be truncated: " + e.getMessage(), e);
+        }
+    }
+
+    /** Runs {@code work} while no other batch runs. The keyspace lock is taken first, because it also guards the control batch. */
+    public void exclusively(Runnable work) {
+        handle.alone(() -> control.exclusively(options.wallMillis().getAsLong(), work));
+    }
+
+    public Checkpoint checkpoint() throws IOException {
+        Path path = data.checkpoint("checkpoint-" + checkpoints.incrementAndGet());
+        return Checkpoint.of(handle.keyspace(), path, options.databases());
+    }
+
+    /** Persists the rows if they have changed, so that a restart has less WAL to replay. */
+    public void keepRows() throws IOException {
+        if (kept() < applied()) {
+            handle.steps().at(Step.BEFORE_FLUSH);
+            generation().keepRows(options.databases());
+            handle.steps().at(Step.AFTER_FLUSH);
+        }
+    }
+
+    /** Returns the WAL offset from which a restart would replay, or -1. */
+    public long kept() {
+        Image image = generation().image();
+        return image == null ? handle.keyspace().durableOffset() : image.offset();
+    }
+
+    /**
+     * Maintains the rollback points that a rewind needs, as long as this node takes part in replication.
+     *
+     * @param isShort whether disk space is low, in which case all rollback points are deleted
+     */
+    public void maintainRollbackPoints(boolean isShort) throws IOException {
+        RollbackPoints points = generation().rollbackPoints();
+        Wal wal = wal();
+        if (points != null && wal != null) {
+            points.keep(keyspace(), isShort ? Long.MAX_VALUE : wal.start(), reached(wal), options, handle.steps());
+        }
+    }
+
+    /**
+     * Returns the offset reached by every replica that could be promoted in place of this node, or -1 if there is none.
+     */
+    private long reached(Wal wal) {
+        if (replica) {
+            return applied();
+        }
+        return handle.isFollowed() ? Pin.lastReplica(wal.pins()) : -1;
+    }
+
+    /** Returns the free space of the data directory's file system in bytes. */
+    public long usableBytes() {
+        try {
+            return data.usableBytes();
+        } catch (IOException e) {
+            throw new StorageException("free space of " + data.root() + " could not be read", e);
+        }
+    }
+
+    /** Closes the active generation, if one has been recovered. */
+    public void close() throws IOException {
+        Generation last = generation;
+        if (last != null) {
+            last.close();
+        }
+    }
+}

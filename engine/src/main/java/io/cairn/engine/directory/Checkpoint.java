@@ -1,0 +1,196 @@
+package io.cairn.engine.directory;
+
+import io.cairn.engine.entry.EntrySink;
+import io.cairn.engine.keyspace.AppliedState;
+import io.cairn.engine.keyspace.KeySlot;
+import io.cairn.engine.keyspace.Keyspace;
+import io.cairn.engine.keyspace.SystemRows;
+import io.cairn.engine.rows.Family;
+import io.cairn.engine.rows.ReadOptions;
+import io.cairn.engine.rows.RowCursor;
+import io.cairn.engine.rows.RowView;
+import io.cairn.engine.rows.StorageException;
+import io.cairn.engine.types.Libraries;
+import io.cairn.engine.types.StoredValues;
+import io.cairn.wal.Pin;
+import io.cairn.wal.Wal;
+import java.io.Closeable;
+import java.io.IOException;
+import java.io.InterruptedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.BitSet;
+import java.util.List;
+import java.util.Map;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A consistent, read-only view of the whole keyspace at a known WAL offset. Writes continue while it is open.
+ *
+ * <p>The checkpoint pins the WAL from that offset until it is closed, so a replica that receives its contents can
+ * continue with the WAL from there. Close it only after its last consumer holds a pin of its own.
+ *
+ * <p><i>Thread-safe.</i>
+ */
+public final class Checkpoint implements Closeable {
+    /** Files that are private to the process that has the row store open. */
+    private static final Pattern PRIVATE_FILES = Pattern.compile("LOG.*|LOCK|BOOT|[0-9]+\\.log");
+
+    private final Path path;
+    private final RowView view;
+    private final AppliedState state;
+    private final @Nullable Pin pin;
+    private volatile boolean abandoned;
+
+    private Checkpoint(Path path, RowView view, AppliedState state, @Nullable Pin pin) {
+        this.path = path;
+        this.view = view;
+        this.state = state;
+        this.pin = pin;
+    }
+
+    /** Creates a checkpoint with the store's files hard-linked under {@code path}, and pins the WAL at its offset. */
+    static Checkpoint of(Keyspace keyspace, Path path, int databases) throws IOException {
+        Wal wal = keyspace.wal();
+        @Nullable Pin pin = wal == null ? null : wal.pin(keyspace.state().offset());
+        try {
+            RowView view = keyspace.store().checkpoint(path);
+            AppliedState state = Keyspace.readState(view, databases);
+            if (state == null) {
+                view.close();
+                throw new IllegalStateException("checkpoint has no applied state");
+            }
+            if (pin != null) {
+                pin.advance(state.offset());
+            }
+            return new Checkpoint(path, view, state, pin);
+        } catch (RuntimeException e) {
+            if (pin != null) {
+                pin.close();
+            }
+            throw e;
+        }
+    }
+
+    /** Returns the replication IDs, offset, selected database and key counts at the time of the checkpoint. */
+    public AppliedState state() {
+        return state;
+    }
+
+    /**
+     * Returns the immutable files that hold the rows, as input for a {@link io.cairn.engine.offline.DirectoryRestore}. They exist until the
+     * checkpoint is closed. With the memory engine, this call writes them.
+     */
+    public List<Path> files() throws IOException {
+        if (!Files.exists(path)) {
+            Files.createDirectories(path);
+            new Image(path, path.resolve("temp"), -1).write(view, state.offset(), () -> {});
+        }
+        try (Stream<Path> files = Files.list(path)) {
+            return files.filter(file -> !PRIVATE_FILES
+                            .matcher(file.getFileName().toString())
+                            .matches())
+                    .sorted()
+                    .toList();
+        }
+    }
+
+    /** Releases the WAL pin early, because no consumer will continue from this checkpoint's offset. */
+    public void giveUpLog() {
+        Pin held = pin;
+        if (held != null) {
+            held.close();
+        }
+    }
+
+    /** Number of keys in all databases. */
+    public long keys() {
+        long keys = 0;
+        for (int db = 0; db < state.databases(); db++) {
+            keys += state.keys(db);
+        }
+        return keys;
+    }
+
+    /** Makes {@link #drain} fail with an exception, on whichever thread it is running. */
+    public void abandon() {
+        abandoned = true;
+    }
+
+    /** Sends every function library to the sink. */
+    public void drainLibraries(EntrySink sink) throws IOException {
+        Libraries.drain(view, sink);
+    }
+
+    /** Sends the slot imports that are in progress. They must precede all keys. */
+    public void drainImports(EntrySink sink) throws IOException {
+        for (Map.Entry<String, BitSet> move : state.imports().arriving().entrySet()) {
+            sink.arriving(move.getKey(), move.getValue());
+        }
+    }
+
+    /**
+     * Sends the function libraries, the slot imports and then all keys to the sink, by database and in key order. Keys
+     * that have expired but are not yet deleted are included.
+     */
+    public void drain(EntrySink sink) throws IOException {
+        drainLibraries(sink);
+        drainImports(sink);
+        for (int db = 0; db < state.databases(); db++) {
+            if (state.keys(db) > 0) {
+                drain(db, sink);
+            }
+        }
+    }
+
+    /** Sends every key of a database to the sink, except keys that await deletion because their slot was lost. */
+    public void drain(int db, EntrySink sink) throws IOException {
+        if (state.hasSlots()) {
+            BitSet kept = new BitSet();
+            kept.set(0, KeySlot.COUNT);
+            kept.andNot(state.imports().lost());
+            drain(kept, sink);
+        } else {
+            drain(db, state.namespace(db), sink);
+        }
+    }
+
+    /** Sends every key of the given slots to the sink, slot by slot. Requires cluster mode. */
+    public void drain(BitSet slots, EntrySink sink) throws IOException {
+        for (int slot = slots.nextSetBit(0); slot >= 0; slot = slots.nextSetBit(slot + 1)) {
+            if (state.keysOf(slot) > 0) {
+                drain(0, state.namespace(slot), sink);
+            }
+        }
+    }
+
+    private void drain(int db, int namespace, EntrySink sink) throws IOException {
+        byte[] from = SystemRows.namespaceStart(namespace);
+        byte[] to = SystemRows.namespaceStart(namespace + 1);
+        try (RowCursor cursor = view.cursor(Family.META, from, to, ReadOptions.DISK)) {
+            for (cursor.seekToFirst(); cursor.valid(); cursor.next()) {
+                if (abandoned) {
+                    throw new InterruptedIOException("checkpoint read was cancelled");
+                }
+                byte[] metaKey = cursor.key();
+                byte[] key = Arrays.copyOfRange(metaKey, from.length, metaKey.length);
+                StoredValues.drain(db, key, cursor.value(), view, sink);
+            }
+        }
+    }
+
+    @Override
+    public void close() {
+        try {
+            view.close();
+            DataDirectory.delete(path); // the image that files() writes for the memory engine
+        } catch (IOException e) {
+            throw new StorageException("checkpoint could not be removed: " + path, e);
+        } finally {
+            giveUpLog();
+        }
+    }
+}

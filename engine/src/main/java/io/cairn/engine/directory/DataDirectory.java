@@ -1,0 +1,362 @@
+package io.cairn.engine.directory;
+
+import java.io.Closeable;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.channels.FileLock;
+import java.nio.channels.OverlappingFileLockException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.FileStore;
+import java.nio.file.FileSystemException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Locale;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The directory that holds all data of one node.
+ *
+ * <pre>
+ *   LOCK                 held by the running process
+ *   CURRENT              one line: "cairn 1 gen-000007 primary" (format, current generation, its {@link Stage})
+ *   LOADING              names the generation that is being loaded from files, see {@link io.cairn.engine.offline.DirectoryLoad}
+ *   gen-000007/store/    the RocksDB row store
+ *   gen-000007/image     or the rows of the memory engine at a WAL offset, see {@link Image}
+ *   gen-000007/wal/      the WAL
+ *   gen-000007/rollback/ earlier checkpoints, see {@link RollbackPoints}
+ *   gen-000007/wal.new/  a WAL that is about to replace wal/; wal.old/ is the replaced one
+ *   gen-000008/          a full resync in progress, or the remains of one after a crash
+ *   cut-off/             writes discarded by a rollback, see {@link LostWrites}
+ *   checkpoints/         hard-linked copies of the row store that are being read
+ *   temp-gen-000007.*    a file of that generation that is being written
+ * </pre>
+ *
+ * <p>A generation becomes current when a new CURRENT is renamed over the old one. Anything else that a crash leaves
+ * behind is deleted at the next open. The first generation is recorded in CURRENT before it is created, so a crash
+ * cannot produce a generation without a CURRENT file, and such a directory is rejected.
+ *
+ * <p><i>Guarded by the engine.</i>
+ */
+public final class DataDirectory implements Closeable {
+    private static final Logger LOG = LoggerFactory.getLogger(DataDirectory.class);
+    private static final String CURRENT = "CURRENT";
+    private static final String FORMAT = "cairn 1 ";
+    private static final String GENERATION = "gen-";
+    private static final String TEMPORARY = "temp-";
+
+    /** The state of the current generation, as recorded in CURRENT. */
+    public enum Stage {
+        /** The first generation is being created and holds no data yet. */
+        MAKING,
+        /** A primary's data. */
+        PRIMARY,
+        /** A replica's data. */
+        REPLICA;
+
+        private String word() {
+            return name().toLowerCase(Locale.ROOT);
+        }
+
+        static @Nullable Stage of(String word) {
+            for (Stage stage : values()) {
+                if (stage.word().equals(word)) {
+                    return stage;
+                }
+            }
+            return null;
+        }
+    }
+
+    /** The contents of CURRENT. */
+    public record Current(String generation, Stage stage) {
+        public boolean replica() {
+            return stage == Stage.REPLICA;
+        }
+    }
+
+    private final Path root;
+    private final FileChannel lockChannel;
+    private volatile @Nullable FileStore fileSystem; // cached, since the lookup reads the whole mount table
+
+    private DataDirectory(Path root, FileChannel lockChannel) {
+        this.root = root;
+        this.lockChannel = lockChannel;
+    }
+
+    /**
+     * Locks the directory, creating it if necessary.
+     *
+     * @throws IOException if the file system is unsuitable or another process holds the lock; the message includes that
+     *     process's PID if known
+     */
+    public static DataDirectory open(EngineOptions options) throws IOException {
+        Path root = options.directory();
+        Files.createDirectories(root);
+        Path file = root.resolve("LOCK");
+        FileChannel channel =
+                FileChannel.open(file, StandardOpenOption.CREATE, StandardOpenOption.READ, StandardOpenOption.WRITE);
+        try {
+            @Nullable FileLock lock = tryLock(channel);
+            if (lock == null) {
+                String owner =
+                        Files.readString(file, StandardCharsets.ISO_8859_1).strip();
+                throw new IOException("data directory " + root + " is in use by a running instance"
+                        + (owner.isEmpty() ? "" : " (pid " + owner + ")") + ": stop it, or choose another directory");
+            }
+            channel.truncate(0);
+            channel.write(
+                    StandardCharsets.US_ASCII.encode(ProcessHandle.current().pid() + "\n"), 0);
+            if (!options.memory()) {
+                requireHardLinks(root, file);
+            }
+            return new DataDirectory(root, channel);
+        } catch (IOException | RuntimeException e) {
+            channel.close();
+            throw e;
+        }
+    }
+
+    /**
+     * RocksDB data needs hard links for every flush and checkpoint. Copying is no substitute, because a node that
+     * replicates takes a checkpoint of all its data every minute.
+     */
+    private static void requireHardLinks(Path root, Path existing) throws IOException {
+        Path probe = root.resolve(TEMPORARY + "link");
+        Files.deleteIfExists(probe);
+        try {
+            Files.createLink(probe, existing);
+        } catch (FileSystemException e) {
+            // A full disk also refuses the link, but must not prevent a start.
+            if (canCreate(probe)) {
+                throw new IOException(
+                        "the file system of data directory " + root + " does not support hard links (" + e.getReason()
+                                + "): use a directory on another file system, such as ext4 or XFS",
+                        e);
+            }
+        } finally {
+            Files.deleteIfExists(probe);
+        }
+    }
+
+    private static boolean canCreate(Path file) {
+        try {
+            Files.createFile(file);
+            return true;
+        } catch (IOException e) {
+            return false;
+        }
+    }
+
+    private static @Nullable FileLock tryLock(FileChannel channel) throws IOException {
+        try {
+            return channel.tryLock();
+        } catch (OverlappingFileLockException e) {
+            return null; // this process already holds the lock
+        }
+    }
+
+    public Path root() {
+        return root;
+    }
+
+    public Path store(String generation) {
+        return root.resolve(generation).resolve("store");
+    }
+
+    public Path generation(String name) {
+        return root.resolve(name);
+    }
+
+    public Path image(String generation) {
+        return generation(generation).resolve(Image.FILE);
+    }
+
+    /** Returns the directory of a generation's {@link RollbackPoints}. */
+    Path rollbackPoints(String generation) {
+        return generation(generation).resolve("rollback");
+    }
+
+    /** Returns the directory of the {@link LostWrites} files. */
+    public Path cutOffWrites() {
+        return root.resolve("cut-off");
+    }
+
+    /** Returns the path at which a file is written before it is renamed. The next start deletes leftovers. */
+    public Path temporary(String name) {
+        return root.resolve(TEMPORARY + name);
+    }
+
+    public Path wal(String generation) {
+        return root.resolve(generation).resolve("wal");
+    }
+
+    /** Returns a path for a checkpoint and creates its parent directory. */
+    public Path checkpoint(String name) throws IOException {
+        return Files.createDirectories(root.resolve("checkpoints")).resolve(name);
+    }
+
+    /** Reads CURRENT, or returns null if the directory holds no data yet. */
+    @Nullable
+    public Current current() throws IOException {
+        Path file = root.resolve(CURRENT);
+        if (!Files.exists(file)) {
+            List<Path> generations = generations();
+            if (!generations.isEmpty()) {
+                throw new IOException("data directory " + root + " holds "
+                        + generations.get(0).getFileName() + " but no file CURRENT: " + howToRestoreCurrent());
+            }
+            return null;
+        }
+        String line = Files.readString(file, StandardCharsets.ISO_8859_1).strip(); // decodes any corrupt bytes
+        String[] words = line.split(" ", -1);
+        if (words.length > 1 && words[0].equals("cairn") && !words[1].equals("1")) {
+            throw new IOException("file " + file + " has format " + words[1]
+                    + ", this version reads 1: use the version of Cairn that wrote it");
+        }
+        Stage stage = words.length == 4 ? Stage.of(words[3]) : null;
+        if (stage == null || !words[0].equals("cairn") || !words[2].matches(GENERATION + "[0-9]+")) {
+            throw new IOException("file " + file + " is corrupt, it contains \"" + line.replaceAll("[^ -~]", "?")
+                    + "\": " + howToRestoreCurrent());
+        }
+        if (stage != Stage.MAKING && !Files.isDirectory(root.resolve(words[2]))) {
+            throw new IOException("file " + file + " names " + words[2] + ", which is missing in " + root
+                    + ": put it back, or move the directory away and resynchronize from another node");
+        }
+        return new Current(words[2], stage);
+    }
+
+    /** If there are several generations, the oldest was in use and the others were still being received. */
+    private String howToRestoreCurrent() throws IOException {
+        List<Path> generations = generations();
+        if (generations.isEmpty()) {
+            return "the directory holds no data, so delete the file";
+        }
+        return "write the line \"" + FORMAT + generations.get(0).getFileName()
+                + " primary\" into it (replica, if the node was one), or move " + root + " away";
+    }
+
+    /** Durably records the current generation and its stage. */
+    public void current(String generation, Stage stage) throws IOException {
+        if (stage != Stage.MAKING) {
+            syncDirectory(root.resolve(generation));
+        }
+        write(CURRENT, FORMAT + generation + " " + stage.word() + "\n");
+    }
+
+    /** Atomically and durably replaces a small text file. */
+    public void write(String name, String text) throws IOException {
+        Path temporary = root.resolve(name + ".tmp");
+        try (FileChannel channel = FileChannel.open(
+                temporary, StandardOpenOption.CREATE, StandardOpenOption.WRITE, StandardOpenOption.TRUNCATE_EXISTING)) {
+            ByteBuffer bytes = StandardCharsets.UTF_8.encode(text);
+            while (bytes.hasRemaining()) {
+                channel.write(bytes);
+            }
+            channel.force(true);
+        }
+        Files.move(temporary, root.resolve(name), StandardCopyOption.ATOMIC_MOVE);
+        syncDirectory(root);
+    }
+
+    /**
+     * Records that the first generation is being created, so that a later crash leaves a directory that can be opened.
+     */
+    public void announceFirst() throws IOException {
+        current(name(1), Stage.MAKING);
+    }
+
+    private static String name(long number) {
+        return String.format(Locale.ROOT, "%s%06d", GENERATION, number);
+    }
+
+    /** Creates the directory of a new generation and returns its name. */
+    public String newGeneration() throws IOException {
+        long highest = 0;
+        for (Path generation : generations()) {
+            highest = Math.max(highest, number(generation));
+        }
+        String name = name(highest + 1);
+        Files.createDirectories(root.resolve(name));
+        return name;
+    }
+
+    private static long number(Path generation) {
+        try {
+            return Long.parseLong(generation.getFileName().toString().substring(GENERATION.length()));
+        } catch (NumberFormatException e) {
+            return 0; // a foreign name, which cannot clash with a generated one
+        }
+    }
+
+    private List<Path> generations() throws IOException {
+        return named(GENERATION);
+    }
+
+    private List<Path> named(String prefix) throws IOException {
+        try (Stream<Path> files = Files.list(root)) {
+            return files.filter(path -> path.getFileName().toString().startsWith(prefix))
+                    .sorted()
+                    .toList();
+        }
+    }
+
+    /** Deletes what a crash can leave behind: other generations, checkpoints and temporary files. */
+    public void deleteLeftovers(@Nullable String currentGeneration) throws IOException {
+        for (Path generation : generations()) {
+            if (!generation.getFileName().toString().equals(currentGeneration)) {
+                LOG.info("deleting leftover generation path={}", generation);
+                delete(generation);
+            }
+        }
+        for (Path unfinished : named(TEMPORARY + GENERATION)) {
+            delete(unfinished);
+        }
+        delete(root.resolve("checkpoints"));
+        delete(temporary("cut-off"));
+        Files.deleteIfExists(root.resolve(CURRENT + ".tmp"));
+    }
+
+    public void delete(String generation) throws IOException {
+        delete(root.resolve(generation));
+    }
+
+    /** Returns the free space of the file system in bytes. */
+    long usableBytes() throws IOException {
+        FileStore found = fileSystem;
+        if (found == null) {
+            found = Files.getFileStore(root);
+            fileSystem = found;
+        }
+        return found.getUsableSpace();
+    }
+
+    public static void delete(Path path) throws IOException {
+        if (!Files.exists(path)) {
+            return;
+        }
+        try (Stream<Path> walk = Files.walk(path)) {
+            for (Path each : walk.sorted(Comparator.reverseOrder()).toList()) {
+                Files.deleteIfExists(each);
+            }
+        }
+    }
+
+    public static void syncDirectory(Path directory) throws IOException {
+        try (FileChannel channel = FileChannel.open(directory, StandardOpenOption.READ)) {
+            channel.force(true);
+        }
+    }
+
+    @Override
+    public void close() throws IOException {
+        lockChannel.close();
+    }
+}

@@ -1,0 +1,183 @@
+package io.cairn.engine.directory;
+
+import io.cairn.engine.entry.EntrySink;
+import io.cairn.engine.entry.StreamPart;
+import io.cairn.engine.entry.ValueType;
+import io.cairn.engine.keyspace.AppliedState;
+import io.cairn.engine.keyspace.KeyHash;
+import io.cairn.engine.keyspace.Limits;
+import io.cairn.engine.keyspace.MetaRow;
+import io.cairn.engine.keyspace.SystemRows;
+import io.cairn.engine.rows.Family;
+import io.cairn.engine.rows.RowBatch;
+import io.cairn.engine.rows.RowSink;
+import io.cairn.engine.types.Libraries;
+import io.cairn.engine.types.StoredValues;
+import io.cairn.engine.types.element.CollectionLoader;
+import java.io.IOException;
+import java.io.InputStream;
+import java.util.BitSet;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Bulk-loads complete keys into a store that is not otherwise in use. Rows are built directly, counted and written in
+ * large batches.
+ *
+ * <p>Each key must be supplied only once. {@link #finish()} writes the applied state with the last batch, and more keys
+ * may follow it.
+ *
+ * <p><i>Confined to the loading thread.</i>
+ */
+public final class Loader implements EntrySink {
+    private static final int BATCH_ROWS = 2048;
+    private static final int BATCH_BYTES = 1 << 20;
+
+    private final RowSink store;
+    private final AppliedState state;
+    private final Limits limits;
+    private final RowBatch batch;
+    private int batchBytes;
+    private long versions;
+
+    private int db;
+    private byte[] key = SystemRows.EMPTY;
+    private @Nullable CollectionLoader open;
+
+    public Loader(RowSink store, AppliedState state, Limits limits) {
+        this.store = store;
+        this.state = state;
+        this.limits = limits;
+        this.batch = store.newBatch();
+        this.versions = state.versions();
+    }
+
+    @Override
+    public void string(int db, byte[] key, long expireAtMillis, byte[] value) {
+        put(db, key, StoredValues.string(expireAtMillis, value, batch, this::newVersion));
+    }
+
+    @Override
+    public void longString(int db, byte[] key, long expireAtMillis, int length, InputStream value) throws IOException {
+        byte[] row = StoredValues.longString(expireAtMillis, length, value, newVersion(), (chunkKey, chunk) -> {
+            batch.put(Family.ROWS, chunkKey, chunk);
+            wrote(chunk.length);
+        });
+        put(db, key, row);
+    }
+
+    @Override
+    public void begin(int db, byte[] key, long expireAtMillis, ValueType type, long count) {
+        this.db = db;
+        this.key = key;
+        open = StoredValues.loader(type, count, expireAtMillis, limits, batch, this::newVersion);
+    }
+
+    @Override
+    public void element(byte[] element) {
+        current().element(element);
+        wrote(element.length);
+    }
+
+    @Override
+    public void pair(byte[] field, byte[] value) {
+        current().pair(field, value);
+        wrote(field.length + value.length);
+    }
+
+    @Override
+    public void timedPair(byte[] field, byte[] value, long fieldExpireAtMillis) {
+        current().timedPair(field, value, fieldExpireAtMillis);
+        wrote(field.length + value.length);
+    }
+
+    @Override
+    public void scored(byte[] member, double score) {
+        current().scored(member, score);
+        wrote(member.length);
+    }
+
+    @Override
+    public void part(StreamPart part) {
+        current().part(part);
+        int bytes = 0;
+        if (part instanceof StreamPart.Entry entry) {
+            for (byte[] word : entry.words()) {
+                bytes += word.length;
+            }
+        }
+        wrote(bytes);
+    }
+
+    @Override
+    public void library(byte[] code) {
+        Libraries.load(batch, code);
+        wrote(code.length);
+    }
+
+    @Override
+    public void arriving(String move, BitSet slots) {
+        state.loading(move, slots);
+    }
+
+    @Override
+    public void end() {
+        put(db, key, current().row());
+        open = null;
+    }
+
+    private CollectionLoader current() {
+        CollectionLoader loader = open;
+        if (loader == null) {
+            throw new IllegalStateException("no collection was begun");
+        }
+        return loader;
+    }
+
+    private long newVersion() {
+        return ++versions;
+    }
+
+    private void put(int toDb, byte[] toKey, byte[] row) {
+        if (toDb < 0 || toDb >= state.databases()) {
+            throw new IllegalArgumentException("database " + toDb + " does not exist here: databases is "
+                    + state.databases() + ", raise it to load this data");
+        }
+        int namespace = state.namespace(toDb, toKey);
+        batch.putMeta(KeyHash.of(namespace, toKey), namespace, toKey, row);
+        long due = MetaRow.expireAtMillis(row);
+        if (due != MetaRow.NO_EXPIRY) {
+            batch.put(Family.EXPIRES, SystemRows.expiry(due, namespace, toKey), SystemRows.EMPTY);
+        }
+        long fieldsDue = MetaRow.fieldsExpireAtMillis(row);
+        if (fieldsDue != MetaRow.NO_EXPIRY) {
+            batch.put(Family.EXPIRES, SystemRows.fieldsExpiry(fieldsDue, namespace, toKey), SystemRows.EMPTY);
+        }
+        state.loaded(toDb, toKey, due != MetaRow.NO_EXPIRY);
+        wrote(row.length + toKey.length);
+    }
+
+    private void wrote(int bytes) {
+        batchBytes += bytes;
+        if (batch.size() >= BATCH_ROWS || batchBytes >= BATCH_BYTES) {
+            flushBatch();
+        }
+    }
+
+    private void flushBatch() {
+        store.write(batch);
+        batch.clear();
+        batchBytes = 0;
+    }
+
+    /** Like {@link #finish()}, but first sets the offset and selected database of the loaded data. */
+    public void finish(long offset, int streamDb) {
+        state.standsAt(offset, streamDb);
+        finish();
+    }
+
+    /** Writes the remaining rows together with the applied state. */
+    public void finish() {
+        state.writeTo(batch, versions);
+        flushBatch();
+    }
+}

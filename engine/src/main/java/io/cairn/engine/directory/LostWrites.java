@@ -1,0 +1,230 @@
+package io.cairn.engine.directory;
+
+import io.cairn.engine.keyspace.Keyspace;
+import io.cairn.engine.replay.LogTail;
+import io.cairn.engine.resp.RequestEncoder;
+import io.cairn.wal.LogIdentity;
+import io.cairn.wal.Wal;
+import java.io.BufferedOutputStream;
+import java.io.Closeable;
+import java.io.FileOutputStream;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.util.Comparator;
+import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Saves the writes that a former primary must discard because the new primary never received them.
+ *
+ * <p>The file holds commands in RESP, including {@code SELECT}, so {@code redis-cli --pipe} can execute them. Its name
+ * gives the range of replication offsets and the replication ID: {@code cut-off/FIRST-LAST-ID.resp}. The newest
+ * {@value #MAX_FILES} files are kept. No file is created if there are no writes.
+ *
+ * <p>If the primary does not report its replication ids, the point of divergence is unknown. The file then holds the
+ * most recent writes, some of which the primary may have, and its name starts with {@value #UNVERIFIED}.
+ *
+ * <p><i>Confined to the calling thread.</i>
+ */
+public final class LostWrites implements LogTail.Changes, Closeable {
+    static final int MAX_FILES = 20;
+
+    private static final Logger LOG = LoggerFactory.getLogger(LostWrites.class);
+    private static final int BUFFER_BYTES = 256 << 10;
+    private static final long UNVERIFIED_MAX_BYTES = 64 << 20;
+    private static final String UNVERIFIED = "unverified-";
+    private static final String SUFFIX = ".resp";
+    private static final Pattern NAME = Pattern.compile("(?:" + UNVERIFIED + ")?[0-9]+-([0-9]{1,18})-(.+)\\" + SUFFIX);
+
+    private final Path directory;
+    private final Path temporary;
+    private @Nullable FileOutputStream disk;
+    private @Nullable OutputStream out;
+    private int selected = -1;
+    private long commands;
+
+    /**
+     * @param temporary the path at which the file is written before it is renamed, on the same file system
+     */
+    LostWrites(Path directory, Path temporary) {
+        this.directory = directory;
+        this.temporary = temporary;
+    }
+
+    /** Saves the writes that the WAL holds after {@code position} and returns a summary of that tail. */
+    public static LogTail keep(DataDirectory data, Wal wal, long position, LogIdentity identity) throws IOException {
+        return keep(data, wal, position, identity, "");
+    }
+
+    /**
+     * Saves the writes that a full resynchronization is about to discard, or logs why that is not possible. A failure
+     * does not prevent the resynchronization.
+     *
+     * @param own replication ids of {@code keyspace}
+     * @param primary the primary's replication ids, or null if it did not report them
+     * @param snapshotId the primary's current replication id, which comes with every snapshot
+     */
+    public static void keepBeforeFullResync(
+            DataDirectory data, Keyspace keyspace, LogIdentity own, @Nullable LogIdentity primary, String snapshotId) {
+        long end = keyspace.end();
+        long common = own.commonEnd(primary == null ? LogIdentity.of(snapshotId) : primary);
+        if (common >= end || common < 0 && keyspace.state().allKeys() == 0) {
+            return;
+        }
+        Wal wal = keyspace.wal();
+        try {
+            if (wal == null) {
+                warnDiscarded("the WAL is disabled, so they cannot be saved", own, end);
+            } else if (common >= 0) {
+                if (common < wal.start()) {
+                    warnDiscarded("those up to offset " + wal.start() + " are no longer in the WAL", own, end);
+                }
+                keep(data, wal, Math.max(common, wal.start()), own, "");
+            } else if (primary == null) {
+                warnDiscarded("grant +info to masteruser so that they can be identified", own, end);
+                keep(data, wal, Math.max(end - UNVERIFIED_MAX_BYTES, wal.start()), own, UNVERIFIED);
+            } else {
+                warnDiscarded("the primary has no replication history in common with this node", own, end);
+            }
+        } catch (IOException | RuntimeException e) {
+            warnDiscarded("saving them failed: " + e, own, end);
+        }
+    }
+
+    private static void warnDiscarded(String detail, LogIdentity own, long end) {
+        LOG.warn(
+                "full resync discards local writes that the primary may not have id={} offset={} detail=\"{}\"",
+                own.id(),
+                end,
+                detail);
+    }
+
+    private static LogTail keep(DataDirectory data, Wal wal, long position, LogIdentity identity, String prefix)
+            throws IOException {
+        long end = wal.end();
+        deleteUnfinished(data.cutOffWrites(), identity, end);
+        try (LostWrites writes = new LostWrites(data.cutOffWrites(), data.temporary("cut-off"))) {
+            LogTail tail = LogTail.read(wal, position, writes);
+            writes.keep(prefix, identity.id(), tail.position(), end);
+            return tail;
+        }
+    }
+
+    /**
+     * Deletes files whose writes are still in the WAL, because a crash or a change of primary prevented the rollback.
+     * Each write is therefore either in the data or in exactly one file, whenever the process exits.
+     *
+     * @param end the end offset of the WAL
+     */
+    public static void deleteUnfinished(Path directory, LogIdentity identity, long end) {
+        if (!Files.exists(directory)) {
+            return;
+        }
+        try (Stream<Path> files = Files.list(directory)) {
+            for (Path file : files.toList()) {
+                Matcher name = NAME.matcher(file.getFileName().toString());
+                if (name.matches()) {
+                    long last = Long.parseLong(name.group(1));
+                    if (last <= end && identity.isValid(name.group(2), last)) {
+                        LOG.info("deleting the saved writes of a rollback that did not complete file={}", file);
+                        Files.delete(file);
+                    }
+                }
+            }
+        } catch (IOException e) {
+            LOG.warn(
+                    "failed to delete the saved writes of a rollback that did not complete reason=\"{}\"",
+                    e.toString());
+        }
+    }
+
+    @Override
+    public void unit(List<LogTail.Change> unit) throws IOException {
+        OutputStream to = open();
+        if (unit.size() > 1) {
+            to.write(RequestEncoder.encode("MULTI"));
+        }
+        for (LogTail.Change change : unit) {
+            int db = Math.max(change.db(), 0);
+            if (db != selected) {
+                to.write(RequestEncoder.encode("SELECT", Integer.toString(db)));
+                selected = db;
+            }
+            RequestEncoder.write(to, change.args());
+        }
+        if (unit.size() > 1) {
+            to.write(RequestEncoder.encode("EXEC"));
+        }
+        commands += unit.size();
+    }
+
+    private OutputStream open() throws IOException {
+        OutputStream open = out;
+        if (open == null) {
+            FileOutputStream file = new FileOutputStream(temporary.toFile());
+            disk = file;
+            open = new BufferedOutputStream(file, BUFFER_BYTES);
+            out = open;
+        }
+        return open;
+    }
+
+    /**
+     * Durably renames the file into place, if anything was written.
+     *
+     * @param position the WAL offset after which the writes were logged
+     * @param end the end offset of the WAL
+     */
+    private void keep(String prefix, String id, long position, long end) throws IOException {
+        FileOutputStream file = disk;
+        OutputStream open = out;
+        if (file == null || open == null) {
+            return;
+        }
+        open.flush();
+        file.getChannel().force(true);
+        Files.createDirectories(directory);
+        Path named = directory.resolve(prefix + (position + 1) + "-" + end + "-" + id + SUFFIX);
+        Files.move(temporary, named, StandardCopyOption.ATOMIC_MOVE);
+        DataDirectory.syncDirectory(directory);
+        LOG.warn(
+                "saved {} commands={} id={} offset={} end={} file={}",
+                prefix.isEmpty() ? "the writes that the new primary never received" : "the most recent writes",
+                commands,
+                id,
+                position,
+                end,
+                named);
+        deleteOldest();
+    }
+
+    private void deleteOldest() throws IOException {
+        try (Stream<Path> files = Files.list(directory)) {
+            List<Path> newestFirst = files.filter(file -> file.toString().endsWith(SUFFIX))
+                    .sorted(Comparator.comparingLong(
+                                    (Path file) -> file.toFile().lastModified())
+                            .reversed())
+                    .toList();
+            for (Path old : newestFirst.subList(Math.min(MAX_FILES, newestFirst.size()), newestFirst.size())) {
+                Files.deleteIfExists(old);
+            }
+        }
+    }
+
+    @Override
+    public void close() throws IOException {
+        OutputStream open = out;
+        if (open != null) {
+            open.close();
+            Files.deleteIfExists(temporary);
+        }
+    }
+}

@@ -1,0 +1,179 @@
+package io.cairn.engine.directory;
+
+import io.cairn.engine.keyspace.Keyspace;
+import io.cairn.engine.keyspace.Step;
+import io.cairn.engine.keyspace.StepObserver;
+import java.io.Closeable;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+
+/**
+ * Recent checkpoints of a generation's rows, seconds to minutes old. The node rolls back to one of them when a new
+ * primary lacks its latest writes.
+ *
+ * <pre>
+ *   gen-000007/rollback/00000000000000001234/     hard links to the SST files of the row store
+ * </pre>
+ *
+ * <p>Invariants:
+ *
+ * <ul>
+ *   <li>A checkpoint's rows are at or before the offset in its name, and the WAL continues from there.
+ *   <li>There are at most two. A new one is created after {@value #PERIOD_SECONDS} seconds or when a restart would have
+ *       much WAL to replay, but only once all replicas have reached the previous one. The older checkpoint is therefore
+ *       never ahead of the node that is promoted.
+ *   <li>There are none while disk space is low, because they retain SST files that compaction has replaced.
+ * </ul>
+ *
+ * <p><i>Guarded by this.</i>
+ */
+final class RollbackPoints implements Closeable {
+    private static final int PERIOD_SECONDS = 60;
+    private static final int MAX_CHECKPOINTS = 2;
+
+    private final Path directory;
+    private final List<Long> positions = new ArrayList<>(); // ascending
+    private long madeNanos;
+    private boolean closed;
+
+    /** Opens the existing checkpoints. */
+    RollbackPoints(Path directory) throws IOException {
+        this.directory = directory;
+        this.madeNanos = System.nanoTime();
+        if (!Files.exists(directory)) {
+            return;
+        }
+        try (Stream<Path> files = Files.list(directory)) {
+            for (Path file : files.toList()) {
+                if (file.getFileName().toString().matches("[0-9]{20}")) {
+                    positions.add(Long.parseLong(file.getFileName().toString()));
+                } else {
+                    DataDirectory.delete(file); // unfinished
+                }
+            }
+        }
+        positions.sort(null);
+    }
+
+    private Path path(long position) {
+        return directory.resolve(String.format(Locale.ROOT, "%020d", position));
+    }
+
+    /** Creates a row store from the latest checkpoint at or before {@code position}. Returns false if there is none. */
+    synchronized boolean link(Path store, long position) throws IOException {
+        Path found = null;
+        for (long each : positions) {
+            found = each <= position ? path(each) : found;
+        }
+        if (found == null) {
+            return false;
+        }
+        Files.createDirectories(store);
+        try (Stream<Path> files = Files.list(found)) {
+            for (Path file : files.toList()) {
+                Path other = store.resolve(file.getFileName());
+                if (file.toString().endsWith(".sst") || file.toString().endsWith(".blob")) {
+                    Files.createLink(other, file); // these files are immutable
+                } else {
+                    Files.copy(file, other);
+                }
+            }
+        }
+        DataDirectory.syncDirectory(store);
+        return true;
+    }
+
+    /**
+     * Returns whether a new checkpoint should be created.
+     *
+     * @param reached the offset that all replicas have reached, or -1 if there is no replica that could be promoted
+     * @param applied the applied offset
+     * @param maxBytes the most WAL that may follow the latest checkpoint
+     */
+    synchronized boolean isDue(long reached, long applied, long maxBytes) {
+        if (positions.isEmpty()) {
+            return !closed && reached >= 0;
+        }
+        long last = positions.get(positions.size() - 1);
+        boolean isOld = System.nanoTime() - madeNanos > TimeUnit.SECONDS.toNanos(PERIOD_SECONDS);
+        return !closed && last <= reached && (applied - last > maxBytes || applied > last && isOld);
+    }
+
+    /**
+     * Deletes the checkpoints before {@code from}, and creates a new one if it is time and the applied offset is not
+     * before {@code from}.
+     *
+     * @param reached the offset that all replicas have reached, or -1 if there are none
+     */
+    void keep(Keyspace keyspace, long from, long reached, EngineOptions options, StepObserver steps)
+            throws IOException {
+        dropBefore(from);
+        long applied = keyspace.state().offset();
+        if (from <= applied && isDue(reached, applied, options.replayBytesMax())) {
+            steps.at(Step.BEFORE_FLUSH);
+            make(keyspace);
+            steps.at(Step.AFTER_FLUSH);
+        }
+    }
+
+    /** Creates a checkpoint of the current rows. */
+    synchronized void make(Keyspace keyspace) throws IOException {
+        if (closed) {
+            return;
+        }
+        Path unfinished = directory.resolve("new");
+        Files.createDirectories(directory);
+        DataDirectory.delete(unfinished);
+        madeNanos = System.nanoTime();
+        keyspace.store().link(unfinished);
+        long position = keyspace.durableOffset(); // linking has flushed the rows
+        if (!positions.contains(position)) {
+            Files.move(unfinished, path(position));
+            positions.add(position);
+        } else {
+            DataDirectory.delete(unfinished);
+        }
+        while (positions.size() > MAX_CHECKPOINTS) {
+            delete(0);
+        }
+    }
+
+    /** Deletes the checkpoints before {@code position}, from which the WAL no longer continues. */
+    synchronized void dropBefore(long position) throws IOException {
+        while (!positions.isEmpty() && positions.get(0) < position) {
+            delete(0);
+        }
+    }
+
+    /**
+     * Durably deletes the checkpoints that may contain writes after {@code position}, before the WAL is truncated
+     * there.
+     */
+    synchronized void dropAfter(long position) throws IOException {
+        boolean any = false;
+        while (!positions.isEmpty() && positions.get(positions.size() - 1) > position) {
+            delete(positions.size() - 1);
+            any = true;
+        }
+        if (any) {
+            DataDirectory.syncDirectory(directory);
+        }
+    }
+
+    private void delete(int index) throws IOException {
+        DataDirectory.delete(path(positions.get(index)));
+        positions.remove(index);
+    }
+
+    /** Stops creating checkpoints and keeps the existing ones. */
+    @Override
+    public synchronized void close() {
+        closed = true;
+    }
+}

@@ -1,0 +1,291 @@
+package io.cairn.engine.maintenance;
+
+import io.cairn.engine.keyspace.EngineContext;
+import io.cairn.engine.keyspace.KeyHash;
+import io.cairn.engine.keyspace.Keyspace;
+import io.cairn.engine.keyspace.MetaRow;
+import io.cairn.engine.keyspace.Step;
+import io.cairn.engine.keyspace.SystemRows;
+import io.cairn.engine.rows.Family;
+import io.cairn.engine.rows.ReadOptions;
+import io.cairn.engine.rows.RowBatch;
+import io.cairn.engine.rows.RowCursor;
+import io.cairn.engine.rows.RowRange;
+import io.cairn.engine.rows.RowStore;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.atomic.LongAdder;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Garbage-collects the rows of dropped collection versions and flushed databases. The commands that drop them only
+ * write a mark.
+ *
+ * <p>Small versions are deleted row by row and large ones with a range deletion, because a range tombstone slows every
+ * later read slightly until compaction removes it. After a crash the work is repeated.
+ *
+ * <p><i>Confined to the garbage thread.</i>
+ */
+public final class Collector {
+    private static final int MARKS_PER_RUN = 128;
+    private static final int ROWS_SINGLY = 512;
+    private static final long BYTES_SINGLY = 8 << 20;
+    private static final int KEYS_PER_BATCH = 1024;
+    private static final long BYTES_RECLAIMED = 128 << 20;
+
+    private record Key(byte[] metaKey, byte[] row) {}
+
+    private final EngineContext handle;
+
+    // A run of consecutive deleted versions that may still occupy disk space: its store, the range [first, end) and its
+    // size.
+    private @Nullable RowStore collected;
+    private long first;
+    private long end;
+    private long collectedBytes;
+
+    private final LongAdder collections = new LongAdder(); // number collected so far
+    private volatile int marksFound; // by the current run, or by the last one if it left work
+
+    public Collector(EngineContext handle) {
+        this.handle = handle;
+    }
+
+    /** Returns the number of collections whose rows have been deleted. May be called from any thread. */
+    long collected() {
+        return collections.sum();
+    }
+
+    /**
+     * Returns a lower bound on the collections and flushed databases that await deletion. May be called from any
+     * thread.
+     */
+    int uncollected() {
+        return marksFound;
+    }
+
+    /** Collects some garbage; returns whether there may be more. */
+    public boolean runOnce() {
+        Keyspace keyspace = handle.keyspace();
+        if (keyspace.failure() != null) {
+            return false;
+        }
+        List<byte[]> versions = marks(keyspace, SystemRows.TRASHED_VERSION, MARKS_PER_RUN);
+        versions.removeIf(mark -> !keyspace.isGarbage(version(mark)));
+        marksFound = versions.size();
+        if (!versions.isEmpty()) {
+            collectVersions(keyspace, versions);
+            collections.add(versions.size());
+        } else {
+            reclaimCollected();
+        }
+        List<byte[]> namespaces = marks(keyspace, SystemRows.TRASHED_NAMESPACE, MARKS_PER_RUN);
+        if (!namespaces.isEmpty() && !collectSmall(keyspace, namespaces)) {
+            collectNamespace(keyspace, namespaces.get(0));
+        }
+        boolean isMore = versions.size() == MARKS_PER_RUN || !namespaces.isEmpty();
+        marksFound = isMore ? versions.size() + namespaces.size() : 0;
+        return isMore;
+    }
+
+    private static List<byte[]> marks(Keyspace keyspace, byte kind, int max) {
+        List<byte[]> marks = new ArrayList<>();
+        byte[] from = {kind};
+        byte[] to = {(byte) (kind + 1)};
+        try (RowCursor cursor = keyspace.store().cursor(Family.SYSTEM, from, to, ReadOptions.DISK)) {
+            for (cursor.seekToFirst(); cursor.valid() && marks.size() < max; cursor.next()) {
+                marks.add(cursor.key());
+            }
+        }
+        return marks;
+    }
+
+    private void collectVersions(Keyspace keyspace, List<byte[]> marks) {
+        handle.steps().at(Step.BEFORE_COLLECT);
+        long[] bytes = new long[marks.size()];
+        keyspace.maintain(batch -> {
+            List<RowRange> large = new ArrayList<>();
+            for (int i = 0; i < bytes.length; i++) {
+                long version = version(marks.get(i));
+                bytes[i] = deleteVersion(keyspace.store(), Family.ROWS, version, batch, large);
+                deleteVersion(keyspace.store(), Family.SCORES, version, batch, large);
+                batch.ends(version);
+                batch.delete(Family.SYSTEM, marks.get(i));
+            }
+            if (!large.isEmpty()) {
+                keyspace.store().drop(large); // must happen before the marks are deleted
+            }
+        });
+        reclaim(keyspace.store(), marks, bytes);
+    }
+
+    /**
+     * Reclaims disk space immediately where much was deleted. Consecutive versions are reclaimed together because their
+     * rows share SST files, and infrequently because each call flushes the memtable.
+     */
+    private void reclaim(RowStore store, List<byte[]> marks, long[] bytes) {
+        for (int i = 0; i < bytes.length; i++) {
+            long version = version(marks.get(i));
+            if (store != collected || version != end || collectedBytes >= BYTES_RECLAIMED) {
+                reclaimCollected();
+                collected = store;
+                first = version;
+            }
+            end = version + 1;
+            collectedBytes += bytes[i];
+        }
+        if (bytes.length < MARKS_PER_RUN) {
+            reclaimCollected();
+        }
+    }
+
+    private void reclaimCollected() {
+        RowStore store = collected;
+        if (store != null && store == handle.keyspace().store()) {
+            byte[] from = SystemRows.versionStart(first);
+            byte[] to = SystemRows.versionStart(end);
+            store.reclaim(Family.ROWS, from, to, collectedBytes);
+            store.reclaim(Family.SCORES, from, to, 0);
+        }
+        collected = null;
+        collectedBytes = 0;
+    }
+
+    private static long version(byte[] mark) {
+        return ByteBuffer.wrap(mark).getLong(1);
+    }
+
+    /**
+     * Deletes the rows of a version or adds its range to {@code large}. Returns a lower bound on their size in bytes.
+     */
+    private static long deleteVersion(
+            RowStore store, Family family, long version, RowBatch batch, List<RowRange> large) {
+        byte[] from = SystemRows.versionStart(version);
+        byte[] to = SystemRows.versionStart(version + 1);
+        List<byte[]> rows = new ArrayList<>();
+        long bytes = 0;
+        try (RowCursor cursor = store.cursor(family, from, to, ReadOptions.DISK)) {
+            // Visiting a row reads it, so the scan is also limited by bytes for versions with a few large rows.
+            for (cursor.seekToFirst();
+                    cursor.valid() && rows.size() < ROWS_SINGLY && bytes < BYTES_SINGLY;
+                    cursor.next()) {
+                rows.add(cursor.key());
+                bytes += cursor.valueBytes();
+            }
+        }
+        if (rows.size() == ROWS_SINGLY || bytes >= BYTES_SINGLY) {
+            large.add(new RowRange(family, from, to));
+        } else {
+            rows.forEach(row -> batch.delete(family, row));
+        }
+        return bytes;
+    }
+
+    /**
+     * Deletes the keys of the leading flushed namespaces individually, as long as there are few keys. A cluster can
+     * have thousands of such namespaces, one per slot. Returns false if the first namespace has too many keys.
+     */
+    private static boolean collectSmall(Keyspace keyspace, List<byte[]> marks) {
+        List<byte[]> collected = new ArrayList<>();
+        List<Key> keys = new ArrayList<>();
+        for (byte[] mark : marks) {
+            List<Key> few = few(keyspace, ByteBuffer.wrap(mark).getInt(1), KEYS_PER_BATCH - keys.size());
+            if (few == null) {
+                break;
+            }
+            keys.addAll(few);
+            collected.add(mark);
+        }
+        if (collected.isEmpty()) {
+            return false;
+        }
+        keyspace.maintain(batch -> {
+            for (Key each : keys) {
+                int namespace = ByteBuffer.wrap(each.metaKey()).getInt();
+                byte[] key = Arrays.copyOfRange(each.metaKey(), Integer.BYTES, each.metaKey().length);
+                collectKey(each.metaKey(), each.row(), batch);
+                batch.deleteMeta(KeyHash.of(namespace, key), namespace, key);
+            }
+            collected.forEach(mark -> batch.delete(Family.SYSTEM, mark));
+        });
+        return true;
+    }
+
+    /** Returns the meta rows of a namespace, or null if there are more than {@code max}. */
+    private static @Nullable List<Key> few(Keyspace keyspace, int namespace, int max) {
+        List<Key> rows = new ArrayList<>();
+        byte[] from = SystemRows.namespaceStart(namespace);
+        byte[] to = SystemRows.namespaceStart(namespace + 1);
+        try (RowCursor cursor = keyspace.store().cursor(Family.META, from, to, ReadOptions.DISK)) {
+            for (cursor.seekToFirst(); cursor.valid(); cursor.next()) {
+                if (rows.size() == max) {
+                    return null;
+                }
+                rows.add(new Key(cursor.key(), cursor.value()));
+            }
+        }
+        return rows;
+    }
+
+    private static void collectKey(byte[] metaKey, byte[] row, RowBatch batch) {
+        if (MetaRow.inRows(row)) {
+            batch.put(Family.SYSTEM, SystemRows.trashedVersion(MetaRow.version(row)), SystemRows.EMPTY);
+        }
+        deleteExpiries(metaKey, row, batch);
+    }
+
+    /**
+     * Processes the next batch of keys of a flushed namespace: marks their versions as garbage, deletes their expiry
+     * index entries and stores the resume position in the namespace's mark. After the last batch it removes the
+     * namespace with one range deletion.
+     */
+    private void collectNamespace(Keyspace keyspace, byte[] mark) {
+        int namespace = ByteBuffer.wrap(mark).getInt(1);
+        byte[] from = SystemRows.namespaceStart(namespace);
+        byte[] to = SystemRows.namespaceStart(namespace + 1);
+        byte[] reached = Objects.requireNonNull(keyspace.store().get(Family.SYSTEM, mark, ReadOptions.DISK));
+        try (RowCursor cursor =
+                keyspace.store().cursor(Family.META, reached.length == 0 ? from : reached, to, ReadOptions.DISK)) {
+            cursor.seekToFirst();
+            if (cursor.valid()) {
+                keyspace.maintain(batch -> collectKeys(cursor, mark, batch));
+                return;
+            }
+        }
+        keyspace.store().drop(List.of(new RowRange(Family.META, from, to)));
+        keyspace.maintain(batch -> batch.delete(Family.SYSTEM, mark));
+        keyspace.store().reclaim(Family.META, from, to, 0);
+    }
+
+    private static void collectKeys(RowCursor cursor, byte[] mark, RowBatch batch) {
+        byte[] resumeKey = SystemRows.EMPTY;
+        for (int seen = 0; cursor.valid() && seen < KEYS_PER_BATCH; seen++, cursor.next()) {
+            collectKey(cursor.key(), cursor.value(), batch);
+            resumeKey = Arrays.copyOf(cursor.key(), cursor.key().length + 1);
+        }
+        batch.put(Family.SYSTEM, mark, resumeKey);
+    }
+
+    /**
+     * Deletes a key's expiry index entries. This cannot wait until they expire, because a replica does not expire keys
+     * and would keep the entries forever.
+     */
+    public static void deleteExpiries(byte[] metaKey, byte[] row, RowBatch batch) {
+        long due = MetaRow.expireAtMillis(row);
+        long fieldsDue = MetaRow.fieldsExpireAtMillis(row);
+        if (due == MetaRow.NO_EXPIRY && fieldsDue == MetaRow.NO_EXPIRY) {
+            return;
+        }
+        int namespace = ByteBuffer.wrap(metaKey).getInt();
+        byte[] key = Arrays.copyOfRange(metaKey, Integer.BYTES, metaKey.length);
+        if (due != MetaRow.NO_EXPIRY) {
+            batch.delete(Family.EXPIRES, SystemRows.expiry(due, namespace, key));
+        }
+        if (fieldsDue != MetaRow.NO_EXPIRY) {
+            batch.delete(Family.EXPIRES, SystemRows.fieldsExpiry(fieldsDue, namespace, key));
+        }
+    }
+}

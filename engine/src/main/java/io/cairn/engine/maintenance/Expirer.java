@@ -1,0 +1,356 @@
+package io.cairn.engine.maintenance;
+
+import io.cairn.engine.keyspace.AppliedState;
+import io.cairn.engine.keyspace.CommandBatch;
+import io.cairn.engine.keyspace.DbKey;
+import io.cairn.engine.keyspace.EngineContext;
+import io.cairn.engine.keyspace.Event;
+import io.cairn.engine.keyspace.MetaRow;
+import io.cairn.engine.keyspace.SystemRows;
+import io.cairn.engine.rows.Family;
+import io.cairn.engine.rows.RowCursor;
+import io.cairn.engine.rows.WouldBlockException;
+import io.cairn.engine.types.hash.Hashes;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Comparator;
+import java.util.Deque;
+import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Active expiry: on a primary, deletes expired keys in roughly the order of their expiry times and logs each deletion.
+ *
+ * <p>The janitor reads expired entries from the expiry index, many thousands at a time, and sorts them by key. When
+ * millions expire at once, keys that share a disk block are therefore deleted together. Deletion runs in short batches
+ * because clients need these keys or their lock stripes. If keys are written faster than one thread can delete them,
+ * expiry falls behind. A batch that adds keys with a TTL then first deletes twice as many expired keys ({@link #help}),
+ * so expired keys never greatly outnumber live ones.
+ *
+ * <p>An index entry is only a hint. The key is checked again under its stripe, and a locked key is left for the next
+ * pass. Entries for keys that no longer exist or expire later (after a flush, or from an older row) are dropped.
+ *
+ * <p><i>Thread-safe.</i> Only the janitor calls {@link #runOnce()}.
+ */
+final class Expirer {
+    private static final int LOOKED_UP_PER_TURN = 1 << 14;
+
+    /** Limits the queued entries to about a thirtieth of the heap. */
+    private static final int LOOKED_UP_MAX =
+            (int) Math.min(1 << 18, Runtime.getRuntime().maxMemory() >> 12);
+
+    private static final int KEYS_PER_TURN = 256;
+    private static final long BEHIND_MILLIS = 500;
+
+    private static final byte[] HDEL = "HDEL".getBytes(StandardCharsets.US_ASCII);
+
+    /**
+     * Bounds on the hash fields deleted per batch. The actual number adapts so that a batch takes about
+     * {@code TURN_NANOS}.
+     */
+    private static final int MIN_FIELDS = 256;
+
+    private static final int MAX_FIELDS = 16_384;
+    private static final long TURN_NANOS = TimeUnit.MILLISECONDS.toNanos(8);
+
+    private record Due(long atMillis, int namespace, boolean ofFields, byte[] key) {}
+
+    private static final Comparator<Due> BY_NAME =
+            Comparator.comparingInt(Due::namespace).thenComparing(Due::key, Arrays::compareUnsigned);
+
+    private final EngineContext handle;
+    private final CommandBatch batch;
+    private final LongSupplier wallMillis;
+    private final Queue<Due> keys = new ConcurrentLinkedQueue<>();
+    private final AtomicInteger keysLeft = new AtomicInteger();
+    private volatile boolean behind;
+    private volatile long nextMillis;
+    private final LongAdder expiredKeys = new LongAdder();
+    private final LongAdder expiredFields = new LongAdder();
+
+    // ---- confined to the janitor thread
+
+    private final List<Due> found = new ArrayList<>(); // expired keys that are not yet sorted and queued
+    private long dueSinceMillis; // expiry time of the first key queued since the queue was last empty
+    private final Deque<Due> hashes = new ArrayDeque<>();
+    private byte[] from = SystemRows.EMPTY; // where the index scan resumes
+    private boolean isAllLookedUp = true;
+    private int fieldsPerBatch = 2048;
+    private int fieldsLeft;
+    private long version; // version of the hash that the previous batch worked on
+    private byte @Nullable [] upTo; // the position that it reached in that hash
+
+    Expirer(EngineContext handle, LongSupplier wallMillis) {
+        this.handle = handle;
+        this.batch = new CommandBatch(handle, true);
+        this.wallMillis = wallMillis;
+    }
+
+    /** Keys deleted by active expiry, that is, before a command accessed them. */
+    long expiredKeys() {
+        return expiredKeys.sum();
+    }
+
+    /** Returns the number of hash fields deleted by expiry. */
+    long expiredFields() {
+        return expiredFields.sum();
+    }
+
+    /** Returns whether expiry lags so far that batches which add keys with a TTL must help. */
+    boolean isBehind() {
+        return behind;
+    }
+
+    /** Returns the time at which {@link #runOnce} next has work, assuming no further writes. */
+    long nextMillis() {
+        return nextMillis;
+    }
+
+    /**
+     * Deletes up to twice as many expired keys as the batch's previous run added keys with a TTL. The batch must be
+     * begun and still empty.
+     */
+    void help(CommandBatch helping) {
+        int max = 2 * helping.events().takeAddedExpires();
+        if (handle.expiresAndEvicts() && handle.failure() == null) {
+            deleteKeys(helping, max, null);
+        }
+    }
+
+    /** Deletes some expired keys and hash fields, and returns whether there may be more. */
+    boolean runOnce() {
+        if (!handle.expiresAndEvicts() || handle.failure() != null) {
+            behind = false;
+            nextMillis = Long.MAX_VALUE;
+            return false;
+        }
+        nextMillis = 0;
+        long now = wallMillis.getAsLong();
+        try {
+            if (keysLeft.get() <= LOOKED_UP_MAX / 2 && hashes.size() <= LOOKED_UP_PER_TURN) {
+                batch.begin(now);
+                lookUp(now);
+                batch.commit();
+                if (isAllLookedUp || found.size() >= LOOKED_UP_MAX / 2) {
+                    enqueueFound();
+                }
+            }
+            batch.begin(now);
+            if (!handle.expiresAndEvicts()) {
+                return false; // the node became a replica or was paused after the previous batch
+            }
+            List<Due> stale = new ArrayList<>();
+            deleteKeys(batch, KEYS_PER_TURN, stale);
+            behind = keysLeft.get() > 0 && now - dueSinceMillis > BEHIND_MILLIS;
+            deleteFields(now, stale);
+            if (!stale.isEmpty()) {
+                drop(stale);
+            }
+            batch.commit();
+            return !isAllLookedUp || keysLeft.get() > 0 || !hashes.isEmpty();
+        } finally {
+            batch.abandon();
+        }
+    }
+
+    /**
+     * Continues the scan for expired index entries. Once everything found has been processed, a new pass starts from
+     * the beginning to pick up skipped keys.
+     */
+    private void lookUp(long now) {
+        byte[] end = ByteBuffer.allocate(8).putLong(now + 1).array();
+        if (isAllLookedUp && keysLeft.get() == 0 && hashes.isEmpty()) {
+            from = SystemRows.EMPTY;
+        }
+        if (Arrays.compareUnsigned(from, end) >= 0) {
+            return;
+        }
+        int seen = 0;
+        try (RowCursor cursor = batch.rows().cursor(Family.EXPIRES, from, end)) {
+            for (cursor.seekToFirst(); cursor.valid(); cursor.next()) {
+                byte[] row = cursor.key();
+                if (seen++ == LOOKED_UP_PER_TURN) {
+                    from = row;
+                    isAllLookedUp = false;
+                    return;
+                }
+                add(ByteBuffer.wrap(row));
+            }
+        }
+        from = end;
+        isAllLookedUp = true;
+        if (seen == 0) {
+            nextMillis = firstExpiryFrom(end);
+        }
+    }
+
+    private long firstExpiryFrom(byte[] end) {
+        try (RowCursor cursor = batch.rows().cursor(Family.EXPIRES, end, null)) {
+            cursor.seekToFirst();
+            return cursor.valid() ? ByteBuffer.wrap(cursor.key()).getLong() : Long.MAX_VALUE;
+        }
+    }
+
+    private void add(ByteBuffer entry) {
+        long atMillis = entry.getLong();
+        int namespace = entry.getInt();
+        byte[] key = new byte[entry.remaining()];
+        entry.get(key);
+        if (handle.keyspace().state().isArriving(key)) {
+            return; // the slot's current owner decides on expiry and may still write the key
+        }
+        boolean ofFields = (namespace & SystemRows.OF_FIELDS) != 0;
+        Due due = new Due(atMillis, namespace & ~SystemRows.OF_FIELDS, ofFields, key);
+        (ofFields ? hashes : found).add(due);
+    }
+
+    /** Queues the keys found so far for deletion. */
+    private void enqueueFound() {
+        if (found.isEmpty()) {
+            return;
+        }
+        if (keysLeft.get() == 0) {
+            dueSinceMillis = found.get(0).atMillis();
+        }
+        if (handle.keyspace().store().durable()) {
+            found.sort(BY_NAME);
+        }
+        keysLeft.addAndGet(found.size());
+        keys.addAll(found);
+        found.clear();
+    }
+
+    // ---- keys
+
+    /** Deletes up to {@code max} queued keys. Outdated index entries are added to {@code stale} if it is not null. */
+    private void deleteKeys(CommandBatch deleting, int max, @Nullable List<Due> stale) {
+        AppliedState state = handle.keyspace().state();
+        for (int i = 0; i < max; i++) {
+            Due entry = keys.poll();
+            if (entry == null) {
+                return;
+            }
+            keysLeft.decrementAndGet();
+            int db = state.database(entry.namespace(), entry.key());
+            if (db >= 0 && !deleting.tryLock(db, entry.key())) {
+                continue;
+            }
+            try {
+                if (db >= 0 && deleting.expire(db, entry.key(), entry.atMillis())) {
+                    deleting.endUnit();
+                    expiredKeys.increment();
+                    if (deleting != batch) {
+                        handle.changedAside(db, entry.key());
+                    }
+                } else if (stale != null) {
+                    stale.add(entry);
+                }
+            } catch (WouldBlockException e) {
+                keysLeft.incrementAndGet();
+                keys.add(entry); // leave it to the janitor thread, which may read from disk
+                return;
+            }
+        }
+    }
+
+    // ---- hash fields
+
+    private void deleteFields(long now, List<Due> stale) {
+        fieldsLeft = fieldsPerBatch;
+        long startNanos = System.nanoTime();
+        AppliedState state = handle.keyspace().state();
+        for (int i = 0; i < KEYS_PER_TURN && fieldsLeft > 0 && !hashes.isEmpty(); i++) {
+            Due entry = hashes.remove();
+            int db = state.database(entry.namespace(), entry.key());
+            if (db >= 0 && !batch.tryLock(db, entry.key())) {
+                continue;
+            }
+            byte[] row = db < 0 ? null : batch.write(db, entry.key()); // deletes the key if it has expired itself
+            batch.endUnit();
+            if (row == null || MetaRow.fieldsExpireAtMillis(row) != entry.atMillis()) {
+                stale.add(entry);
+            }
+            if (row != null && areFieldsDue(row, now)) {
+                deleteFields(new DbKey(db, entry.key()), row, now);
+                requeue(entry, batch.readStored(db, entry.key()), now);
+            }
+        }
+        if (fieldsLeft <= 0) {
+            adapt(System.nanoTime() - startNanos);
+        } else {
+            upTo = null;
+        }
+    }
+
+    /** Puts the hash at the head of the queue if it still has expired fields. */
+    private void requeue(Due entry, byte @Nullable [] left, long now) {
+        if (left != null && areFieldsDue(left, now)) {
+            hashes.addFirst(new Due(MetaRow.fieldsExpireAtMillis(left), entry.namespace(), true, entry.key()));
+        }
+    }
+
+    /** Sizes the next batch so that it takes about the target time. */
+    private void adapt(long nanos) {
+        long fitting = fieldsPerBatch * TURN_NANOS / Math.max(1, nanos);
+        fieldsPerBatch = (int) Math.max(MIN_FIELDS, Math.min(MAX_FIELDS, fitting));
+    }
+
+    private void deleteFields(DbKey key, byte[] row, long now) {
+        boolean inRows = MetaRow.inRows(row);
+        boolean resumes = inRows && upTo != null && MetaRow.version(row) == version;
+        long count = Hashes.count(row);
+        if (inRows && !resumes && count > fieldsLeft && Hashes.areAllDue(batch, row, now)) {
+            batch.set(key.db(), key.key(), null); // its rows are garbage-collected in the background
+            batch.effect(key.db(), handle.expireCommand(), key.key());
+            notifyExpired(key, count);
+            return;
+        }
+        Hashes.Removed removed =
+                Hashes.removeDue(batch, key.db(), key.key(), row, now, fieldsLeft, resumes ? upTo : null);
+        version = inRows ? MetaRow.version(row) : 0;
+        upTo = removed.upTo();
+        List<byte[]> effect = new ArrayList<>(List.of(HDEL, key.key()));
+        effect.addAll(removed.fields());
+        batch.effect(key.db(), effect.toArray(new byte[0][]));
+        fieldsLeft -= removed.fields().size();
+        notifyExpired(key, removed.fields().size());
+    }
+
+    private void notifyExpired(DbKey key, long fields) {
+        batch.events().notify(Event.HASH, "hexpired", key.db(), key.key());
+        if (batch.readStored(key.db(), key.key()) == null) {
+            batch.events().notify(Event.GENERIC, "del", key.db(), key.key());
+        }
+        batch.endUnit();
+        expiredFields.add(fields);
+    }
+
+    private static boolean areFieldsDue(byte[] row, long now) {
+        long at = MetaRow.fieldsExpireAtMillis(row);
+        return at != MetaRow.NO_EXPIRY && at <= now;
+    }
+
+    /**
+     * Removes index entries whose key no longer exists or has a different expiry time. The batch holds the keys'
+     * stripes, so the entries cannot be added again concurrently.
+     */
+    private void drop(List<Due> stale) {
+        handle.keyspace().maintain(rowBatch -> {
+            for (Due entry : stale) {
+                byte[] key = entry.ofFields()
+                        ? SystemRows.fieldsExpiry(entry.atMillis(), entry.namespace(), entry.key())
+                        : SystemRows.expiry(entry.atMillis(), entry.namespace(), entry.key());
+                rowBatch.delete(Family.EXPIRES, key);
+            }
+        });
+    }
+}

@@ -1,0 +1,106 @@
+package io.cairn.engine.maintenance;
+
+import io.cairn.engine.directory.EngineOptions;
+import io.cairn.engine.keyspace.EngineContext;
+import io.cairn.engine.keyspace.Keyspace;
+import io.cairn.engine.rows.Refusal;
+import java.util.function.LongSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Monitors free disk space. When the disk is nearly full, writes that need space are refused. Deletions are still
+ * accepted, and their space is reclaimed immediately.
+ *
+ * <p>The check calls only the file system, so no long-running operation can delay it.
+ *
+ * <p><i>Thread-safe.</i> Only one thread calls {@link #check}.
+ */
+final class FreeSpace {
+    private static final Logger LOG = LoggerFactory.getLogger(FreeSpace.class);
+
+    private final EngineContext handle;
+    private final EngineOptions options;
+    private final LongSupplier usableBytes;
+    private final Reclaimer reclaimer = new Reclaimer();
+    private volatile long minFreeBytes;
+    private volatile long seenBytes = -1;
+    private boolean isRefusing; // confined to the thread that calls check()
+
+    FreeSpace(EngineContext handle, EngineOptions options, LongSupplier usableBytes) {
+        this.handle = handle;
+        this.options = options;
+        this.usableBytes = usableBytes;
+        this.minFreeBytes = options.minFreeBytes();
+    }
+
+    /** Sets the free space below which writes are refused. */
+    void minFreeBytes(long bytes) {
+        minFreeBytes = bytes;
+    }
+
+    /** Returns the free space at the last check, or -1 before the first. */
+    long usableBytes() {
+        return seenBytes;
+    }
+
+    /**
+     * Returns the effective minimum. A primary stops first, so that a replica with a disk of the same size still has
+     * space to receive its deletions.
+     */
+    long minFreeBytes() {
+        return handle.primary() ? minFreeBytes : minFreeBytes / 2;
+    }
+
+    /** Returns the bytes that can be written before the disk is nearly full, or a negative number if it already is. */
+    long spareBytes() {
+        return options.memory() && !options.log() ? Long.MAX_VALUE : usableBytes.getAsLong() - minFreeBytes();
+    }
+
+    /**
+     * Returns the bytes to free in order to have a margin above the minimum, so that the WAL is trimmed before writes
+     * are refused.
+     */
+    long missingBytes() {
+        return Math.max(0, enough(minFreeBytes()) - usableBytes.getAsLong());
+    }
+
+    private static long enough(long min) {
+        return min + min / 8;
+    }
+
+    /** Returns whether the free space is less than {@code times} the minimum. */
+    boolean isBelow(int times) {
+        return usableBytes.getAsLong() < times * minFreeBytes();
+    }
+
+    /** Refuses writes if free space is too low, and accepts them again once there is enough. */
+    void check() {
+        long usable = usableBytes.getAsLong();
+        seenBytes = usable;
+        long min = minFreeBytes();
+        long enough = enough(min);
+        if (usable < min || isRefusing && usable < enough) {
+            handle.writeError(Refusal.DISK_NEARLY_FULL.text() + ": " + (usable >> 20)
+                    + " MB are left in " + options.directory() + ", " + (enough >> 20)
+                    + " MB are needed, as set by min-free-disk-bytes. Deletions are accepted; other writes resume"
+                    + " automatically when there is space.");
+            if (!isRefusing) {
+                LOG.warn(
+                        "writes refused, free up disk space reason={} usable_bytes={} min_free_bytes={}",
+                        Refusal.DISK_NEARLY_FULL.code(),
+                        usable,
+                        min);
+            }
+            isRefusing = true;
+        } else if (isRefusing) {
+            isRefusing = false;
+            handle.writeError(null);
+            LOG.info("writes accepted again usable_bytes={}", usable);
+        }
+        Keyspace keyspace = handle.keyspace();
+        if (isRefusing && !options.memory() && keyspace.failure() == null) {
+            reclaimer.check(keyspace);
+        }
+    }
+}

@@ -1,0 +1,300 @@
+package io.cairn.engine.maintenance;
+
+import io.cairn.engine.directory.ActiveGeneration;
+import io.cairn.engine.directory.EngineOptions;
+import io.cairn.engine.keyspace.CommandBatch;
+import io.cairn.engine.keyspace.EngineContext;
+import io.cairn.engine.keyspace.Keyspace;
+import io.cairn.engine.rows.KeyUsage;
+import io.cairn.engine.rows.StoreFullException;
+import io.cairn.wal.PeriodicTask;
+import java.io.IOException;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
+import java.util.function.LongSupplier;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The background tasks of an engine. Each has its own thread, so that time-critical work never waits for long-running
+ * work.
+ *
+ * <ul>
+ *   <li>{@code free-space} monitors free disk space and refuses writes when it is too low. It runs ten times per second
+ *       and wakes the other tasks if anything was written or a key has expired. On an idle server it runs once per
+ *       second, or when a key expires.
+ *   <li>{@code janitor} expires and evicts keys.
+ *   <li>{@code log-retention} flushes rows and deletes old WAL segments.
+ *   <li>{@code garbage} deletes the rows of dropped values, triggers compaction and maintains rollback points.
+ * </ul>
+ *
+ * <p><i>Thread-safe.</i>
+ */
+public final class Janitor {
+    private static final Logger LOG = LoggerFactory.getLogger(Janitor.class);
+    private static final long SLICE_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
+    private static final int MIN_STEPS = 8;
+    private static final long BEHIND_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
+    private static final long TICK_MILLIS = 100;
+    private static final long IDLE_MILLIS = 1000;
+    private static final int ROLLBACK_SPACE_FACTOR = 4; // rollback points need this multiple of the minimum free space
+
+    private final ActiveGeneration active;
+    private final Evictor evictor;
+    private final EngineContext handle;
+    private final LongSupplier wallMillis;
+    private final FreeSpace space;
+    private final Expirer expirer;
+    private final TtlStatistics ttlStatistics;
+    private final CommandBatch evicting;
+    private final Collector collector;
+    private final Task deletions;
+    private final List<Task> others;
+    private final Task watch;
+    private final List<Task> all;
+    private volatile LongSupplier period = () -> TICK_MILLIS;
+    private volatile boolean expires = true;
+    private volatile boolean closed;
+
+    public Janitor(ActiveGeneration active, Evictor evictor, EngineContext handle, EngineOptions options) {
+        this.active = active;
+        this.evictor = evictor;
+        this.handle = handle;
+        this.wallMillis = options.wallMillis();
+        space = new FreeSpace(handle, options, active::usableBytes);
+        expirer = new Expirer(handle, options.wallMillis());
+        ttlStatistics = new TtlStatistics(handle);
+        evicting = new CommandBatch(handle, true);
+        collector = new Collector(handle);
+        LogRetentionTask retention = new LogRetentionTask(active, handle, options, space);
+        deletions = new Task("janitor", () -> IDLE_MILLIS, handle, this::deleteKeys);
+        others = List.of(
+                new Task("log-retention", () -> IDLE_MILLIS, handle, () -> retain(retention)),
+                deletions,
+                new Task("garbage", () -> IDLE_MILLIS, handle, this::collect));
+        watch = new Task("free-space", this::delayMillis, handle, this::checkAndWake);
+        all = Stream.concat(Stream.of(watch), others.stream()).toList();
+    }
+
+    /** Enables or disables active expiry (DEBUG SET-ACTIVE-EXPIRE). */
+    public void expires(boolean enabled) {
+        expires = enabled;
+    }
+
+    /** Returns whether expiry lags so far that batches which add keys with a TTL must {@link #help}. */
+    public boolean isExpiryBehind() {
+        return expires && expirer.isBehind();
+    }
+
+    /**
+     * Deletes expired keys in proportion to the keys with a TTL that the batch last added. The batch must be begun and
+     * still empty, and the caller commits it.
+     */
+    public void help(CommandBatch batch) {
+        expirer.help(batch);
+    }
+
+    /** Returns the number of keys deleted by expiry since the start. */
+    public long expiredKeys() {
+        return handle.expiredKeys();
+    }
+
+    /** The part of {@link #expiredKeys()} that active expiry deleted. */
+    public long activelyExpiredKeys() {
+        return expirer.expiredKeys();
+    }
+
+    /** Returns the number of hash fields deleted by expiry since the start. */
+    public long expiredFields() {
+        return expirer.expiredFields();
+    }
+
+    /** Returns the approximate average TTL in milliseconds of a database's expiring keys, or 0 if there are none. */
+    public long averageTimeToLive(int db) {
+        return ttlStatistics.average(db, wallMillis.getAsLong());
+    }
+
+    /** Returns a recent count of a database's hashes that have expiring fields. */
+    public long expiringHashes(int db) {
+        return ttlStatistics.hashes(db);
+    }
+
+    /** Returns the number of collections garbage-collected since the start. */
+    public long collected() {
+        return collector.collected();
+    }
+
+    /** Returns a lower bound on the collections and flushed databases that await garbage collection. */
+    public long uncollected() {
+        return collector.uncollected();
+    }
+
+    /** Sets the free space required to accept writes. It takes effect at the next check. */
+    public void minFreeBytes(long bytes) {
+        space.minFreeBytes(bytes);
+    }
+
+    /**
+     * Returns the bytes that can be written before the disk is nearly full, or a negative number if it already is. May
+     * be called from any thread.
+     */
+    public long spareBytes() {
+        return space.spareBytes();
+    }
+
+    /** Returns the free disk space at the last check, or -1 before the first. */
+    public long usableBytes() {
+        return space.usableBytes();
+    }
+
+    /** Returns the free disk space required to accept writes. */
+    public long leastBytes() {
+        return space.minFreeBytes();
+    }
+
+    public void start() {
+        all.forEach(task -> task.thread.start());
+    }
+
+    /** Runs all pending work on the calling thread, task by task. For use when the threads are not started. */
+    public void tick() throws IOException {
+        for (Task each : all) {
+            while (each.round.run()) {
+                // Repeat until the task has no more work.
+            }
+        }
+    }
+
+    /** Sets how often a primary checks for new writes. Call {@link #wake} when the supplied value changes. */
+    public void period(LongSupplier millis) {
+        period = millis;
+    }
+
+    /** Signals that a write is imminent. */
+    public void wake() {
+        watch.thread.wake();
+    }
+
+    private long delayMillis() {
+        boolean isWritten =
+                !handle.primary() || !handle.keyspace().state().imports().isEmpty() || ttlStatistics.isScanning();
+        long untilDue = expirer.nextMillis() - wallMillis.getAsLong();
+        return isWritten ? TICK_MILLIS : Math.max(TICK_MILLIS, Math.min(period.getAsLong(), untilDue));
+    }
+
+    private boolean checkAndWake() {
+        space.check();
+        others.forEach(Task::wakeIfWritten);
+        if (wallMillis.getAsLong() >= expirer.nextMillis() || ttlStatistics.isScanning()) {
+            deletions.thread.wake();
+        }
+        return false;
+    }
+
+    private boolean retain(LogRetentionTask retention) throws IOException {
+        retention.runOnce();
+        handle.keyspace().store().usableBytes(active.usableBytes());
+        return false;
+    }
+
+    /** Returns whether there is more to delete. */
+    private boolean deleteKeys() {
+        KeyUsage usage = handle.keyspace().store().usage();
+        if (usage != null) {
+            usage.clock().at(wallMillis.getAsLong(), handle.usageForm());
+        }
+        boolean hasMoreToExpire = runSlice(() -> expires && expirer.runOnce());
+        boolean hasMoreToEvict = runSlice(() -> evictor.runOnce(evicting, wallMillis.getAsLong()));
+        ttlStatistics.runOnce(wallMillis.getAsLong());
+        return hasMoreToExpire || hasMoreToEvict;
+    }
+
+    /**
+     * Runs {@code step} repeatedly for one time slice, so that expiry and eviction do not starve each other. Returns
+     * whether work remains.
+     */
+    private boolean runSlice(BooleanSupplier step) {
+        long until = System.nanoTime() + SLICE_NANOS;
+        for (int done = 1; step.getAsBoolean(); done++) {
+            while (!closed && handle.keyspace().isBehind() && System.nanoTime() - until < 0) {
+                LockSupport.parkNanos(this, BEHIND_NANOS); // throttled like client writes, and no longer
+            }
+            if (closed || done >= MIN_STEPS && System.nanoTime() - until >= 0) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    private boolean collect() throws IOException {
+        try {
+            if (handle.failure() == null) {
+                active.maintainRollbackPoints(space.isBelow(ROLLBACK_SPACE_FACTOR));
+            }
+        } catch (StoreFullException e) {
+            LOG.debug("skipping rollback points while the disk is full", e);
+        }
+        return collector.runOnce();
+    }
+
+    public void close() {
+        closed = true;
+        all.forEach(task -> task.thread.stop());
+        handle.keyspace().store().endMerges();
+        all.forEach(task -> task.thread.join());
+    }
+
+    /** Does a bounded amount of work and returns whether there is more. */
+    @FunctionalInterface
+    interface Round {
+        boolean run() throws IOException;
+    }
+
+    /** A periodic task that is retried after any failure, and that can be woken after a write. */
+    static final class Task {
+        final PeriodicTask thread;
+        private final String name;
+        private final EngineContext handle;
+        private final Round round;
+        private volatile long offset = -1; // applied offset at the start of the last round
+        private @Nullable String lastFailure; // a persistent failure is logged only once
+
+        Task(String name, LongSupplier delayMillis, EngineContext handle, Round round) {
+            this.name = name;
+            this.handle = handle;
+            this.round = round;
+            thread = new PeriodicTask(name, delayMillis, this::run);
+        }
+
+        private boolean run() {
+            Keyspace keyspace = handle.keyspace();
+            offset = keyspace.state().offset();
+            try {
+                boolean hasMore = round.run();
+                lastFailure = null;
+                return hasMore;
+            } catch (StoreFullException e) {
+                // The start and end of a full disk are logged elsewhere.
+                LOG.debug("background task is waiting for disk space", e);
+            } catch (IOException | RuntimeException | Error e) { // an out-of-memory condition may be transient
+                // A failure is expected if the keyspace has been replaced.
+                if (handle.keyspace() == keyspace && !e.toString().equals(lastFailure)) {
+                    LOG.error("background task failed; will retry thread={}", name, e);
+                    lastFailure = e.toString();
+                }
+            }
+            return false;
+        }
+
+        /** Starts the next round if anything has been written since the last one started. */
+        void wakeIfWritten() {
+            if (handle.keyspace().state().offset() != offset) {
+                thread.wake();
+            }
+        }
+    }
+}

@@ -1,0 +1,137 @@
+package io.cairn.engine.maintenance;
+
+import io.cairn.engine.directory.ActiveGeneration;
+import io.cairn.engine.directory.EngineOptions;
+import io.cairn.engine.keyspace.EngineContext;
+import io.cairn.engine.keyspace.Keyspace;
+import io.cairn.engine.keyspace.Step;
+import io.cairn.engine.rows.StoreFullException;
+import io.cairn.wal.Wal;
+import io.cairn.wal.WalOptions;
+import java.io.IOException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Bounds the WAL: deletes segments that are past retention, and flushes the rows before a restart would have too much
+ * to replay.
+ *
+ * <p>When disk space runs low, segments that are no longer needed are deleted before writes are refused.
+ *
+ * <p><i>Confined to the log-retention thread.</i>
+ */
+final class LogRetentionTask {
+    private static final Logger LOG = LoggerFactory.getLogger(LogRetentionTask.class);
+    private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(5);
+
+    /** With this much unflushed WAL the rows are flushed periodically, well before the replay limit is reached. */
+    private static final long EARLY_BYTES = 4 << 20;
+
+    private static final long EARLY_MILLIS = TimeUnit.SECONDS.toMillis(10);
+
+    private final ActiveGeneration active;
+    private final EngineContext handle;
+    private final EngineOptions options;
+    private final FreeSpace space;
+    private long flushedMillis;
+    private final AtomicBoolean keeping = new AtomicBoolean();
+    private volatile long notBeforeNanos = System.nanoTime();
+    private boolean isRetaining = true;
+    private volatile boolean isKeeping = true;
+
+    LogRetentionTask(ActiveGeneration active, EngineContext handle, EngineOptions options, FreeSpace space) {
+        this.active = active;
+        this.handle = handle;
+        this.options = options;
+        this.space = space;
+        this.flushedMillis = options.wallMillis().getAsLong();
+    }
+
+    void runOnce() throws IOException {
+        Keyspace keyspace = handle.keyspace();
+        Wal wal = keyspace.wal();
+        if (wal == null || wal.failure() != null) {
+            return;
+        }
+        boolean isSound = keyspace.failure() == null; // trim even after a failure, which may be due to a full disk
+        if (isSound && options.memory()) {
+            keepMemory(keyspace, wal.retentionBytes());
+        } else if (isSound && isFlushDue(keyspace)) {
+            retain(keyspace, wal); // first, because the flush may take long
+            flushedMillis = options.wallMillis().getAsLong();
+            flush(keyspace);
+        }
+        if (!options.memory()) {
+            wal.floor(keyspace.durableOffset());
+        }
+        retain(keyspace, wal);
+    }
+
+    /** Counts only applied WAL bytes. A flush would not persist the unapplied ones, and retention keeps them anyway. */
+    private boolean isFlushDue(Keyspace keyspace) {
+        long max = space.missingBytes() > 0
+                ? Math.min(options.replayBytesMax(), options.wal().segmentBytes())
+                : options.replayBytesMax();
+        boolean isLongAgo = Math.abs(options.wallMillis().getAsLong() - flushedMillis) >= EARLY_MILLIS;
+        boolean isFar =
+                keyspace.state().offset() - keyspace.durableOffset() > (isLongAgo ? Math.min(EARLY_BYTES, max) : max);
+        return isFar && !keyspace.store().isFlushing() || !keyspace.isIdentityDurable();
+    }
+
+    private void retain(Keyspace keyspace, Wal wal) throws IOException {
+        try {
+            wal.retain(options.wallMillis().getAsLong(), space.missingBytes());
+            isRetaining = true;
+        } catch (IOException e) {
+            if (handle.keyspace() != keyspace) {
+                return; // the keyspace was replaced and its WAL closed
+            }
+            if (wal.failure() != null) {
+                throw e;
+            }
+            if (isRetaining) { // deleting needs some free space too; other tasks continue meanwhile
+                LOG.warn("failed to delete old WAL segments; will retry reason=\"{}\"", e.toString());
+            }
+            isRetaining = false;
+        }
+    }
+
+    private void flush(Keyspace keyspace) {
+        handle.steps().at(Step.BEFORE_FLUSH);
+        try {
+            keyspace.flush();
+        } catch (StoreFullException e) {
+            LOG.debug("flush and WAL trimming are waiting for disk space", e);
+        }
+        handle.steps().at(Step.AFTER_FLUSH);
+    }
+
+    /** An image contains all rows however few have changed, so one is written only once per retention size of WAL. */
+    private void keepMemory(Keyspace keyspace, long retainedBytes) {
+        long bytesMax =
+                retainedBytes > 0 ? retainedBytes : WalOptions.defaults().retentionBytes();
+        boolean isDue = keyspace.state().offset() - active.kept() > bytesMax;
+        if (isDue && System.nanoTime() - notBeforeNanos >= 0 && keeping.compareAndSet(false, true)) {
+            Thread thread = new Thread(this::keepRows, "image");
+            thread.setDaemon(true);
+            thread.start();
+        }
+    }
+
+    private void keepRows() {
+        try {
+            active.keepRows();
+            isKeeping = true;
+        } catch (IOException | RuntimeException | Error e) {
+            notBeforeNanos = System.nanoTime() + RETRY_NANOS;
+            if (isKeeping) {
+                LOG.warn("failed to write the image of the in-memory data; keeping the WAL and will retry", e);
+            }
+            isKeeping = false;
+        } finally {
+            keeping.set(false);
+        }
+    }
+}

@@ -1,0 +1,58 @@
+package io.cairn.engine.maintenance;
+
+import io.cairn.engine.keyspace.Keyspace;
+import io.cairn.engine.rows.StorageException;
+import io.cairn.engine.rows.StoreFullException;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Reclaims the space of deleted rows while the disk is nearly full. RocksDB normally does so during compaction, but
+ * compaction is driven by writes and may never run while writes are refused.
+ *
+ * <p>The compaction runs on its own thread once deletions have paused, and is followed by a pause of equal length.
+ *
+ * <p><i>Confined to the free-space thread, except for the compaction.</i>
+ */
+final class Reclaimer {
+    private static final Logger LOG = LoggerFactory.getLogger(Reclaimer.class);
+
+    private long seen = -1;
+    private long reclaimed = -1;
+    private volatile boolean working;
+    private volatile long notBeforeNanos = System.nanoTime();
+
+    /** Starts a compaction if there is new space to reclaim. Called at each check while the disk is nearly full. */
+    void check(Keyspace keyspace) {
+        long offset = keyspace.state().offset();
+        boolean paused = offset == seen;
+        seen = offset;
+        if (!paused || offset == reclaimed || working || System.nanoTime() - notBeforeNanos < 0) {
+            return;
+        }
+        reclaimed = offset;
+        working = true;
+        Thread thread = new Thread(() -> reclaim(keyspace), "rows-reclaim");
+        thread.setDaemon(true);
+        thread.start();
+    }
+
+    private void reclaim(Keyspace keyspace) {
+        long started = System.nanoTime();
+        try {
+            keyspace.store().compact();
+            LOG.info(
+                    "compacted to reclaim disk space millis={}",
+                    TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - started));
+        } catch (StoreFullException e) {
+            LOG.debug("compaction is postponed until there is enough disk space", e);
+        } catch (StorageException e) {
+            LOG.warn("compaction to reclaim disk space failed", e);
+        } finally {
+            long ended = System.nanoTime();
+            notBeforeNanos = ended + (ended - started);
+            working = false;
+        }
+    }
+}

@@ -1,0 +1,268 @@
+package io.cairn.engine.recovery;
+
+import io.cairn.engine.directory.DataDirectory;
+import io.cairn.engine.directory.EngineOptions;
+import io.cairn.engine.directory.Generation;
+import io.cairn.engine.directory.Loader;
+import io.cairn.engine.keyspace.AppliedState;
+import io.cairn.engine.keyspace.CommandBatch;
+import io.cairn.engine.keyspace.EngineContext;
+import io.cairn.engine.keyspace.Keyspace;
+import io.cairn.engine.replay.Applier;
+import io.cairn.engine.replay.CommandExecutor;
+import io.cairn.engine.replay.Replay;
+import io.cairn.engine.replay.ReplayPrefetcher;
+import io.cairn.engine.replay.UnitFailedException;
+import io.cairn.engine.resp.ProtocolException;
+import io.cairn.engine.rows.memory.MemoryRowStore;
+import io.cairn.wal.ExaminedLog;
+import io.cairn.wal.LogIdentity;
+import io.cairn.wal.Wal;
+import java.io.IOException;
+import java.nio.file.Files;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Opens a data directory and recovers the rows up to the end of the WAL.
+ *
+ * <ol>
+ *   <li>Open the row store and the WAL of the current generation. Each verifies itself.
+ *   <li>Check that they match: the applied offset must lie within the WAL, under a replication ID that the WAL knows.
+ *   <li>Verify the WAL records after the applied offset, then replay them.
+ * </ol>
+ *
+ * <p>With the memory engine, the row store is loaded from its {@link io.cairn.engine.directory.Image}.
+ *
+ * <p><i>Confined to the opening thread.</i>
+ */
+public final class DirectoryOpener {
+    private static final Logger LOG = LoggerFactory.getLogger(DirectoryOpener.class);
+    private static final long CHUNK_BYTES = 2 << 20;
+
+    private final DataDirectory data;
+    private final EngineOptions options;
+    private final @Nullable String examined;
+    private final EngineContext handle;
+    private final CommandBatch batch;
+    private final CommandExecutor executor;
+    private final SnapshotSource seed;
+    private Applier.@Nullable Stop stop;
+
+    /**
+     * @param examined a generation whose rows and WAL are already known to match, or null
+     */
+    public DirectoryOpener(
+            DataDirectory data,
+            EngineOptions options,
+            @Nullable String examined,
+            EngineContext handle,
+            CommandBatch batch,
+            CommandExecutor executor,
+            SnapshotSource seed) {
+        this.data = data;
+        this.options = options;
+        this.examined = examined;
+        this.handle = handle;
+        this.batch = batch;
+        this.executor = executor;
+        this.seed = seed;
+    }
+
+    /** Returns the failure at which the replay of a replica's WAL stopped, or null. */
+    public Applier.@Nullable Stop stop() {
+        return stop;
+    }
+
+    public Generation open(DataDirectory.@Nullable Current current) throws IOException {
+        long started = System.nanoTime();
+        Generation generation;
+        if (current == null || current.stage() == DataDirectory.Stage.MAKING) {
+            generation = firstGeneration();
+        } else if (options.memory()) {
+            generation = openInMemory(current);
+        } else {
+            generation = Generation.open(
+                    data, options, current.generation(), current.generation().equals(examined));
+        }
+        handle.keyspace(generation.keyspace());
+        try {
+            requireMode(generation.keyspace().state());
+            SlotConversion.deleteCopies(generation.keyspace());
+            long replayed = replay(generation.keyspace(), current != null && current.replica());
+            generation = inSlots(generation);
+            handle.keyspace(generation.keyspace());
+            data.deleteLeftovers(generation.name());
+            LOG.info(
+                    "recovered generation={} id={} offset={} replayed_bytes={} lag_bytes={} millis={}",
+                    generation.name(),
+                    generation.keyspace().state().identity().id(),
+                    generation.keyspace().end(),
+                    replayed,
+                    generation.keyspace().lagBytes(),
+                    (System.nanoTime() - started) / 1_000_000);
+            return generation;
+        } catch (IOException | RuntimeException e) {
+            generation.close();
+            throw e;
+        }
+    }
+
+    private void requireMode(AppliedState state) throws IOException {
+        if (state.hasSlots() && !options.slots()) {
+            throw new IOException(
+                    "data directory " + data.root() + " belongs to a cluster node: start it with cluster-enabled yes");
+        }
+    }
+
+    private Generation inSlots(Generation generation) throws IOException {
+        if (!options.slots() || generation.keyspace().state().hasSlots()) {
+            return generation;
+        }
+        Generation converted = generation.with(SlotConversion.run(generation.keyspace()));
+        converted.forgetEarlierRows(options.databases());
+        return converted;
+    }
+
+    /**
+     * Replays the WAL after the applied offset. A replica's WAL may be far ahead of its rows, so anything beyond
+     * {@code replay-bytes-max} is left to the applier, as it was before the restart.
+     */
+    private long replay(Keyspace keyspace, boolean ofReplica) throws IOException {
+        Wal wal = keyspace.wal();
+        long from = keyspace.state().offset();
+        if (wal == null || from == wal.end()) {
+            return 0;
+        }
+        wal.verify(from);
+        long max = ofReplica && !options.memory() ? options.replayBytesMax() : Long.MAX_VALUE;
+        ReplayPrefetcher ahead = ReplayPrefetcher.start(keyspace, executor);
+        try (Replay replay = new Replay(keyspace, batch, executor, (offset, isSynced) -> {})) {
+            while (keyspace.state().offset() - from < max && replay.applyChunk(CHUNK_BYTES)) {
+                // Each call applies one chunk.
+            }
+        } catch (UnitFailedException e) {
+            if (!ofReplica) {
+                throw new IOException(
+                        "WAL position " + e.position() + ": command " + e.command() + " cannot be run: "
+                                + e.getMessage() + "; use the version of Cairn that wrote it",
+                        e);
+            }
+            stop = new Applier.Stop(e.position(), e.command(), String.valueOf(e.getMessage()));
+        } catch (ProtocolException e) {
+            throw new IOException("WAL position " + keyspace.state().offset() + ": " + e.getMessage(), e);
+        } finally {
+            ahead.close();
+        }
+        return keyspace.state().offset() - from;
+    }
+
+    // ---- memory mode
+
+    private Generation openInMemory(DataDirectory.Current current) throws IOException {
+        String name = current.generation();
+        if (!options.log()) {
+            requireNothingToLose(name);
+            return firstGeneration();
+        }
+        if (!Files.exists(data.image(name)) && !makeImage(current)) {
+            return firstGeneration();
+        }
+        return Generation.open(data, options, name);
+    }
+
+    /**
+     * Creates the missing image of a generation: from the RocksDB store if there is one, otherwise from the dump file
+     * if the WAL continues from it. Versions that predate images could also start from a WAL with the complete history.
+     *
+     * @return false if this is a replica with nothing to start from, which will get the data from its primary
+     * @throws IOException if data would be lost
+     */
+    private boolean makeImage(DataDirectory.Current current) throws IOException {
+        String name = current.generation();
+        Generation.takeRenewedLog(data, name);
+        if (Files.exists(data.store(name))) {
+            Generation.takeRowsIntoMemory(data, options, name);
+            return true;
+        }
+        ExaminedLog log = Generation.examineLog(data, options, name, 0);
+        boolean logHasAll = log.start() == 0 && log.version() == 1 && !current.replica();
+        MemoryRowStore store = new MemoryRowStore();
+        Loader loader = loader(store, log);
+        SnapshotSource.@Nullable Position position = load(loader, log, logHasAll);
+        if (position != null && fits(log, position)) {
+            loader.finish(position.offset(), streamDb(name, log, position));
+            Generation.firstImage(data, options, name, store, position.offset());
+        } else if (logHasAll) {
+            MemoryRowStore empty = new MemoryRowStore();
+            loader(empty, log).finish();
+            Generation.firstImage(data, options, name, empty, 0);
+        } else if (current.replica() && seed.hasPrimary()) {
+            LOG.warn(
+                    "cannot rebuild the replica's in-memory data; a full resync will follow log_start={}", log.start());
+            return false;
+        } else {
+            throw new IOException("cannot rebuild the in-memory data: image " + data.image(name)
+                    + " is missing and no dump file matches the replication history of WAL " + data.wal(name)
+                    + ", which begins at position " + log.start() + "; put one of them back, or move " + data.root()
+                    + " away" + (current.replica() ? ", or start with replicaof: its primary has the data" : ""));
+        }
+        return true;
+    }
+
+    private Loader loader(MemoryRowStore store, ExaminedLog log) {
+        return new Loader(
+                store,
+                AppliedState.empty(log.identity(), options.databases(), options.slots(), 0, -1),
+                handle.limits());
+    }
+
+    private SnapshotSource.@Nullable Position load(Loader loader, ExaminedLog log, boolean logHasAll)
+            throws IOException {
+        try {
+            return seed.load(loader);
+        } catch (IOException e) {
+            String without = logHasAll
+                    ? "move it away: the WAL contains all data"
+                    : "move " + data.root() + " away: without it the WAL, which begins at position " + log.start()
+                            + ", is unusable";
+            throw new IOException(e.getMessage() + "; put a good copy in its place, or " + without, e);
+        }
+    }
+
+    /** Returns the database that the stream has selected at a dump's offset. Dumps of some versions omit it. */
+    private int streamDb(String name, ExaminedLog log, SnapshotSource.Position position) throws IOException {
+        if (position.streamDb() >= 0 || position.offset() > log.end()) {
+            return position.streamDb();
+        }
+        String id = options.newId().get();
+        try (Wal wal = Generation.openWal(data, options, name, 0, -1, id)) {
+            return wal.streamDbAt(position.offset());
+        }
+    }
+
+    /**
+     * A dump may be ahead of a WAL that lost its tail in a power failure. The WAL then restarts at the dump's offset.
+     */
+    private static boolean fits(ExaminedLog log, SnapshotSource.Position position) {
+        return log.identity().isValid(position.id(), position.offset()) && position.offset() >= log.start();
+    }
+
+    /** The memory engine without a WAL starts empty every time. Existing files belong to a different configuration. */
+    private void requireNothingToLose(String generation) throws IOException {
+        if (Files.exists(data.store(generation)) || Files.exists(data.wal(generation))) {
+            throw new IOException("data directory " + data.root() + " holds data of a server with a WAL, which engine "
+                    + "memory with wal no would discard: start it as before, or choose another directory");
+        }
+    }
+
+    private Generation firstGeneration() throws IOException {
+        data.announceFirst();
+        data.deleteLeftovers(null);
+        Generation generation =
+                Generation.create(data, options, LogIdentity.of(options.newId().get()), 0);
+        data.current(generation.name(), DataDirectory.Stage.PRIMARY);
+        return generation;
+    }
+}

@@ -1,0 +1,300 @@
+package io.cairn.engine.replay;
+
+import io.cairn.engine.keyspace.CommandBatch;
+import io.cairn.engine.keyspace.EngineContext;
+import io.cairn.engine.keyspace.Keyspace;
+import io.cairn.engine.keyspace.Step;
+import io.cairn.engine.rows.CorruptStoreException;
+import io.cairn.engine.rows.StorageException;
+import io.cairn.engine.rows.StoreFullException;
+import io.cairn.wal.CorruptLogException;
+import io.cairn.wal.PeriodicTask;
+import java.io.IOException;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Applies a replica's WAL to the row store, starting at the applied offset. The replication link appends the primary's
+ * stream to the WAL as it arrives, and this class executes it.
+ *
+ * <p>A command that cannot be executed is never skipped. The applier <em>stops</em> at it: the rows and the applied
+ * offset stay unchanged and reads continue. It resumes only after {@link #again} or when the keyspace is replaced.
+ *
+ * <p>{@link #start} runs it on the {@code applier} thread until {@link #close}. A simulation calls {@link #runOnce}
+ * instead, always from the same thread. On a primary the applier is idle.
+ *
+ * <p><i>Thread-safe.</i>
+ */
+public final class Applier {
+    /**
+     * Where and why the applier stopped.
+     *
+     * @param offset the applied offset; the atomic unit that follows it cannot be executed
+     * @param command the command that failed, or an empty string if the failure is not due to a command
+     * @param reason the error reply or the exception text
+     */
+    public record Stop(long offset, String command, String reason) {}
+
+    /** Receives the applier's events on the applier thread. */
+    public interface Listener {
+        /** Ignores all events. */
+        Listener NONE = new Listener() {
+            @Override
+            public void acknowledgementWanted(long offset, boolean isSynced) {
+                // There is no primary to acknowledge to.
+            }
+
+            @Override
+            public void applied() {
+                // No thread is waiting.
+            }
+
+            @Override
+            public void stopped(Stop stop) {
+                // The applier has already logged the failure.
+            }
+        };
+
+        /**
+         * Called when the stream contains an acknowledgement request from the primary.
+         *
+         * @param offset the applied offset at the time the request was reached
+         * @param isSynced whether the primary wants the acknowledgement only once that offset is on disk
+         */
+        void acknowledgementWanted(long offset, boolean isSynced);
+
+        /** Called after the applied offset has advanced. */
+        void applied();
+
+        /** Called when the applier stops at a failure. */
+        void stopped(Stop stop);
+    }
+
+    private static final Logger LOG = LoggerFactory.getLogger(Applier.class);
+    private static final long PERIOD_MILLIS = 100;
+    private static final long IDLE_MILLIS = 1000; // while this node is a primary
+    private static final long CHUNK_BYTES = 2 << 20;
+    private static final int MAX_MEMORY_FAILURES = 10;
+
+    private final EngineContext handle;
+    private final CommandBatch batch;
+    private final CommandExecutor executor;
+    private final StreamApplier.Control control = new Control();
+    private final Object progress = new Object();
+
+    private volatile Listener listener = Listener.NONE;
+    private volatile @Nullable Stop stop;
+    private final PeriodicTask task = new PeriodicTask("applier", this::delayMillis, () -> runOnce(CHUNK_BYTES));
+    private volatile boolean closed;
+    private @Nullable Replay replay;
+    private @Nullable String lastReason; // last disk error logged; confined to the applier thread
+    private int memoryFailures; // consecutive OutOfMemoryErrors, which may be transient
+
+    public Applier(EngineContext handle, CommandBatch batch, CommandExecutor executor) {
+        this.handle = handle;
+        this.batch = batch;
+        this.executor = executor;
+    }
+
+    /** Replaces the listener. */
+    public void listen(Listener next) {
+        listener = next;
+    }
+
+    /** Returns where and why the applier stopped, or null if it has not stopped. */
+    public @Nullable Stop stopped() {
+        return stop;
+    }
+
+    /** Returns the number of stream bytes that are in the WAL but not yet applied. */
+    public long lagBytes() {
+        return handle.primary() ? 0 : handle.keyspace().lagBytes();
+    }
+
+    /** Signals that the WAL has new data. */
+    void wake() {
+        task.wake();
+    }
+
+    /** Resumes after a stop: retries the failed unit, or continues with the new keyspace if it was replaced. */
+    public void again() {
+        synchronized (progress) {
+            stop = null;
+        }
+        wake();
+    }
+
+    /** Stops at the applied offset because the next command in the stream cannot be executed. */
+    public void stop(String command, String reason) {
+        stop(handle.keyspace(), command, reason);
+    }
+
+    private void stop(Keyspace at, String command, String reason) {
+        Stop found = new Stop(at.state().offset(), command, reason);
+        synchronized (progress) {
+            if (handle.keyspace() != at) {
+                return; // the failure does not concern the replacement keyspace
+            }
+            stop = found;
+            progress.notifyAll();
+        }
+        LOG.error(
+                "cannot apply the replication stream; replication is stopped and reads continue: id={} offset={} command={}"
+                        + " reason=\"{}\"; REPLICAOF host port starts a full resync, REPLICAOF NO ONE promotes this node"
+                        + " with the data applied so far, and a restart retries",
+                at.state().identity().id(),
+                found.offset(),
+                found.command(),
+                found.reason());
+        listener.stopped(found);
+    }
+
+    // ---- applying
+
+    /** Applies about {@code maxBytes} of the WAL and returns whether the caller should call again immediately. */
+    public boolean runOnce(long maxBytes) {
+        if (closed || stop != null || handle.primary()) {
+            closeReplay();
+            return false;
+        }
+        Keyspace keyspace = handle.keyspace();
+        if (keyspace.wal() == null || keyspace.lagBytes() == 0) {
+            return false;
+        }
+        try {
+            handle.steps().at(Step.BEFORE_APPLY);
+            boolean more = replay(keyspace).applyChunk(maxBytes);
+            memoryFailures = 0;
+            lastReason = null;
+            signalProgress();
+            listener.applied();
+            return more;
+        } catch (StreamEndedException e) {
+            closeReplay();
+            return true; // the role or keyspace changed; check again
+        } catch (UnitFailedException e) {
+            closeReplay();
+            LOG.debug("failed to apply an atomic unit", e);
+            stop(keyspace, e.command(), String.valueOf(e.getMessage()));
+        } catch (OutOfMemoryError e) {
+            closeReplay();
+            LOG.warn(
+                    "out of memory while applying the replication stream offset={}",
+                    keyspace.state().offset(),
+                    e);
+            if (++memoryFailures == MAX_MEMORY_FAILURES) {
+                stop(keyspace, "", e.toString());
+            }
+        } catch (StoreFullException e) {
+            closeReplay();
+            LOG.debug("the data disk is full; waiting to apply the replication stream", e);
+        } catch (IOException | RuntimeException | Error e) {
+            closeReplay();
+            if (handle.keyspace() != keyspace || handle.primary()) {
+                return true; // the WAL was replaced and its files were deleted
+            }
+            if (keyspace.failure() != null || isDiskError(e)) {
+                logDiskError(e.toString());
+            } else {
+                LOG.error("failed to apply the WAL", e);
+                stop(keyspace, "", e.toString());
+            }
+        }
+        return false;
+    }
+
+    /**
+     * Returns whether a retry may succeed. That is true of I/O errors but not of corruption, which is reported without
+     * an underlying cause or by its own exception type.
+     */
+    private static boolean isDiskError(Throwable e) {
+        return e instanceof StorageException && e.getCause() != null && !(e instanceof CorruptStoreException)
+                || e instanceof IOException && !(e instanceof CorruptLogException);
+    }
+
+    private void logDiskError(String reason) {
+        if (!reason.equals(lastReason)) {
+            LOG.warn("disk error while applying the replication stream; will retry reason=\"{}\"", reason);
+        }
+        lastReason = reason;
+    }
+
+    private Replay replay(Keyspace keyspace) throws IOException {
+        Replay current = replay;
+        if (current == null || !current.isOf(keyspace)) {
+            closeReplay();
+            current = new Replay(keyspace, batch, executor, control);
+            replay = current;
+        }
+        return current;
+    }
+
+    private void closeReplay() {
+        Replay old = replay;
+        replay = null;
+        if (old != null) {
+            try {
+                old.close();
+            } catch (IOException e) {
+                LOG.warn("failed to close the applier's WAL reader", e);
+            }
+        }
+    }
+
+    private void signalProgress() {
+        synchronized (progress) {
+            progress.notifyAll();
+        }
+    }
+
+    private final class Control implements StreamApplier.Control {
+        @Override
+        public void acknowledgementWanted(long offset, boolean isSynced) {
+            listener.acknowledgementWanted(offset, isSynced);
+        }
+
+        @Override
+        public boolean isCurrent(long applied) {
+            Replay current = replay;
+            return !handle.primary() && current != null && current.isOf(handle.keyspace());
+        }
+    }
+
+    // ---- life cycle
+
+    /** Waits until the whole WAL is applied. Returns early if the applier stops, is closed, or was never started. */
+    public void awaitApplied() {
+        boolean interrupted = false;
+        synchronized (progress) {
+            while (task.isRunning() && !closed && stop == null && lagBytes() > 0) {
+                wake();
+                try {
+                    progress.wait(PERIOD_MILLIS);
+                } catch (InterruptedException e) {
+                    interrupted = true;
+                }
+            }
+        }
+        if (interrupted) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    public synchronized void start() {
+        task.start();
+    }
+
+    private long delayMillis() {
+        return handle.primary() ? IDLE_MILLIS : PERIOD_MILLIS;
+    }
+
+    /** Stops the thread after its current chunk. The rest of the WAL is replayed at the next start. */
+    public synchronized void close() {
+        closed = true;
+        task.stop();
+        signalProgress();
+        task.join();
+        closeReplay();
+    }
+}

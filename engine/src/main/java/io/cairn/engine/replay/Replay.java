@@ -1,0 +1,100 @@
+package io.cairn.engine.replay;
+
+import io.cairn.engine.keyspace.CommandBatch;
+import io.cairn.engine.keyspace.EngineContext;
+import io.cairn.engine.keyspace.Keyspace;
+import io.cairn.engine.resp.ProtocolException;
+import io.cairn.wal.RecordClock;
+import io.cairn.wal.Wal;
+import java.io.Closeable;
+import java.io.IOException;
+import java.util.Objects;
+
+/**
+ * Executes the WAL after the applied offset against the rows, one chunk at a time. It is used during recovery, on a
+ * replica, and before a replica is promoted.
+ *
+ * <p>Each command runs with the timestamp of its WAL record, so it has the same effect whenever it is replayed. This
+ * matters for relative expiry times (which Redis before 7.0 propagates) and for the activity times of stream consumers.
+ *
+ * <p>The keyspace's applied offset is the only progress state, so a replay can be abandoned after any chunk and
+ * continued by another instance.
+ *
+ * <p><i>Confined to the calling thread.</i>
+ */
+public final class Replay implements Closeable {
+    private static final long CHUNK_BYTES = 2 << 20;
+
+    private final Keyspace keyspace;
+    private final RecordClock clock;
+    private final LogCommands commands;
+    private final StreamApplier applier;
+
+    /**
+     * @param batch executes the commands; must belong to the context that holds {@code keyspace}
+     */
+    public Replay(Keyspace keyspace, CommandBatch batch, CommandExecutor executor, StreamApplier.Control control)
+            throws IOException {
+        this.keyspace = keyspace;
+        long from = keyspace.state().offset();
+        this.applier = new StreamApplier(
+                batch, executor, control, from, keyspace.state().streamDb());
+        Wal wal = Objects.requireNonNull(keyspace.wal(), "WAL is required");
+        this.clock = wal.clock();
+        this.commands = LogCommands.of(wal.reader(from));
+    }
+
+    /** Applies the whole WAL of a keyspace that is not yet in use. */
+    public static void all(EngineContext detached, CommandExecutor executor) throws IOException {
+        Keyspace keyspace = detached.keyspace();
+        if (keyspace.lagBytes() > 0) {
+            CommandBatch batch = new CommandBatch(detached, true);
+            try (Replay replay = new Replay(keyspace, batch, executor, (offset, isSynced) -> {})) {
+                while (replay.applyChunk(CHUNK_BYTES)) {
+                    // Each call applies one chunk.
+                }
+            }
+        }
+    }
+
+    /** Returns whether this replay belongs to the given keyspace and is at its applied offset. */
+    boolean isOf(Keyspace other) {
+        return keyspace == other && applier.committed() == other.state().offset();
+    }
+
+    /**
+     * Applies and commits about {@code maxBytes} of complete atomic units, and returns whether the WAL has more.
+     *
+     * @throws io.cairn.engine.replay.StreamEndedException if the stream is no longer current
+     * @throws io.cairn.engine.replay.UnitFailedException if a unit cannot be executed; all earlier units are applied
+     * @throws ProtocolException if the WAL contains something that is not a command
+     */
+    public boolean applyChunk(long maxBytes) throws IOException {
+        long now = 0;
+        long until = applier.committed() + maxBytes;
+        try {
+            while (commands.position() < until || applier.isWithinUnit()) {
+                byte[][] args = commands.next();
+                if (args == null) {
+                    if (applier.isWithinUnit()) {
+                        throw new ProtocolException("the WAL ends within a transaction");
+                    }
+                    break;
+                }
+                now = clock.millisAt(commands.position());
+                applier.take(args, commands.position(), now);
+            }
+            applier.commit(now);
+        } finally {
+            applier.abandon();
+        }
+        return keyspace.lagBytes() > 0;
+    }
+
+    @Override
+    public void close() throws IOException {
+        try (clock) {
+            commands.close();
+        }
+    }
+}

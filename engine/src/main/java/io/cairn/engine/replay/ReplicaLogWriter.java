@@ -1,0 +1,118 @@
+package io.cairn.engine.replay;
+
+import io.cairn.engine.keyspace.EngineContext;
+import io.cairn.engine.keyspace.Keyspace;
+import io.cairn.engine.rows.StorageException;
+import java.nio.ByteBuffer;
+import java.util.function.BooleanSupplier;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Appends the primary's stream to a replica's WAL on behalf of the replication link. The {@link Applier} executes it
+ * afterwards.
+ *
+ * <p>Every append checks that this writer is still current, under a lock that excludes role and keyspace changes.
+ *
+ * <p><i>Confined to the link thread.</i>
+ */
+public final class ReplicaLogWriter {
+    private static final Logger LOG = LoggerFactory.getLogger(ReplicaLogWriter.class);
+
+    private final EngineContext handle;
+    private final Applier applier;
+    private final Runnable logged;
+    private final BooleanSupplier isCurrent;
+    private final LongSupplier wallMillis;
+    private @Nullable Keyspace partsOf;
+
+    /**
+     * @param logged called after each appended record
+     */
+    public ReplicaLogWriter(
+            EngineContext handle,
+            Applier applier,
+            Runnable logged,
+            BooleanSupplier isCurrent,
+            LongSupplier wallMillis) {
+        this.handle = handle;
+        this.applier = applier;
+        this.logged = logged;
+        this.isCurrent = isCurrent;
+        this.wallMillis = wallMillis;
+    }
+
+    /**
+     * Appends complete atomic units as one record.
+     *
+     * @param dbAfter the database that the stream has selected after them
+     * @throws StreamEndedException if this link is no longer current
+     * @throws StorageException if the append fails; none of the units is in the WAL then
+     */
+    public void append(ByteBuffer units, int dbAfter) {
+        handle.shared(() -> current().receive(units, dbAfter, wallMillis.getAsLong()));
+        logged.run();
+        applier.wake();
+    }
+
+    /**
+     * Writes part of a unit that is too large to buffer. It stays invisible until {@link #complete}.
+     *
+     * @param moreAtLeast the number of bytes that are known to follow
+     */
+    public void part(ByteBuffer part, long moreAtLeast) {
+        handle.shared(() -> {
+            Keyspace keyspace = keyspaceForParts();
+            partsOf = keyspace;
+            keyspace.receivePart(part, moreAtLeast);
+        });
+    }
+
+    /** Appends the parts as one record. */
+    public void complete(int dbAfter) {
+        handle.shared(() -> keyspaceForParts().completeParts(dbAfter, wallMillis.getAsLong()));
+        partsOf = null;
+        logged.run();
+        applier.wake();
+    }
+
+    /** Discards the parts of an incomplete unit after the connection has closed. */
+    public void drop() {
+        Keyspace keyspace = partsOf;
+        partsOf = null;
+        if (keyspace != null && keyspace == handle.keyspace()) {
+            try {
+                keyspace.dropParts();
+            } catch (StorageException e) {
+                LOG.warn("failed to truncate a partial record; the WAL will truncate it before the next append", e);
+            }
+        }
+    }
+
+    /** Returns the number of bytes that are in the WAL but not yet applied. */
+    public long lagBytes() {
+        return handle.keyspace().lagBytes();
+    }
+
+    /**
+     * Fails if the WAL was {@link io.cairn.engine.Engine#renew reopened} in the middle of a unit, since the earlier parts are then
+     * lost.
+     */
+    private Keyspace keyspaceForParts() {
+        Keyspace keyspace = current();
+        Keyspace begun = partsOf;
+        if (begun != null && begun != keyspace) {
+            throw new StorageException("the WAL was reopened during a partial record, which must be sent again");
+        }
+        return keyspace;
+    }
+
+    private Keyspace current() {
+        if (!isCurrent.getAsBoolean()) {
+            throw new StreamEndedException();
+        }
+        return handle.keyspace();
+    }
+}

@@ -1,0 +1,72 @@
+package io.cairn.engine.types.element;
+
+import io.cairn.engine.entry.ValueType;
+import io.cairn.engine.keyspace.Encoding;
+import io.cairn.engine.keyspace.MetaRow;
+
+/**
+ * The layout of a packed hash that has, or once had, expiring fields. Each field and value is followed by a third
+ * element that is either the eight-byte expiry time or empty.
+ *
+ * <p>The encoding is {@code listpackex}, and stays so after the last expiring field is removed.
+ *
+ * <p><i>Immutable.</i>
+ */
+public final class PackedFields {
+    /** The number of packed elements per field. */
+    public static final int STRIDE = 3;
+
+    private PackedFields() {}
+
+    /** Returns whether a packed hash has this layout. */
+    public static boolean is(byte[] row) {
+        return MetaRow.encoding(row) == Encoding.LISTPACKEX;
+    }
+
+    /** Decodes the reader's current element as an expiry time. */
+    public static long time(Packed time) {
+        return time.start() == time.end() ? FieldTimes.NEVER : FieldTimes.at(time.bytes(), time.start());
+    }
+
+    /** Encodes an expiry time as an element. */
+    public static byte[] element(long dueMillis) {
+        return dueMillis == FieldTimes.NEVER ? ElementRows.NOTHING : FieldTimes.bytes(dueMillis);
+    }
+
+    /** Converts a hash without expiry times to this layout. */
+    public static PackedEdit from(PackedEdit pairs) {
+        PackedEdit fields = new PackedEdit(STRIDE);
+        Packed all = pairs.reader();
+        while (all.next()) {
+            fields.append(all.copy());
+            all.next();
+            fields.appendValue(all.copy());
+            fields.appendValue(ElementRows.NOTHING);
+        }
+        return fields;
+    }
+
+    /** Returns the earliest expiry time of any field. */
+    static long first(PackedEdit fields) {
+        long first = FieldTimes.NEVER;
+        Packed all = fields.reader();
+        while (all.next()) {
+            all.next();
+            all.next();
+            long time = time(all);
+            if (time != FieldTimes.NEVER && (first == FieldTimes.NEVER || time < first)) {
+                first = time;
+            }
+        }
+        return first;
+    }
+
+    /** The meta row. */
+    public static byte[] row(PackedEdit fields, long expireAtMillis) {
+        byte[] row =
+                MetaRow.allocate(ValueType.HASH, Encoding.LISTPACKEX, false, expireAtMillis, fields.payloadBytes());
+        fields.writeTo(row);
+        long first = first(fields);
+        return first == FieldTimes.NEVER ? row : MetaRow.withFieldsExpiry(row, first);
+    }
+}

@@ -1,0 +1,305 @@
+package io.cairn.engine.types.hash;
+
+import io.cairn.engine.entry.EntrySink;
+import io.cairn.engine.entry.ValueType;
+import io.cairn.engine.keyspace.CommandBatch;
+import io.cairn.engine.keyspace.Limits;
+import io.cairn.engine.keyspace.MetaRow;
+import io.cairn.engine.rows.Family;
+import io.cairn.engine.rows.ReadOptions;
+import io.cairn.engine.rows.RowBatch;
+import io.cairn.engine.rows.RowCursor;
+import io.cairn.engine.rows.RowView;
+import io.cairn.engine.types.element.CollectionLoader;
+import io.cairn.engine.types.element.Element;
+import io.cairn.engine.types.element.ElementCursor;
+import io.cairn.engine.types.element.ElementRows;
+import io.cairn.engine.types.element.ElementVisitor;
+import io.cairn.engine.types.element.FieldTimes;
+import io.cairn.engine.types.element.Packed;
+import io.cairn.engine.types.element.PackedFields;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Set;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Operations on hashes. A hash is packed into its meta row up to {@link ElementRows#PACKED_BYTES_MAX} bytes, and has
+ * one row per field beyond that.
+ *
+ * <p>The reported encoding depends only on the thresholds of {@link Limits}: {@code listpack} up to them (packed, or in
+ * rows because of its size) and {@code hashtable} (always in rows) beyond them. Neither conversion is ever reversed.
+ * Packed fields keep their insertion order. Reads take the meta row returned by {@link CommandBatch#read}, and changes
+ * go through a {@link HashEdit}.
+ *
+ * <p>A hash with expiring fields stores the earliest expiry in its meta row ({@link MetaRow#fieldsExpireAtMillis}), and
+ * until that time it is read like any other. The expiry times follow the packed fields ({@link PackedFields}) or have
+ * their own rows ({@link FieldTimes}). Reads do not see expired fields, and only a primary deletes them.
+ *
+ * <p><i>Immutable.</i>
+ */
+public final class Hashes {
+    private static final int STRIDE = 2;
+
+    private Hashes() {}
+
+    /** Returns the number of fields, including expired ones that are not yet deleted. */
+    public static long count(byte[] row) {
+        return MetaRow.inRows(row) ? ElementRows.count(row) : new Packed(row, MetaRow.payloadStart(row)).count();
+    }
+
+    /** Returns whether the hash has expired fields that are not yet deleted and must be hidden from reads. */
+    public static boolean hides(CommandBatch batch, byte[] row) {
+        long first = MetaRow.fieldsExpireAtMillis(row);
+        return first != MetaRow.NO_EXPIRY && first <= batch.mode().expiryClockMillis();
+    }
+
+    /** The value of a field, or null. */
+    public static byte @Nullable [] get(CommandBatch batch, byte[] row, byte[] field) {
+        if (MetaRow.inRows(row)) {
+            byte[] rowKey = ElementRows.key(MetaRow.version(row), field);
+            byte[] value = batch.rows().get(Family.ROWS, rowKey);
+            return value == null || hides(batch, row) && isDue(batch, expiry(batch, row, field))
+                    ? null
+                    : ElementRows.own(rowKey, value);
+        }
+        Packed packed = new Packed(row, MetaRow.payloadStart(row));
+        int skipped = PackedFields.is(row) ? 1 : 0;
+        while (packed.next()) {
+            boolean found = packed.is(field);
+            packed.next();
+            if (found) {
+                byte[] value = packed.copy();
+                return skipped > 0 && packed.next() && hides(batch, row) && isDue(batch, PackedFields.time(packed))
+                        ? null
+                        : value;
+            }
+            if (skipped > 0) {
+                packed.next();
+            }
+        }
+        return null;
+    }
+
+    private static boolean isDue(CommandBatch batch, long dueMillis) {
+        return dueMillis != FieldTimes.NEVER && dueMillis <= batch.nowMillis();
+    }
+
+    /** Returns the expiry time of an existing field in Unix milliseconds, or {@link HashEdit#NEVER}. */
+    public static long expiry(CommandBatch batch, byte[] row, byte[] field) {
+        if (MetaRow.fieldsExpireAtMillis(row) == MetaRow.NO_EXPIRY) {
+            return FieldTimes.NEVER;
+        }
+        return MetaRow.inRows(row)
+                ? FieldTimes.of(batch, MetaRow.version(row), field)
+                : new HashEdit(batch, 0, field, row).expiry(field);
+    }
+
+    /** A cursor over all unexpired fields. */
+    public static ElementCursor cursor(CommandBatch batch, byte[] row) {
+        if (MetaRow.inRows(row)) {
+            ElementCursor all = ElementCursor.rows(batch, row);
+            return hides(batch, row) ? ElementCursor.without(due(batch, row), all) : all;
+        }
+        if (!PackedFields.is(row)) {
+            return ElementCursor.packed(row, STRIDE);
+        }
+        return ElementCursor.timed(row, batch.mode().expiryClockMillis());
+    }
+
+    /** A cursor over all fields, including expired ones. */
+    public static ElementCursor cursorOverAll(CommandBatch batch, byte[] row) {
+        if (MetaRow.inRows(row)) {
+            return ElementCursor.rows(batch, row);
+        }
+        return PackedFields.is(row) ? ElementCursor.timed(row, Long.MIN_VALUE) : ElementCursor.packed(row, STRIDE);
+    }
+
+    private static Set<ByteBuffer> due(CommandBatch batch, byte[] row) {
+        return FieldTimes.allDue(batch, MetaRow.version(row), batch.nowMillis());
+    }
+
+    /** Returns the number of fields visible to reads. This requires a scan if some have expired. */
+    public static long visible(CommandBatch batch, byte[] row) {
+        if (!hides(batch, row)) {
+            return count(row);
+        }
+        if (MetaRow.inRows(row)) {
+            return count(row) - FieldTimes.countDue(batch, MetaRow.version(row), batch.nowMillis());
+        }
+        long visible = 0;
+        try (ElementCursor all = cursor(batch, row)) {
+            while (all.next()) {
+                visible++;
+            }
+        }
+        return visible;
+    }
+
+    /**
+     * Visits at least {@code count} fields, or all fields of a packed hash.
+     *
+     * @param cursor 0, or the result of the previous call
+     * @return the cursor at which to resume, or 0 at the end
+     */
+    public static long scan(CommandBatch batch, byte[] row, long cursor, long count, ElementVisitor visitor) {
+        if (MetaRow.inRows(row)) {
+            boolean hides = hides(batch, row);
+            return ElementRows.scan(batch, row, cursor, count, element -> {
+                byte[] field = hides ? Arrays.copyOfRange(element.bytes(), element.start(), element.end()) : null;
+                if (field == null || !isDue(batch, FieldTimes.of(batch, MetaRow.version(row), field))) {
+                    visitor.visit(element);
+                }
+            });
+        }
+        try (ElementCursor all = cursor(batch, row)) {
+            while (all.next()) {
+                visitor.visit(all.element());
+            }
+        }
+        return 0;
+    }
+
+    /** Returns whether all fields of a hash in rows have expired. */
+    public static boolean areAllDue(CommandBatch batch, byte[] row, long nowMillis) {
+        long version = MetaRow.version(row);
+        return FieldTimes.isLastDue(batch, version, nowMillis)
+                && FieldTimes.countDue(batch, version, nowMillis) == count(row);
+    }
+
+    /**
+     * The expired fields that one call removed.
+     *
+     * @param upTo the position at which the next call resumes, or null for the start
+     */
+    public record Removed(List<byte[]> fields, byte @Nullable [] upTo) {}
+
+    /**
+     * Removes up to {@code max} expired fields. Call it again if more have expired.
+     *
+     * @param from {@code upTo} of the previous call, or null; avoids scanning over the rows already deleted
+     */
+    public static Removed removeDue(
+            CommandBatch batch, int db, byte[] key, byte[] row, long nowMillis, int max, byte @Nullable [] from) {
+        HashEdit hash = edit(batch, db, key, row);
+        if (!MetaRow.inRows(row)) {
+            List<byte[]> fields = packedDue(row, nowMillis, max);
+            fields.forEach(hash::remove);
+            hash.store();
+            return new Removed(fields, null);
+        }
+        long version = MetaRow.version(row);
+        boolean resumes = from != null && FieldTimes.timeOf(from) <= MetaRow.fieldsExpireAtMillis(row);
+        byte[] start = from != null && resumes ? from : FieldTimes.timesStart(version);
+        FieldTimes.ExpiredFields due = FieldTimes.due(batch, version, start, nowMillis, max);
+        List<byte[]> fields = due.fields().stream()
+                .map(field -> FieldTimes.fieldOf(batch, version, field))
+                .toList();
+        hash.remove(due);
+        hash.store();
+        return new Removed(fields, due.next());
+    }
+
+    private static List<byte[]> packedDue(byte[] row, long nowMillis, int max) {
+        List<byte[]> due = new ArrayList<>();
+        Packed packed = new Packed(row, MetaRow.payloadStart(row));
+        while (PackedFields.is(row) && packed.next() && due.size() < max) {
+            byte[] field = packed.copy();
+            packed.next();
+            packed.next();
+            long time = PackedFields.time(packed);
+            if (time != FieldTimes.NEVER && time <= nowMillis) {
+                due.add(field);
+            }
+        }
+        return due;
+    }
+
+    /** Starts modifying a hash, given the meta row from {@link CommandBatch#write} or null for a new hash. */
+    public static HashEdit edit(CommandBatch batch, int db, byte[] key, byte @Nullable [] row) {
+        return new HashEdit(batch, db, key, row);
+    }
+
+    /** Sends a stored hash to the sink, including its expired fields. */
+    public static void drain(int db, byte[] key, byte[] row, RowView view, EntrySink sink) throws IOException {
+        long first = MetaRow.fieldsExpireAtMillis(row);
+        if (first != MetaRow.NO_EXPIRY) {
+            sink.beginTimedHash(db, key, MetaRow.expireAtMillis(row), count(row), first);
+        } else {
+            sink.begin(db, key, MetaRow.expireAtMillis(row), ValueType.HASH, count(row));
+        }
+        if (!MetaRow.inRows(row)) {
+            drainPacked(row, first != MetaRow.NO_EXPIRY, sink);
+        } else if (first == MetaRow.NO_EXPIRY) {
+            try (RowCursor rows = rows(row, view)) {
+                for (rows.seekToFirst(); rows.valid(); rows.next()) {
+                    Element pair = ElementRows.element(rows.key(), rows.value());
+                    sink.pair(pair.member(), pair.value());
+                }
+            }
+        } else {
+            drainTimed(row, view, sink);
+        }
+        sink.end();
+    }
+
+    private static RowCursor rows(byte[] row, RowView view) {
+        long version = MetaRow.version(row);
+        return view.cursor(Family.ROWS, ElementRows.bound(version, 0), ElementRows.end(version), ReadOptions.DISK);
+    }
+
+    private static void drainPacked(byte[] row, boolean timed, EntrySink sink) throws IOException {
+        boolean hasTimes = PackedFields.is(row);
+        Packed packed = new Packed(row, MetaRow.payloadStart(row));
+        while (packed.next()) {
+            byte[] field = packed.copy();
+            packed.next();
+            byte[] value = packed.copy();
+            if (hasTimes) {
+                packed.next();
+            }
+            if (timed) {
+                sink.timedPair(field, value, PackedFields.time(packed));
+            } else {
+                sink.pair(field, value);
+            }
+        }
+    }
+
+    /** Merges the field rows with the expiry rows, which are both in hash order. */
+    private static void drainTimed(byte[] row, RowView view, EntrySink sink) throws IOException {
+        long version = MetaRow.version(row);
+        try (RowCursor rows = rows(row, view);
+                RowCursor times = view.cursor(
+                        Family.SCORES,
+                        FieldTimes.fieldsStart(version),
+                        FieldTimes.timesStart(version),
+                        ReadOptions.DISK)) {
+            times.seekToFirst();
+            for (rows.seekToFirst(); rows.valid(); rows.next()) {
+                long time = FieldTimes.NEVER;
+                if (times.valid() && FieldTimes.isOf(times.key(), rows.key())) {
+                    time = FieldTimes.at(times.value(), 0);
+                    times.next();
+                }
+                Element pair = ElementRows.element(rows.key(), rows.value());
+                sink.timedPair(pair.member(), pair.value(), time);
+            }
+        }
+    }
+
+    /**
+     * Returns a bulk loader for one hash.
+     *
+     * @param count the number of fields, which determines the encoding as it would when Redis loads them
+     * @param versions allocates versions for collections in rows
+     */
+    public static CollectionLoader loader(
+            long count, long expireAtMillis, Limits limits, RowBatch rowBatch, LongSupplier versions) {
+        return new HashLoader(rowBatch, versions, expireAtMillis, count, limits);
+    }
+}

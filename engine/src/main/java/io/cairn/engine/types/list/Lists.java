@@ -1,0 +1,312 @@
+package io.cairn.engine.types.list;
+
+import io.cairn.engine.entry.EntrySink;
+import io.cairn.engine.entry.ValueType;
+import io.cairn.engine.keyspace.CommandBatch;
+import io.cairn.engine.keyspace.Limits;
+import io.cairn.engine.keyspace.MetaRow;
+import io.cairn.engine.rows.RowBatch;
+import io.cairn.engine.rows.RowView;
+import io.cairn.engine.types.element.CollectionLoader;
+import io.cairn.engine.types.element.ElementRows;
+import io.cairn.engine.types.element.Packed;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.List;
+import java.util.function.BiConsumer;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Operations on lists. A small list is packed into its meta row, and a larger one is stored in blocks of 32 positions
+ * per row.
+ *
+ * <pre>
+ *   packed  := {@link Packed}, items head first
+ *   in rows := version head count               8 bytes each, big endian; head: position of the first item
+ *   ROWS    := version block -> {@link ListBlock}
+ *                                               block: 8 bytes, position / 32, sign bit flipped to sort numerically
+ *            | version block slot -> item       an item that is too long for a block; slot: 1 byte
+ * </pre>
+ *
+ * <p>The items of a list in rows occupy the positions {@code head} to {@code head + count - 1} without gaps. A new list
+ * starts at position 0 and grows at both ends, so push, pop and access by index each touch one or two rows. An
+ * insertion or removal in the middle shifts the shorter side. A list never converts back from rows, and an empty list
+ * deletes its key.
+ *
+ * <p>Operations take the meta row that the batch returned for reading or writing, and zero-based indices. The caller
+ * checks that the type is LIST. Modifying operations set the key's new meta row.
+ *
+ * <p><i>Thread-safe.</i>
+ */
+public final class Lists {
+    private static final int RANGE_EXPECTED_MAX = 1 << 16;
+
+    private Lists() {}
+
+    /** Number of items. */
+    public static long size(byte[] row) {
+        return MetaRow.inRows(row) ? ListRows.count(row) : PackedList.count(row);
+    }
+
+    /** Returns the position of the first item of a list in rows. Pushes and pops do not change an item's position. */
+    public static long head(byte[] row) {
+        return ListRows.head(row);
+    }
+
+    /**
+     * Pushes {@code items} from index {@code first} on, one after another, so that the last one ends up outermost.
+     *
+     * @param row the meta row, or null for a new list
+     * @return the new number of items
+     */
+    public static long push(
+            CommandBatch batch, int db, byte[] key, byte @Nullable [] row, boolean atHead, byte[][] items, int first) {
+        if (row != null && MetaRow.inRows(row)) {
+            ListRows rows = new ListRows(batch, row);
+            rows.push(atHead, Arrays.asList(items).subList(first, items.length));
+            batch.set(db, key, rows.row());
+            return rows.count();
+        }
+        byte[] pushed = PackedList.push(row == null ? PackedList.empty() : row, atHead, items, first);
+        set(batch, db, key, pushed);
+        return PackedList.count(pushed);
+    }
+
+    /** Removes up to {@code count} (at least one) items from an end and returns them, outermost first. */
+    public static List<byte[]> pop(CommandBatch batch, int db, byte[] key, byte[] row, boolean atHead, long count) {
+        long size = size(row);
+        if (count < size && MetaRow.inRows(row)) {
+            ListRows rows = new ListRows(batch, row);
+            List<byte[]> items = new ArrayList<>((int) count);
+            for (long i = 0; i < count; i++) {
+                items.add(rows.pop(atHead));
+            }
+            batch.set(db, key, rows.row());
+            return items;
+        }
+        long taken = Math.min(count, size);
+        long from = atHead ? 0 : size - taken;
+        List<byte[]> items = range(batch, row, from, from + taken - 1);
+        if (!atHead) {
+            Collections.reverse(items);
+        }
+        if (taken == size) {
+            batch.set(db, key, null);
+        } else {
+            int left = (int) (size - taken);
+            batch.set(
+                    db,
+                    key,
+                    atHead ? PackedList.keep(row, (int) taken, (int) size - 1) : PackedList.keep(row, 0, left - 1));
+        }
+        return items;
+    }
+
+    /** The item at an index from 0 to size - 1. */
+    public static byte[] get(CommandBatch batch, byte[] row, long index) {
+        return MetaRow.inRows(row) ? new ListRows(batch, row).get(index) : PackedList.get(row, (int) index);
+    }
+
+    /** Replaces the item at an index from 0 to size - 1. */
+    public static void set(CommandBatch batch, int db, byte[] key, byte[] row, long index, byte[] item) {
+        if (MetaRow.inRows(row)) {
+            new ListRows(batch, row).put(index, item);
+            batch.touch(db, key);
+        } else {
+            set(batch, db, key, PackedList.set(row, (int) index, item));
+        }
+    }
+
+    /** Visits the items from index {@code from} to {@code to}, both inclusive and within the list. */
+    public static void visit(CommandBatch batch, byte[] row, long from, long to, ItemVisitor visitor) {
+        if (MetaRow.inRows(row)) {
+            new ListRows(batch, row).visit(from, to, visitor);
+        } else {
+            PackedList.visit(row, (int) from, (int) to, visitor);
+        }
+    }
+
+    /** Visits the items in one row of a list in rows whose positions are in {@code [from, to)}. */
+    public static void visitRow(
+            CommandBatch batch, byte[] row, byte[] rowKey, long from, long to, BiConsumer<Long, byte[]> visitor) {
+        new ListRows(batch, row).visitRow(rowKey, from, to, visitor);
+    }
+
+    /** The items from index {@code from} to {@code to}, both inclusive and within the list. */
+    public static List<byte[]> range(CommandBatch batch, byte[] row, long from, long to) {
+        List<byte[]> range = new ArrayList<>((int) Math.min(to - from + 1, RANGE_EXPECTED_MAX));
+        visit(batch, row, from, to, (bytes, start, end) -> range.add(Arrays.copyOfRange(bytes, start, end)));
+        return range;
+    }
+
+    /**
+     * Keeps only the items from index {@code from} to {@code to}, both inclusive and within the list. Deletes the key
+     * if {@code from > to}.
+     */
+    public static void trim(CommandBatch batch, int db, byte[] key, byte[] row, long from, long to) {
+        if (from > to) {
+            batch.set(db, key, null);
+        } else if (MetaRow.inRows(row)) {
+            ListRows rows = new ListRows(batch, row);
+            rows.trim(from, to);
+            batch.set(db, key, rows.row());
+        } else {
+            batch.set(db, key, PackedList.keep(row, (int) from, (int) to));
+        }
+    }
+
+    /**
+     * Removes items that equal {@code item}: at most {@code count} from the head, or {@code -count} from the tail if it
+     * is negative, or all if it is 0.
+     *
+     * @return how many were removed
+     */
+    public static int remove(CommandBatch batch, int db, byte[] key, byte[] row, byte[] item, long count) {
+        long limit = count == 0 || count == Long.MIN_VALUE ? Long.MAX_VALUE : Math.abs(count);
+        long[] found = positions(batch, row, item, count < 0, 0, limit, Long.MAX_VALUE);
+        if (found.length == 0) {
+            return 0;
+        }
+        if (count < 0) {
+            Arrays.sort(found);
+        }
+        if (found.length == size(row)) {
+            batch.set(db, key, null);
+        } else if (MetaRow.inRows(row)) {
+            ListRows rows = new ListRows(batch, row);
+            rows.remove(found);
+            batch.set(db, key, rows.row());
+        } else {
+            batch.set(db, key, PackedList.without(row, found));
+        }
+        return found.length;
+    }
+
+    /**
+     * Inserts {@code item} beside the first item that equals {@code pivot}.
+     *
+     * @return the new number of items, or -1 if there is no such item
+     */
+    public static long insert(
+            CommandBatch batch, int db, byte[] key, byte[] row, boolean before, byte[] pivot, byte[] item) {
+        long[] found = positions(batch, row, pivot, false, 0, 1, Long.MAX_VALUE);
+        if (found.length == 0) {
+            return -1;
+        }
+        long index = before ? found[0] : found[0] + 1;
+        if (MetaRow.inRows(row)) {
+            ListRows rows = new ListRows(batch, row);
+            rows.insert(index, item);
+            batch.set(db, key, rows.row());
+            return rows.count();
+        }
+        set(batch, db, key, PackedList.insert(row, (int) index, item));
+        return size(row) + 1;
+    }
+
+    /**
+     * Returns the indices of the items that equal {@code item}, in search order.
+     *
+     * @param fromTail whether to search from the tail to the head
+     * @param skip the number of matches to skip
+     * @param limit the maximum number of matches to return
+     * @param compareMax the maximum number of items to compare
+     */
+    public static long[] positions(
+            CommandBatch batch, byte[] row, byte[] item, boolean fromTail, long skip, long limit, long compareMax) {
+        Matches matches = new Matches(skip, limit);
+        if (MetaRow.inRows(row)) {
+            new ListRows(batch, row).search(item, fromTail, compareMax, matches);
+        } else {
+            PackedList.search(row, item, fromTail, compareMax, matches);
+        }
+        return matches.indices();
+    }
+
+    /** Sends a stored list to a sink. */
+    public static void drain(int db, byte[] key, byte[] row, RowView view, EntrySink sink) throws IOException {
+        sink.begin(db, key, MetaRow.expireAtMillis(row), ValueType.LIST, size(row));
+        if (MetaRow.inRows(row)) {
+            ListRows.drain(row, view, sink);
+        } else {
+            Packed items = PackedList.items(row);
+            while (items.next()) {
+                sink.element(items.copy());
+            }
+        }
+        sink.end();
+    }
+
+    /**
+     * Returns a bulk loader for one list.
+     *
+     * @param count the number of items
+     * @param rowBatch receives the rows
+     * @param versions allocates the version if the list moves to rows
+     */
+    public static CollectionLoader loader(
+            long count, long expireAtMillis, Limits limits, RowBatch rowBatch, LongSupplier versions) {
+        return new ListLoader(expireAtMillis, limits, versions, rowBatch);
+    }
+
+    /**
+     * Returns whether a list of this item count and payload size may stay packed. Every size class of Redis's
+     * {@code list-max-listpack-size} allows at least as many bytes as Cairn does.
+     */
+    static boolean fits(Limits limits, long count, int payloadBytes) {
+        int limit = limits.listMaxListpackSize();
+        return payloadBytes <= ElementRows.PACKED_BYTES_MAX && (limit < 0 || count <= limit);
+    }
+
+    /** Sets a packed row, or moves its items to rows if it has outgrown the limits. */
+    private static void set(CommandBatch batch, int db, byte[] key, byte[] row) {
+        int count = PackedList.count(row);
+        if (fits(batch.limits(), count, row.length - MetaRow.payloadStart(row))) {
+            batch.set(db, key, row);
+            return;
+        }
+        ListRows rows = ListRows.create(batch, MetaRow.expireAtMillis(row));
+        Packed packed = PackedList.items(row);
+        List<byte[]> items = new ArrayList<>(count);
+        while (packed.next()) {
+            items.add(packed.copy());
+        }
+        rows.push(false, items);
+        batch.set(db, key, rows.row());
+    }
+
+    /** Collects the matches of a search, skipping the first {@code skip} and keeping up to {@code limit}. */
+    static final class Matches {
+        private long skip;
+        private final long limit;
+        private long[] found = new long[1];
+        private int count;
+
+        Matches(long skip, long limit) {
+            this.skip = skip;
+            this.limit = limit;
+        }
+
+        void add(long index) {
+            if (skip > 0) {
+                skip--;
+                return;
+            }
+            if (count == found.length) {
+                found = Arrays.copyOf(found, count * 2);
+            }
+            found[count++] = index;
+        }
+
+        boolean enough() {
+            return count >= limit;
+        }
+
+        long[] indices() {
+            return Arrays.copyOf(found, count);
+        }
+    }
+}

@@ -1,0 +1,208 @@
+package io.cairn.engine.types.set;
+
+import io.cairn.engine.entry.EntrySink;
+import io.cairn.engine.entry.ValueType;
+import io.cairn.engine.keyspace.CommandBatch;
+import io.cairn.engine.keyspace.Encoding;
+import io.cairn.engine.keyspace.Limits;
+import io.cairn.engine.keyspace.MetaRow;
+import io.cairn.engine.keyspace.NewRows;
+import io.cairn.engine.rows.Family;
+import io.cairn.engine.rows.ReadOptions;
+import io.cairn.engine.rows.RowBatch;
+import io.cairn.engine.rows.RowCursor;
+import io.cairn.engine.rows.RowView;
+import io.cairn.engine.types.element.CanonicalInteger;
+import io.cairn.engine.types.element.CollectionLoader;
+import io.cairn.engine.types.element.ElementCursor;
+import io.cairn.engine.types.element.ElementRows;
+import io.cairn.engine.types.element.ElementVisitor;
+import io.cairn.engine.types.element.Integers;
+import io.cairn.engine.types.element.MemberSet;
+import io.cairn.engine.types.element.Packed;
+import io.cairn.engine.types.element.PackedEdit;
+import java.io.IOException;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Operations on sets, which have three layouts:
+ *
+ * <ul>
+ *   <li>Only integers, up to {@link #PACKED_INTEGERS_MAX} of them: {@link Integers} in the meta row.
+ *   <li>Up to {@link #PACKED_MEMBERS_MAX} members of up to {@link #PACKED_MEMBER_BYTES_MAX} bytes each and
+ *       {@link ElementRows#PACKED_BYTES_MAX} in total: {@link Packed} in the meta row, in insertion order.
+ *   <li>Anything else: one row per member.
+ * </ul>
+ *
+ * <p>The encoding is {@code intset} for up to {@code set-max-intset-entries} integers, regardless of the layout, and
+ * {@code hashtable} otherwise. A set only moves down this list and from intset to hashtable, never back. Reads take the
+ * meta row returned by {@link CommandBatch#read}, and changes go through a {@link SetEdit}.
+ *
+ * <p><i>Immutable.</i>
+ */
+public final class Sets {
+    /**
+     * The most members that a set of strings keeps in its meta row. Redis 7.0 has no compact encoding for such sets and
+     * hence no directive. The value matches the sorted set limit and {@code set-max-listpack-entries} of later
+     * versions.
+     */
+    static final int PACKED_MEMBERS_MAX = 128;
+
+    /** The most integers that a set keeps in its meta row, for a payload of at most 4 KiB. */
+    static final int PACKED_INTEGERS_MAX = 512;
+
+    /** The longest member, in bytes, that a set of strings keeps in its meta row. */
+    static final int PACKED_MEMBER_BYTES_MAX = 64;
+
+    private Sets() {}
+
+    /** Number of members. */
+    public static long count(byte[] row) {
+        if (MetaRow.inRows(row)) {
+            return ElementRows.count(row);
+        }
+        return isIntegers(row) ? Integers.count(row) : new Packed(row, MetaRow.payloadStart(row)).count();
+    }
+
+    /** Returns whether the set contains the member. */
+    public static boolean contains(CommandBatch batch, byte[] row, byte[] member) {
+        if (MetaRow.inRows(row)) {
+            return batch.rows().get(Family.ROWS, ElementRows.key(MetaRow.version(row), member)) != null;
+        }
+        if (isIntegers(row)) {
+            return CanonicalInteger.isCanonical(member) && Integers.contains(row, CanonicalInteger.parse(member));
+        }
+        Packed packed = new Packed(row, MetaRow.payloadStart(row));
+        while (packed.next()) {
+            if (packed.is(member)) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /** A cursor over all members. */
+    public static ElementCursor cursor(CommandBatch batch, byte[] row) {
+        if (MetaRow.inRows(row)) {
+            return ElementCursor.members(batch, row);
+        }
+        return isIntegers(row) ? ElementCursor.integers(row) : ElementCursor.packed(row, 1);
+    }
+
+    /**
+     * Visits at least {@code count} members, or all members of a packed set.
+     *
+     * @param cursor 0, or the result of the previous call
+     * @return the cursor at which to resume, or 0 at the end
+     */
+    public static long scan(CommandBatch batch, byte[] row, long cursor, long count, ElementVisitor visitor) {
+        if (MetaRow.inRows(row)) {
+            return ElementRows.scan(batch, row, cursor, count, visitor);
+        }
+        try (ElementCursor all = cursor(batch, row)) {
+            while (all.next()) {
+                visitor.visit(all.element());
+            }
+        }
+        return 0;
+    }
+
+    /** Starts modifying a set, given the meta row from {@link CommandBatch#write} or null for a new set. */
+    public static SetEdit edit(CommandBatch batch, int db, byte[] key, byte @Nullable [] row) {
+        return new SetEdit(batch, db, key, row);
+    }
+
+    /** Sends a stored set to the sink. */
+    public static void drain(int db, byte[] key, byte[] row, RowView view, EntrySink sink) throws IOException {
+        sink.begin(db, key, MetaRow.expireAtMillis(row), ValueType.SET, count(row));
+        if (MetaRow.inRows(row)) {
+            long version = MetaRow.version(row);
+            try (RowCursor rows = view.cursor(
+                    Family.ROWS, ElementRows.bound(version, 0), ElementRows.end(version), ReadOptions.DISK)) {
+                for (rows.seekToFirst(); rows.valid(); rows.next()) {
+                    sink.element(ElementRows.element(rows.key(), rows.value()).member());
+                }
+            }
+        } else if (isIntegers(row)) {
+            int count = Integers.count(row);
+            for (int i = 0; i < count; i++) {
+                sink.element(CanonicalInteger.text(Integers.at(row, i)));
+            }
+        } else {
+            Packed packed = new Packed(row, MetaRow.payloadStart(row));
+            while (packed.next()) {
+                sink.element(packed.copy());
+            }
+        }
+        sink.end();
+    }
+
+    /**
+     * Returns a bulk loader for one set.
+     *
+     * @param count the number of members, which determines the encoding as it would when Redis loads them
+     * @param versions allocates versions for collections in rows
+     */
+    public static CollectionLoader loader(
+            long count, long expireAtMillis, Limits limits, RowBatch rowBatch, LongSupplier versions) {
+        SetBuilder members = new SetBuilder(
+                versions,
+                (rowKey, value) -> rowBatch.put(Family.ROWS, rowKey, value),
+                count,
+                limits,
+                count <= limits.setMaxIntsetEntries());
+        return new CollectionLoader() {
+            @Override
+            public void element(byte[] element) {
+                members.add(element);
+            }
+
+            @Override
+            public byte[] row() {
+                return members.row(expireAtMillis);
+            }
+        };
+    }
+
+    /**
+     * Replaces the key's value with a set of these members and no TTL, or deletes the key if there are none. The result
+     * is an intset only if {@code members} always qualified as one.
+     */
+    public static void store(CommandBatch batch, int db, byte[] key, MemberSet members) {
+        if (members.size() == 0) {
+            batch.set(db, key, null);
+            return;
+        }
+        try (NewRows rows = new NewRows(batch, members.size())) {
+            SetBuilder builder = new SetBuilder(
+                    rows::newVersion,
+                    (rowKey, value) -> rows.put(Family.ROWS, rowKey, value),
+                    members.size(),
+                    batch.limits(),
+                    members.wasAlwaysIntset(batch.limits()));
+            for (byte[] member : members) {
+                builder.add(member);
+            }
+            rows.finish();
+            batch.set(db, key, builder.row(MetaRow.NO_EXPIRY));
+        }
+    }
+
+    static boolean isIntegers(byte[] row) {
+        return MetaRow.encoding(row) == Encoding.INTSET;
+    }
+
+    /** Returns whether a set of strings may stay packed after adding a member. */
+    static boolean fitsPacked(PackedEdit members, byte[] another) {
+        return members.count() < PACKED_MEMBERS_MAX
+                && another.length <= PACKED_MEMBER_BYTES_MAX
+                && members.payloadBytes() + Packed.elementBytes(another) < ElementRows.PACKED_BYTES_MAX;
+    }
+
+    static byte[] packedRow(PackedEdit members, long expireAtMillis) {
+        byte[] row = MetaRow.allocate(ValueType.SET, Encoding.HASHTABLE, false, expireAtMillis, members.payloadBytes());
+        members.writeTo(row);
+        return row;
+    }
+}

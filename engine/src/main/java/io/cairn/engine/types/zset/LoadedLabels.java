@@ -1,0 +1,108 @@
+package io.cairn.engine.types.zset;
+
+import io.cairn.engine.rows.StorageException;
+import io.cairn.engine.types.element.LongMemberKey;
+import java.nio.ByteBuffer;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+
+/**
+ * Assigns {@link ScoreLabels labels} to the long members of a sorted set during a bulk load, when its rows cannot be
+ * read.
+ *
+ * <p>Any number of members can be loaded in ascending or descending order, which is how servers write them. Any other
+ * order works only while the members to compare with fit in a bounded cache, and is rejected after that.
+ *
+ * <p><i>Confined to the loading thread.</i>
+ */
+final class LoadedLabels {
+    private static final long REMEMBERED_BYTES_MAX = 64 << 20;
+
+    /** The members of one group and their labels. If {@code trimmed}, only the first and last are guaranteed. */
+    private static final class Group {
+        final TreeMap<byte[], Long> labels = new TreeMap<>(Arrays::compareUnsigned);
+        boolean trimmed;
+
+        /** Drops all members but the first and last, and returns their size in bytes. */
+        long trim() {
+            if (labels.size() > 2) {
+                trimmed = true;
+                labels.subMap(labels.firstKey(), false, labels.lastKey(), false).clear();
+            }
+            return labels.keySet().stream().mapToLong(member -> member.length).sum();
+        }
+    }
+
+    private final long version;
+    private final long rememberedBytesMax;
+    private final Map<ByteBuffer, Group> groups = new HashMap<>();
+    private final Set<Long> forgotten = new HashSet<>(); // digests only, since there may be one group per member
+    private long rememberedBytes;
+
+    LoadedLabels(long version) {
+        this(version, REMEMBERED_BYTES_MAX);
+    }
+
+    LoadedLabels(long version, long rememberedBytesMax) {
+        this.version = version;
+        this.rememberedBytesMax = rememberedBytesMax;
+    }
+
+    /** Returns the SCORES key of a long member. A repeated member gets the same key. */
+    byte[] key(double score, byte[] member) {
+        byte[] first = ScoreRows.key(version, score, member, ScoreLabels.FIRST);
+        ByteBuffer head = ByteBuffer.wrap(first, 0, first.length - Long.BYTES);
+        Group group = groups.get(head);
+        if (group == null) {
+            if (!forgotten.isEmpty() && forgotten.contains(digest(head))) {
+                throw disorder();
+            }
+            group = new Group();
+            groups.put(head, group);
+        }
+        Long known = group.labels.get(member);
+        long label = known == null ? place(group, member) : known;
+        if (rememberedBytes > rememberedBytesMax) {
+            forgetAllBut(head, group);
+        }
+        return ScoreRows.key(version, score, member, label);
+    }
+
+    private long place(Group group, byte[] member) {
+        Map.Entry<byte[], Long> below = group.labels.lowerEntry(member);
+        Map.Entry<byte[], Long> above = group.labels.higherEntry(member);
+        long label = below != null && above != null && group.trimmed
+                ? ScoreLabels.BELOW_ALL
+                : ScoreLabels.between(
+                        below == null ? ScoreLabels.BELOW_ALL : below.getValue(),
+                        above == null ? ScoreLabels.ABOVE_ALL : above.getValue());
+        if (label == ScoreLabels.BELOW_ALL) {
+            throw disorder();
+        }
+        group.labels.put(member, label);
+        rememberedBytes += member.length;
+        return label;
+    }
+
+    private void forgetAllBut(ByteBuffer head, Group group) {
+        groups.remove(head);
+        groups.keySet().forEach(other -> forgotten.add(digest(other)));
+        groups.clear();
+        groups.put(head, group);
+        rememberedBytes = group.trim();
+    }
+
+    private static long digest(ByteBuffer head) {
+        return ByteBuffer.wrap(LongMemberKey.digest(Arrays.copyOf(head.array(), head.limit())))
+                .getLong();
+    }
+
+    private static StorageException disorder() {
+        return new StorageException("ERR members of a sorted set with the same score and the same first "
+                + LongMemberKey.HEAD_BYTES + " bytes must be in ascending or descending order");
+    }
+}

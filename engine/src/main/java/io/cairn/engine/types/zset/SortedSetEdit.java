@@ -1,0 +1,332 @@
+package io.cairn.engine.types.zset;
+
+import io.cairn.engine.keyspace.CommandBatch;
+import io.cairn.engine.keyspace.Encoding;
+import io.cairn.engine.keyspace.Limits;
+import io.cairn.engine.keyspace.MetaRow;
+import io.cairn.engine.rows.Family;
+import io.cairn.engine.types.element.ElementRows;
+import io.cairn.engine.types.element.LongMemberKey;
+import io.cairn.engine.types.element.PackedScores;
+import io.cairn.engine.types.element.Scored;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Modifies one sorted set within one command. A packed set is changed in a buffer, and a set in rows is changed
+ * immediately. {@link #finish()} sets the key's meta row.
+ *
+ * <p>The meta row must be the one that the batch returned for writing, and nothing else may modify the set until the
+ * edit is finished.
+ *
+ * <p><i>Confined to the batch's thread.</i>
+ */
+public final class SortedSetEdit {
+    private final CommandBatch batch;
+    private final int db;
+    private final byte[] key;
+    private final byte @Nullable [] row;
+    private final long expireAtMillis;
+    private @Nullable PackedScores packed;
+    private long version;
+    private long count;
+    private boolean listpack = true;
+    private boolean counted;
+    private SortedSetMeta ends = new SortedSetMeta(0);
+    private final List<ScoreIndex.Change> changes = new ArrayList<>(2);
+    private byte @Nullable [] named;
+    private byte[] nameKey = ElementRows.NOTHING;
+    private long added;
+    private boolean changed;
+    private boolean converted;
+    private @Nullable Scored end;
+    private boolean endIsHighest;
+
+    /** An edit of the sorted set in {@code row}, or of a new one. */
+    public SortedSetEdit(CommandBatch batch, int db, byte[] key, byte @Nullable [] row) {
+        this.batch = batch;
+        this.db = db;
+        this.key = key;
+        this.row = row;
+        this.expireAtMillis = row == null ? MetaRow.NO_EXPIRY : MetaRow.expireAtMillis(row);
+        if (row == null) {
+            packed = new PackedScores();
+        } else if (MetaRow.inRows(row)) {
+            listpack = MetaRow.encoding(row) == Encoding.LISTPACK;
+            version = MetaRow.version(row);
+            count = ElementRows.count(row);
+            counted = SortedSetMeta.isCounted(row);
+            ends = new SortedSetMeta(row);
+        } else {
+            packed = new PackedScores(row);
+        }
+    }
+
+    /**
+     * Starts a new sorted set that replaces the key's current value.
+     *
+     * @param count the number of members that will be added
+     * @param memberBytes the length of the longest member
+     */
+    public static SortedSetEdit replacing(CommandBatch batch, int db, byte[] key, long count, int memberBytes) {
+        SortedSetEdit edit = new SortedSetEdit(batch, db, key, null);
+        edit.expect(count, memberBytes);
+        return edit;
+    }
+
+    /**
+     * Leaves the listpack encoding in advance if that many members, or one of that length, would not fit it, as Redis
+     * does.
+     */
+    public void expect(long members, int memberBytes) {
+        if (listpack && !isListpack(batch.limits(), members, memberBytes)) {
+            listpack = false;
+            converted = row != null;
+            PackedScores small = packed;
+            if (small != null) {
+                moveToRows(small);
+            }
+        }
+    }
+
+    /** Number of members. */
+    public long size() {
+        PackedScores small = packed;
+        return small == null ? count : small.count();
+    }
+
+    /** Score of a member, or NaN if it is not in the set. */
+    public double score(byte[] member) {
+        PackedScores small = packed;
+        if (small != null) {
+            int index = small.find(member);
+            return index < 0 ? Double.NaN : small.score(index);
+        }
+        byte[] rowKey = rowKey(member);
+        byte[] value = batch.rows().get(Family.ROWS, rowKey);
+        return value == null ? Double.NaN : ScoreRows.score(rowKey, value);
+    }
+
+    /**
+     * Returns a member's ROWS key. The last one is cached, since a command that reads a score usually changes it next.
+     */
+    private byte[] rowKey(byte[] member) {
+        if (named != member) {
+            nameKey = ElementRows.key(version, member);
+            named = member;
+        }
+        return nameKey;
+    }
+
+    /** Adds a member that is not in the set. */
+    public void add(byte[] member, double score) {
+        changed = true;
+        listpack = listpack && isListpack(batch.limits(), size() + 1, member.length);
+        PackedScores small = packed;
+        if (small != null && listpack && small.hasRoomFor(member)) {
+            small.insert(member, score);
+            return;
+        }
+        if (small != null) {
+            moveToRows(small);
+        }
+        SortedSetFront.forget(batch, version);
+        putRows(member, score, true);
+        count++;
+    }
+
+    /** Changes an existing member's score from {@code before} to {@code score}. */
+    public void move(byte[] member, double before, double score) {
+        changed = true;
+        PackedScores small = packed;
+        if (small != null) {
+            small.removeAt(small.find(member));
+            small.insert(member, score);
+            return;
+        }
+        SortedSetFront.forget(batch, version);
+        deleteScore(scoreKey(member, before));
+        putRows(member, score, false);
+    }
+
+    /** Removes a member; false if it was not in the set. */
+    public boolean remove(byte[] member) {
+        PackedScores small = packed;
+        if (small != null) {
+            int index = small.find(member);
+            if (index < 0) {
+                return false;
+            }
+            small.removeAt(index);
+        } else {
+            double score = score(member);
+            if (Double.isNaN(score)) {
+                return false;
+            }
+            SortedSetFront.forget(batch, version);
+            batch.rows().delete(Family.ROWS, rowKey(member));
+            deleteScore(scoreKey(member, score));
+            count--;
+        }
+        changed = true;
+        return true;
+    }
+
+    /**
+     * Removes some, but not all, members from one end of a set that this edit has not yet changed. No lookups are
+     * needed, because the members' positions and the new end member are known.
+     *
+     * @return the removed members, outermost first
+     */
+    public List<Scored> pop(boolean highest, int count) {
+        byte[] stored = row;
+        if (stored == null || changed || count >= size()) {
+            throw new IllegalStateException("pops " + count + " of " + size() + " members");
+        }
+        List<Scored> popped = new ArrayList<>(count);
+        if (packed == null) {
+            SortedSetFront front = SortedSetFront.of(batch, stored, highest, count + 1);
+            while (popped.size() < count) {
+                popped.add(front.take());
+            }
+            end = front.first();
+            endIsHighest = highest;
+        } else {
+            try (ScoredCursor members = SortedSets.byRank(
+                    batch, stored, highest ? size() - count : 0, highest ? size() - 1 : count - 1, highest)) {
+                while (members.next()) {
+                    popped.add(members.current());
+                }
+            }
+        }
+        popped.forEach(this::take);
+        return popped;
+    }
+
+    private void take(Scored scored) {
+        byte[] member = scored.member();
+        if (packed != null) {
+            remove(member);
+            return;
+        }
+        batch.rows().delete(Family.ROWS, ElementRows.key(version, member));
+        deleteScore(LongMemberKey.isFor(member) ? scoreKey(member, scored.score()) : ScoreRows.key(version, scored));
+        count--;
+        changed = true;
+    }
+
+    /** Sets the key's meta row, or deletes the key if the set is empty. Does nothing if there were no changes. */
+    public void finish() {
+        if (!changed && !converted) {
+            return;
+        }
+        PackedScores small = packed;
+        if (size() == 0) {
+            batch.set(db, key, null);
+        } else if (small != null) {
+            batch.set(db, key, small.row(expireAtMillis));
+        } else {
+            updateIndex();
+            Scored known = end;
+            if (known != null) {
+                ends.setEnd(ScoreRows.key(version, known), endIsHighest);
+            }
+            ends.refresh(batch);
+            byte[] before = row;
+            if (before != null
+                    && MetaRow.inRows(before)
+                    && ElementRows.count(before) == count
+                    && MetaRow.encoding(before) == encoding()
+                    && SortedSetMeta.isCounted(before) == counted
+                    && !ends.haveChanged()) {
+                batch.touch(db, key);
+            } else if (changed) {
+                batch.set(db, key, ends.row(encoding(), expireAtMillis, count, counted));
+            } else {
+                batch.amend(db, key, ends.row(encoding(), expireAtMillis, count, counted));
+            }
+        }
+    }
+
+    /** Updates the rank index, or builds it if that costs no more than the insertions already made. */
+    private void updateIndex() {
+        if (counted) {
+            ScoreIndex.apply(batch, ends, version, changes);
+            return;
+        }
+        if (count > ScoreIndex.UNCOUNTED_MAX && count <= ScoreIndex.UNCOUNTED_MAX + 2 * added) {
+            ends.refresh(batch);
+            ScoreIndex.build(batch, ends, version);
+            counted = true;
+        }
+    }
+
+    private Encoding encoding() {
+        return listpack ? Encoding.LISTPACK : Encoding.SKIPLIST;
+    }
+
+    /**
+     * Returns whether Redis would keep a set of {@code count} members as a listpack after adding one of
+     * {@code memberBytes} bytes.
+     */
+    public static boolean isListpack(Limits limits, long count, int memberBytes) {
+        return count <= limits.zsetMaxListpackEntries() && memberBytes <= limits.zsetMaxListpackValue();
+    }
+
+    private void moveToRows(PackedScores small) {
+        packed = null;
+        version = batch.rows().newVersionOfElements();
+        ends = new SortedSetMeta(version);
+        count = small.count();
+        for (int i = 0; i < small.count(); i++) {
+            Scored scored = small.at(i);
+            putRows(scored.member(), scored.score(), true);
+        }
+    }
+
+    /** Writes a member's two rows. The SCORES row is always new, since a member has only one score. */
+    private void putRows(byte[] member, double given, boolean isNew) {
+        double score = listpack ? PackedScores.stored(given) : given;
+        byte[] rowKey = rowKey(member);
+        byte[] value = LongMemberKey.value(member, ScoreRows.value(score));
+        if (isNew) {
+            batch.rows().putNew(Family.ROWS, rowKey, value);
+        } else {
+            batch.rows().put(Family.ROWS, rowKey, value);
+        }
+        byte[] scoreKey = LongMemberKey.isFor(member)
+                ? new ScoreLabels(batch, version).newKey(score, member, this::moved)
+                : ScoreRows.key(version, score, member);
+        batch.rows().putNew(Family.SCORES, scoreKey, ScoreRows.mark(score, member));
+        ends.added(scoreKey);
+        added++;
+        if (counted) {
+            changes.add(new ScoreIndex.Change(scoreKey, 1));
+        }
+    }
+
+    /** Records that another member's SCORES key was relabelled, which does not change its rank. */
+    private void moved(byte[] before, byte[] after) {
+        if (counted) {
+            changes.add(new ScoreIndex.Change(before, -1));
+            changes.add(new ScoreIndex.Change(after, 1));
+        }
+    }
+
+    /** Returns the SCORES key of an existing member. */
+    private byte[] scoreKey(byte[] member, double score) {
+        return LongMemberKey.isFor(member)
+                ? new ScoreLabels(batch, version).key(score, member)
+                : ScoreRows.key(version, score, member);
+    }
+
+    private void deleteScore(byte[] scoreKey) {
+        batch.rows().delete(Family.SCORES, scoreKey);
+        if (counted) {
+            changes.add(new ScoreIndex.Change(scoreKey, -1));
+        } else {
+            ends.removed(scoreKey);
+        }
+    }
+}

@@ -1,0 +1,298 @@
+package io.cairn.engine.directory;
+
+import static java.nio.charset.StandardCharsets.US_ASCII;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.cairn.engine.Engine;
+import io.cairn.engine.LiveCopy;
+import io.cairn.engine.SimpleCommands;
+import io.cairn.engine.entry.EntrySink;
+import io.cairn.engine.keyspace.CommandBatch;
+import io.cairn.engine.keyspace.KeyHash;
+import io.cairn.engine.keyspace.Limits;
+import io.cairn.engine.recovery.SnapshotSource;
+import io.cairn.engine.replay.ReplicaLogWriter;
+import io.cairn.engine.rows.CorruptStoreException;
+import io.cairn.engine.rows.RowBatch;
+import io.cairn.engine.rows.memory.MemoryRowStore;
+import io.cairn.engine.types.FormatPage;
+import io.cairn.engine.types.string.Strings;
+import io.cairn.wal.LogIdentity;
+import io.cairn.wal.WalOptions;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Objects;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Rows in memory are there again after every way in which a node can end: image and log always lead to all of them. */
+class ImageTest {
+    private final SimpleCommands commands = new SimpleCommands();
+
+    @TempDir
+    private Path directory;
+
+    private EngineOptions options() {
+        EngineOptions defaults = EngineOptions.defaults(data()).inMemory(true);
+        return new EngineOptions(
+                data(),
+                true,
+                true,
+                16,
+                WalOptions.defaults().withSegmentBytes(500).withRetention(1000, 0),
+                defaults.rocks(),
+                1 << 20,
+                0,
+                System::currentTimeMillis,
+                EngineOptions::randomId,
+                Limits.DEFAULT);
+    }
+
+    private Path data() {
+        return directory.resolve("data");
+    }
+
+    private Engine open() throws IOException {
+        return open(SnapshotSource.NONE);
+    }
+
+    private Engine open(SnapshotSource seed) throws IOException {
+        return Engine.open(options(), commands, seed);
+    }
+
+    private void write(Engine engine, String key, String value) {
+        CommandBatch batch = new CommandBatch(engine.handle(), true);
+        commands.run(batch, System.currentTimeMillis(), 0, "SET", key, value);
+        batch.commit();
+    }
+
+    private static @Nullable String read(Engine engine, String key) {
+        CommandBatch batch = new CommandBatch(engine.handle(), true);
+        batch.begin(System.currentTimeMillis());
+        byte[] row = batch.read(0, key.getBytes(US_ASCII));
+        String value = row == null ? null : new String(Strings.value(batch, row), US_ASCII);
+        batch.commit();
+        return value;
+    }
+
+    /** Writes until the log has let go of its beginning. */
+    private void fill(Engine engine) throws IOException {
+        for (int i = 0; i < 100; i++) {
+            write(engine, "k" + i, "v".repeat(50));
+        }
+        Objects.requireNonNull(engine.wal()).sync();
+        engine.keepRows();
+        engine.janitor().tick();
+        assertTrue(Objects.requireNonNull(engine.wal()).start() > 0);
+    }
+
+    @Test
+    void rowsAreThereAfterAnyNumberOfNewIds() throws IOException {
+        try (Engine engine = open()) {
+            fill(engine);
+            write(engine, "precious", "1");
+            for (int i = 0; i < 3; i++) {
+                engine.follow();
+                engine.promote();
+            }
+            engine.renewIdentity();
+        }
+        try (Engine engine = open()) {
+            assertEquals("1", read(engine, "precious"));
+            assertEquals(101, engine.keyspace().state().keys(0));
+        }
+    }
+
+    @Test
+    void rowsThatTheLogDoesNotReachAnyMoreAreContinuedUnderANewId() throws IOException {
+        Path wal = data().resolve("gen-000001").resolve("wal");
+        Path before = directory.resolve("before");
+        String id;
+        long offset;
+        try (Engine engine = open()) {
+            fill(engine);
+            Objects.requireNonNull(engine.wal()).sync();
+            LiveCopy.take(wal, before);
+            write(engine, "precious", "1");
+            engine.keepRows();
+            id = engine.identity().id();
+            offset = engine.offset();
+        }
+        DataDirectory.delete(wal);
+        Files.move(before, wal); // the power failed, and the disk had said that more was synced than was
+        try (Engine engine = open()) {
+            assertEquals("1", read(engine, "precious"));
+            assertEquals(offset, engine.offset());
+            engine.beginHistory();
+            assertNotEquals(id, engine.identity().id());
+            assertEquals(
+                    List.of(new LogIdentity.Former(id, offset)),
+                    engine.identity().formers());
+            write(engine, "more", "2");
+        }
+        try (Engine engine = open()) {
+            assertEquals("2", read(engine, "more"));
+        }
+    }
+
+    @Test
+    void promotionWhereTheLogCannotBeRunOnKeepsWhatWasApplied() throws IOException {
+        try (Engine engine = open()) {
+            fill(engine);
+            engine.follow();
+            ReplicaLogWriter intake = engine.intake(engine::isReplica);
+            String units = "*3\r\n$3\r\nSET\r\n$8\r\nprecious\r\n$1\r\n1\r\n*1\r\n$7\r\nSTRANGE\r\n";
+            intake.append(ByteBuffer.wrap(units.getBytes(US_ASCII)), 0);
+            while (engine.applier().runOnce(10)) {
+                // one piece after another
+            }
+            engine.promote();
+            write(engine, "more", "2");
+        }
+        try (Engine engine = open()) {
+            assertEquals("1", read(engine, "precious"));
+            assertEquals("2", read(engine, "more"));
+            assertEquals(102, engine.keyspace().state().keys(0));
+        }
+    }
+
+    @Test
+    void damagedImageIsRefusedByName() throws IOException {
+        try (Engine engine = open()) {
+            fill(engine);
+        }
+        Path image = data().resolve("gen-000001").resolve("image");
+        byte[] whole = Files.readAllBytes(image);
+        for (int at = 0; at < whole.length; at += 97) {
+            byte[] damaged = whole.clone();
+            damaged[at] ^= 4;
+            refuses(image, damaged);
+            refuses(image, Arrays.copyOf(whole, at));
+        }
+        Files.delete(image);
+        IOException refused = assertThrows(IOException.class, this::open);
+        assertTrue(String.valueOf(refused.getMessage()).contains(image.toString()), refused.getMessage());
+        Files.write(image, whole);
+        open().close();
+    }
+
+    private void refuses(Path image, byte[] content) throws IOException {
+        Files.write(image, content);
+        CorruptStoreException refused = assertThrows(CorruptStoreException.class, this::open);
+        assertTrue(String.valueOf(refused.getMessage()).contains(image.toString()), refused.getMessage());
+    }
+
+    @Test
+    void isAsDocumented() throws IOException {
+        byte[] key = {'k'};
+        MemoryRowStore store = new MemoryRowStore();
+        RowBatch rowBatch = store.newBatch();
+        rowBatch.putMeta(KeyHash.of(0, key), 0, key, HexFormat.of().parseHex("100168656c6c6f"));
+        store.write(rowBatch);
+        new Image(directory, directory.resolve("temporary"), -1).write(store, 0, () -> {});
+        FormatPage.assertDocumented("image", Files.readAllBytes(directory.resolve("image")));
+    }
+
+    @Test
+    void unfinishedImagesAreDeleted() throws IOException {
+        open().close();
+        Files.writeString(data().resolve("temp-gen-000001.image"), "what a crash left");
+        open().close();
+        try (Stream<Path> files = Files.list(data())) {
+            assertFalse(files.anyMatch(file -> file.getFileName().toString().startsWith("temp-")));
+        }
+    }
+
+    /** Earlier versions had the rows in the dump file alone. */
+    @Test
+    void logWithoutImageGoesOnFromADumpOfItsHistory() throws IOException {
+        LogIdentity identity;
+        long offset;
+        try (Engine engine = open()) {
+            fill(engine);
+            identity = engine.identity();
+            offset = engine.offset();
+            write(engine, "late", "2");
+        }
+        Files.delete(data().resolve("gen-000001").resolve("image"));
+        SnapshotSource ofAnother = dump("f".repeat(40), offset);
+        assertThrows(IOException.class, () -> open(ofAnother));
+        SnapshotSource tooOld = dump(identity.id(), 0);
+        assertThrows(IOException.class, () -> open(tooOld));
+        try (Engine engine = open(dump(identity.id(), offset))) {
+            assertEquals("1", read(engine, "precious"));
+            assertEquals("2", read(engine, "late"));
+        }
+        try (Engine engine = open()) {
+            assertEquals("1", read(engine, "precious"), "the dump is not needed any more");
+        }
+    }
+
+    /** What a replica received stands at the position of its primary, which may be 0 in spite of all the data. */
+    @Test
+    void logFromTheBeginningDoesNotReplaceTheImage() throws IOException {
+        try (Engine engine = open()) {
+            engine.follow();
+            try (Staging staging = engine.stage("a".repeat(40), 0)) {
+                staging.sink().string(0, "precious".getBytes(US_ASCII), -1, "1".getBytes(US_ASCII));
+                assertTrue(engine.install(staging, null, () -> true));
+            }
+        }
+        Path image = data().resolve("gen-000002").resolve("image");
+        byte[] whole = Files.readAllBytes(image);
+        Files.delete(image);
+        IOException refused = assertThrows(IOException.class, this::open);
+        assertTrue(String.valueOf(refused.getMessage()).contains("start with replicaof"), refused.getMessage());
+        Files.write(image, whole);
+        try (Engine engine = open()) {
+            assertEquals("1", read(engine, "precious"));
+            engine.promote();
+        }
+        Files.delete(image);
+        refused = assertThrows(IOException.class, this::open);
+        assertTrue(String.valueOf(refused.getMessage()).contains(image.toString()), refused.getMessage());
+    }
+
+    @Test
+    void replicaWithoutImageTakesEverythingFromItsPrimaryAnew() throws IOException {
+        try (Engine engine = open()) {
+            fill(engine);
+            engine.follow();
+        }
+        Files.delete(data().resolve("gen-000001").resolve("image"));
+        assertThrows(IOException.class, this::open);
+        SnapshotSource primary = new SnapshotSource() {
+            @Override
+            public @Nullable Position load(EntrySink sink) {
+                return null;
+            }
+
+            @Override
+            public boolean hasPrimary() {
+                return true;
+            }
+        };
+        try (Engine engine = open(primary)) {
+            assertEquals(0, engine.keyspace().state().keys(0));
+            assertEquals(0, engine.offset());
+        }
+    }
+
+    private static SnapshotSource dump(String id, long offset) {
+        return (EntrySink sink) -> {
+            sink.string(0, "precious".getBytes(US_ASCII), -1, "1".getBytes(US_ASCII));
+            return new SnapshotSource.Position(id, offset, 0);
+        };
+    }
+}

@@ -1,0 +1,186 @@
+package io.cairn.engine.maintenance;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.cairn.engine.Engine;
+import io.cairn.engine.SimpleCommands;
+import io.cairn.engine.directory.EngineOptions;
+import io.cairn.engine.keyspace.CommandBatch;
+import io.cairn.engine.keyspace.Step;
+import io.cairn.engine.keyspace.StepObserver;
+import io.cairn.engine.recovery.SnapshotSource;
+import io.cairn.wal.Wal;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.EnumMap;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** What must happen every moment waits for nothing that lasts. */
+class JanitorTest {
+    private static final long MORE_THAN_ANY_DISK_HAS = 1L << 50;
+
+    private final AtomicLong clock = new AtomicLong(1_000_000);
+    private final SimpleCommands commands = new SimpleCommands();
+    private final Map<Step, Gate> gates = new EnumMap<>(Step.class);
+
+    @TempDir
+    private Path directory;
+
+    /** Holds up the thread that comes to a step. */
+    private static final class Gate {
+        final CountDownLatch reached = new CountDownLatch(1);
+        final CountDownLatch open = new CountDownLatch(1);
+
+        void hold() {
+            reached.countDown();
+            try {
+                open.await();
+            } catch (InterruptedException e) {
+                Thread.currentThread().interrupt();
+            }
+        }
+    }
+
+    private Gate close(Step step) {
+        return gates.computeIfAbsent(step, each -> new Gate());
+    }
+
+    @AfterEach
+    void openGates() {
+        gates.values().forEach(gate -> gate.open.countDown());
+    }
+
+    private Engine open(long replayBytesMax) throws IOException {
+        EngineOptions usual = EngineOptions.defaults(directory);
+        EngineOptions options = new EngineOptions(
+                directory,
+                false,
+                true,
+                1,
+                usual.wal().withSegmentBytes(4096),
+                usual.rocks(),
+                replayBytesMax,
+                0,
+                clock::get,
+                usual.newId(),
+                usual.limits());
+        StepObserver steps = step -> {
+            Gate gate = gates.get(step);
+            if (gate != null) {
+                gate.hold();
+            }
+        };
+        return Engine.open(options, commands, SnapshotSource.NONE, steps);
+    }
+
+    private void run(Engine engine, String... words) {
+        CommandBatch batch = new CommandBatch(engine.handle(), true);
+        commands.run(batch, clock.get(), 0, words);
+        batch.commit();
+    }
+
+    private static void await(String what, BooleanSupplier condition) throws InterruptedException {
+        for (int i = 0; !condition.getAsBoolean(); i++) {
+            assertTrue(i < 18_000, what);
+            TimeUnit.MILLISECONDS.sleep(10);
+        }
+    }
+
+    private static void await(Gate gate) throws InterruptedException {
+        assertTrue(gate.reached.await(180, TimeUnit.SECONDS));
+    }
+
+    private void assertKeysExpireAndFreeSpaceIsWatched(Engine engine) throws InterruptedException {
+        long before = engine.janitor().expiredKeys();
+        run(engine, "SET", "due", "v", "PXAT", Long.toString(clock.get() + 100));
+        clock.addAndGet(200);
+        await("the key goes", () -> engine.janitor().expiredKeys() == before + 1);
+        engine.janitor().minFreeBytes(MORE_THAN_ANY_DISK_HAS);
+        await("writes are refused", () -> engine.handle().writeError() != null);
+        engine.janitor().minFreeBytes(0);
+        await("writes are accepted", () -> engine.handle().writeError() == null);
+    }
+
+    @Test
+    void expiryRetentionAndFreeSpaceDoNotWaitForGarbage() throws Exception {
+        Gate garbage = close(Step.BEFORE_COLLECT);
+        try (Engine engine = open(1)) {
+            Wal wal = Objects.requireNonNull(engine.wal());
+            wal.retention(8192, 0);
+            run(engine, "SET", "large", "v".repeat(200_000));
+            run(engine, "DEL", "large");
+            engine.start();
+            await(garbage);
+            long start = wal.start();
+            for (int i = 0; i < 20; i++) {
+                run(engine, "SET", "key" + i, "v".repeat(1000));
+            }
+            wal.sync();
+            await("old log is deleted", () -> wal.start() > start);
+            assertKeysExpireAndFreeSpaceIsWatched(engine);
+            assertEquals(0, engine.janitor().collected());
+            openGates();
+            await("the rows go", () -> engine.janitor().collected() == 1);
+        } finally {
+            openGates();
+        }
+    }
+
+    @Test
+    void expiryAndFreeSpaceDoNotWaitForAFlush() throws Exception {
+        Gate flush = close(Step.BEFORE_FLUSH);
+        try (Engine engine = open(1)) {
+            run(engine, "SET", "key", "v");
+            engine.start();
+            await(flush);
+            assertKeysExpireAndFreeSpaceIsWatched(engine);
+            openGates();
+        } finally {
+            openGates();
+        }
+    }
+
+    @Test
+    void roundsGoOnAfterAnError() throws Exception {
+        try (Engine engine = open(1)) {
+            CountDownLatch begun = new CountDownLatch(3);
+            Janitor.Task rounds = new Janitor.Task("test-rounds", () -> 1, engine.handle(), () -> {
+                begun.countDown();
+                throw new StackOverflowError("of a test");
+            });
+            rounds.thread.start();
+            assertTrue(begun.await(180, TimeUnit.SECONDS));
+            rounds.thread.stop();
+            rounds.thread.join();
+        }
+    }
+
+    @Test
+    void aRoundThatRestsBeginsWhenSomethingWasWritten() throws Exception {
+        try (Engine engine = open(1)) {
+            Semaphore begun = new Semaphore(0);
+            Janitor.Task rounds =
+                    new Janitor.Task("test-rounds", () -> TimeUnit.DAYS.toMillis(1), engine.handle(), () -> {
+                        begun.release();
+                        return false;
+                    });
+            rounds.thread.start();
+            assertTrue(begun.tryAcquire(180, TimeUnit.SECONDS));
+            run(engine, "SET", "key", "v");
+            rounds.wakeIfWritten();
+            assertTrue(begun.tryAcquire(180, TimeUnit.SECONDS));
+            rounds.thread.stop();
+            rounds.thread.join();
+        }
+    }
+}

@@ -1,0 +1,160 @@
+package io.cairn.engine.types.list;
+
+import static io.cairn.engine.types.Workbench.bytes;
+import static io.cairn.engine.types.Workbench.text;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.cairn.engine.keyspace.CommandBatch;
+import io.cairn.engine.keyspace.EngineContext;
+import io.cairn.engine.rows.RowStore;
+import io.cairn.engine.rows.WouldBlockException;
+import io.cairn.engine.rows.disk.RocksRowStore;
+import io.cairn.engine.rows.rocks.RocksOptions;
+import io.cairn.engine.types.Workbench;
+import java.nio.file.Path;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** A list of which nothing is in memory is read by a thread that must not wait for the disk. */
+@Timeout(value = 240, unit = TimeUnit.SECONDS)
+class ColdListTest {
+    private static final byte[] KEY = bytes("list");
+    private static final int ITEMS = 100_000;
+    private static final int PAGE = 100;
+
+    /** A miss is one page or pop; the first two make the store read ahead. */
+    private static final int MISSES = 2;
+
+    @TempDir
+    Path directory;
+
+    private final EngineContext handle = new EngineContext();
+    private int misses;
+
+    private void on(RowStore store) {
+        handle.keyspace(Workbench.keyspace(store));
+    }
+
+    private RowStore open() {
+        RocksOptions small = RocksOptions.small();
+        return RocksRowStore.open(
+                directory.resolve("rows"),
+                new RocksOptions(
+                        64 << 20,
+                        small.rowCacheBytes(),
+                        small.writeBufferBytes(),
+                        small.backgroundJobs(),
+                        0,
+                        small.blockBytes(),
+                        small.compression(),
+                        small.directReads(),
+                        small.maxOpenFiles(),
+                        "disable_auto_compactions=true", // it would put what was read ahead into new files, unread
+                        ""));
+    }
+
+    private RowStore openCold() {
+        try (RowStore store = open()) {
+            on(store);
+            CommandBatch batch = new CommandBatch(handle, true);
+            byte[][] items = new byte[1000][];
+            for (int i = 0; i < ITEMS; i++) {
+                items[i % items.length] = item(i);
+                if ((i + 1) % items.length == 0) {
+                    batch.begin(Workbench.NOW);
+                    assertTrue(batch.tryLock(0, KEY));
+                    Lists.push(batch, 0, KEY, batch.write(0, KEY), false, items, 0);
+                    batch.endUnit();
+                    batch.commit();
+                }
+            }
+            store.flush();
+        }
+        return open();
+    }
+
+    private static byte[] item(int number) {
+        return bytes("item " + number + "-".repeat(90));
+    }
+
+    /** Runs something in a batch that must not wait, until it need not; at first in one that may. */
+    private <T> T read(CommandBatch hasty, CommandBatch patient, Function<CommandBatch, T> work)
+            throws InterruptedException {
+        while (true) {
+            try {
+                return inBatch(hasty, work);
+            } catch (WouldBlockException e) {
+                hasty.abandon();
+                if (misses < MISSES + 1) {
+                    misses++;
+                    return inBatch(patient, work);
+                }
+                Thread.sleep(1); // is being read
+            }
+        }
+    }
+
+    private static <T> T inBatch(CommandBatch batch, Function<CommandBatch, T> work) {
+        batch.begin(Workbench.NOW);
+        assertTrue(batch.tryLock(0, KEY));
+        T result = work.apply(batch);
+        batch.endUnit();
+        batch.commit();
+        return result;
+    }
+
+    private static byte[] row(CommandBatch batch) {
+        byte[] row = batch.write(0, KEY);
+        assertNotNull(row);
+        return row;
+    }
+
+    private void pops(boolean atHead) throws InterruptedException {
+        try (RowStore store = openCold()) {
+            on(store);
+            CommandBatch hasty = new CommandBatch(handle, false);
+            CommandBatch patient = new CommandBatch(handle, true);
+            inBatch(patient, ColdListTest::row); // the key itself
+            for (int i = 0; i < ITEMS; i++) {
+                byte[] popped = read(
+                        hasty,
+                        patient,
+                        batch -> Lists.pop(batch, 0, KEY, row(batch), atHead, 1).get(0));
+                assertEquals(text(item(atHead ? i : ITEMS - 1 - i)), text(popped));
+            }
+        }
+    }
+
+    @Test
+    void isPoppedAtItsHead() throws InterruptedException {
+        pops(true);
+    }
+
+    @Test
+    void isPoppedAtItsTail() throws InterruptedException {
+        pops(false);
+    }
+
+    @Test
+    void isReadPageByPage() throws InterruptedException {
+        try (RowStore store = openCold()) {
+            on(store);
+            CommandBatch hasty = new CommandBatch(handle, false);
+            CommandBatch patient = new CommandBatch(handle, true);
+            inBatch(patient, ColdListTest::row);
+            for (int from = 0; from < ITEMS; from += PAGE) {
+                int first = from;
+                var page = read(hasty, patient, batch -> Lists.range(batch, row(batch), first, first + PAGE - 1));
+                assertEquals(PAGE, page.size());
+                for (int i = 0; i < PAGE; i++) {
+                    assertEquals(text(item(from + i)), text(page.get(i)));
+                }
+            }
+        }
+    }
+}

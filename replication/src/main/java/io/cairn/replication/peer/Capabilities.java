@@ -1,0 +1,30 @@
+package io.cairn.replication.peer;
+
+/**
+ * Cairn-specific capabilities that a replica announces with {@code REPLCONF capa}. Redis ignores unknown capabilities.
+ *
+ * <p><i>Immutable.</i>
+ */
+public final class Capabilities {
+    /** The replica can load hashes with field expiration. */
+    public static final String FIELD_EXPIRY = "field-expiry";
+
+    /**
+     * The replica accepts former ids after {@code +CONTINUE id}, each as {@code id:end}: those that are valid at or
+     * after its position. The primary answers this capability itself with {@code +OK id} followed by all former ids.
+     */
+    public static final String FORMER_IDS = "former-ids";
+
+    /**
+     * The prefix of a capability that names an additional replication id under which the replica's position is valid.
+     */
+    public static final String ID = "id:";
+
+    /** The maximum number of ids that are sent or accepted. */
+    public static final int MAX_IDS = 100;
+
+    /** The replica exists only to archive its primary, so FAILOVER, WAIT and min-replicas-to-write ignore it. */
+    public static final String BACKUP_FOLLOWER = "backup-follower";
+
+    private Capabilities() {}
+}

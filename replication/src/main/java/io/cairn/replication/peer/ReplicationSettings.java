@@ -1,0 +1,40 @@
+package io.cairn.replication.peer;
+
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The replication settings, which correspond to directives of redis.conf.
+ *
+ * <p><i>Immutable.</i>
+ *
+ * @param listeningPort port that this node announces to its primary
+ * @param announceIp replica-announce-ip, or null
+ * @param primaryUser masteruser, or null
+ * @param primaryPassword masterauth, or null
+ * @param timeoutMillis repl-timeout: idle time after which a connection is closed
+ * @param pingPeriodMillis repl-ping-replica-period
+ * @param diskless repl-diskless-sync: stream snapshots without a temporary file if the replica supports it
+ * @param replicaLogBytesMax maximum WAL bytes retained for one connected replica; a replica that lags more is
+ *     disconnected
+ * @param databases number of databases
+ * @param clusterNodeId this node's cluster node id, or null
+ * @param backupFollower backup-follower: see {@link Capabilities#BACKUP_FOLLOWER}
+ */
+public record ReplicationSettings(
+        int listeningPort,
+        @Nullable String announceIp,
+        @Nullable String primaryUser,
+        @Nullable String primaryPassword,
+        long timeoutMillis,
+        long pingPeriodMillis,
+        boolean diskless,
+        long replicaLogBytesMax,
+        int databases,
+        @Nullable String clusterNodeId,
+        boolean backupFollower) {
+    /** The defaults for a node that listens on the given port. */
+    public static ReplicationSettings defaults(int listeningPort) {
+        return new ReplicationSettings(
+                listeningPort, null, null, null, 60_000, 10_000, true, 16L << 30, 16, null, false);
+    }
+}
