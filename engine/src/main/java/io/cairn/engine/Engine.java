@@ -368,7 +368,7 @@ public final class Engine implements Closeable {
         janitor.close();
         applier.close();
         try {
-            if (handle.keyspace().hasSoundRows()) {
+            if (handle.keyspace().hasIntactRows()) {
                 handle.keyspace().store().flush();
             }
         } catch (StoreFullException e) {

@@ -100,7 +100,7 @@ final class KeyspaceReplacer {
             Wal log = next.keyspace().wal();
             Wal before = active.wal();
             if (log != null && before != null) {
-                log.behaveAs(before);
+                log.copySettingsFrom(before);
             }
             active.exclusively(() -> {
                 if (isWanted.getAsBoolean()) {
@@ -196,7 +196,7 @@ final class KeyspaceReplacer {
         if (stopped.failure() == null || !stopped.isRenewable()) {
             return false;
         }
-        if (stopped.hasSoundRows()) {
+        if (stopped.hasIntactRows()) {
             active.generation().copyFailedLog(data, options);
             active.exclusively(() -> {
                 if (active.keyspace() == stopped) {
@@ -232,7 +232,7 @@ final class KeyspaceReplacer {
                     }
                 });
                 if (next.keyspace().state().offset() != offset) {
-                    next.keyspace().standsAt(offset, -1);
+                    next.keyspace().setPosition(offset, -1);
                     next.keepRows(options.databases());
                 }
             });

@@ -63,7 +63,7 @@ final class ReplicationHistory {
 
     void begin() {
         if (!active.isReplica()) {
-            active.exclusively(this::giveUpImports);
+            active.exclusively(this::abortImports);
         }
         Wal log = active.wal();
         if (active.isReplica() || log == null || log.recovery().created()) {
@@ -101,7 +101,7 @@ final class ReplicationHistory {
             handle.keyspace().forceSelect();
             active.changeRole(false);
             applier.again();
-            giveUpImports();
+            abortImports();
             LOG.info("promoted id={} previous={} offset={}", next.id(), next.previousId(), next.previousEnd());
         });
     }
@@ -110,12 +110,12 @@ final class ReplicationHistory {
      * Aborts the slot imports in progress, since a partial import is useless. In cluster mode the node may own the
      * slots by now, so the decision is left to the cluster layer.
      */
-    private void giveUpImports() {
+    private void abortImports() {
         SlotImports imports = handle.keyspace().state().imports();
         if (!imports.isEmpty() && !handle.keyspace().state().hasSlots()) {
             control.commit();
             control.begin(options.wallMillis().getAsLong()); // restart the batch on the current keyspace
-            control.whole().giveUpImports();
+            control.whole().abortImports();
             LOG.warn("aborted slot imports in progress moves={}", imports.arriving());
         }
     }

@@ -53,7 +53,7 @@ class ManyDatabasesTest {
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void countsKeysHoweverManyDatabasesThereAre(boolean memory) throws IOException {
-        int last = AppliedState.DATABASES_MOST - 1;
+        int last = AppliedState.MAX_DATABASES - 1;
         try (Engine engine = open(memory, 16)) {
             run(engine, 3, "SET", "a", "1");
         }

@@ -161,11 +161,11 @@ public final class Replication {
     }
 
     /** Whether this node has a primary, a replica, or a client that waits for replicas. */
-    public boolean isUnderWay() {
-        return link != null || feeds.isUnderWay();
+    public boolean isActive() {
+        return link != null || feeds.isActive();
     }
 
-    /** Runs periodic work. Call it about ten times per second while {@link #isUnderWay} is true. */
+    /** Runs periodic work. Call it about ten times per second while {@link #isActive} is true. */
     public void tick() {
         feeds.tick();
         ReplicaLink current = link;

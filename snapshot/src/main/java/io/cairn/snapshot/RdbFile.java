@@ -144,13 +144,13 @@ public final class RdbFile {
         return load(file, sink, events, options, 0, -1);
     }
 
-    /** Resumes loading at a position that was reported earlier; see {@link RdbReader#goOn}. */
+    /** Resumes loading at a position that was reported earlier; see {@link RdbReader#resumeAfter}. */
     public static Loaded load(
             Path file, EntrySink sink, RdbEvents events, RdbReadOptions options, long position, int selectedDb)
             throws IOException {
         try (FileChannel channel = FileChannel.open(file, StandardOpenOption.READ)) {
             RdbReader reader = new RdbReader(RdbInput.from(channel), options);
-            reader.goOn(position, selectedDb);
+            reader.resumeAfter(position, selectedDb);
             long bytes = reader.read(sink, events);
             return new Loaded(reader.version(), bytes, reader.keys(), reader.emptyKeys(), channel.size() - bytes);
         }

@@ -78,7 +78,7 @@ final class Appender {
     private Segment segmentFor(long length) throws IOException {
         Segment active = segments.active();
         // A corrupt segment counts as full, because records appended to it could not be read.
-        boolean isFull = active.bytes() + length > segmentBytes || active.base() < checks.soundFrom();
+        boolean isFull = active.bytes() + length > segmentBytes || active.base() < checks.intactFrom();
         return rollPending || (active.bytes() > 0 && isFull) ? roll(active) : active;
     }
 

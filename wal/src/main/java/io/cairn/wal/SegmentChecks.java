@@ -16,7 +16,7 @@ final class SegmentChecks {
     private static final Logger LOG = LoggerFactory.getLogger(SegmentChecks.class);
 
     private final Lookup lookup;
-    private volatile long soundFrom;
+    private volatile long intactFrom;
 
     SegmentChecks(Lookup lookup) {
         this.lookup = lookup;
@@ -77,14 +77,14 @@ final class SegmentChecks {
 
     /** Marks a segment as corrupt, so that neither it nor any earlier segment is sent to replicas. */
     synchronized void damaged(Segment segment, CorruptLogException e) {
-        if (segment.end() > soundFrom) {
-            soundFrom = segment.end();
+        if (segment.end() > intactFrom) {
+            intactFrom = segment.end();
             LOG.error("WAL segment is corrupt; replicas that need it will get a full resync, file={}", e.file(), e);
         }
     }
 
     /** The position from which no corruption is known. */
-    long soundFrom() {
-        return soundFrom;
+    long intactFrom() {
+        return intactFrom;
     }
 }

@@ -343,7 +343,7 @@ public final class Wal implements Closeable {
     /**
      * Like {@link #verify}, but stops at the end of the segment. It may read the entire segment.
      *
-     * @throws CorruptLogException if a record is corrupt; {@link #soundFrom} then moves past the segment
+     * @throws CorruptLogException if a record is corrupt; {@link #intactFrom} then moves past the segment
      */
     public void verifySegment(long position) throws IOException {
         checks.check(position);
@@ -353,8 +353,8 @@ public final class Wal implements Closeable {
      * The position from which no corruption is known. A replica that needs earlier bytes must not be served from the
      * WAL.
      */
-    public long soundFrom() {
-        return checks.soundFrom();
+    public long intactFrom() {
+        return checks.intactFrom();
     }
 
     /** The database selected in the stream at the last record boundary at or before {@code position}, or -1 if none. */
@@ -439,7 +439,7 @@ public final class Wal implements Closeable {
     }
 
     /** Adopts the sync policy and retention settings of another WAL, which this one replaces. */
-    public void behaveAs(Wal other) throws IOException {
+    public void copySettingsFrom(Wal other) throws IOException {
         policy(other.policy());
         retention.changeTo(other.retention);
     }

@@ -203,13 +203,13 @@ class DeletedSegmentsTest {
                 delete(".log", 1000, 1060);
                 assertEquals(60, behind.read(bytes), "it has the file open");
                 assertThrows(CorruptLogException.class, () -> behind.read(bytes.clear()));
-                assertEquals(1120, wal.soundFrom());
+                assertEquals(1120, wal.intactFrom());
                 assertEquals(60, ahead.read(bytes.clear()));
             }
             delete(".log", 1180);
             assertThrows(CorruptLogException.class, () -> wal.reader(1180));
             append(wal, "next");
-            assertEquals(1190, wal.soundFrom());
+            assertEquals(1190, wal.intactFrom());
             assertEquals(List.of("next"), records(wal, 1190), "written where it can be read");
         }
     }

@@ -139,7 +139,7 @@ class WalReaderTest {
             assertEquals("a".repeat(60), read(reader, 60));
             CorruptLogException damaged = assertThrows(CorruptLogException.class, () -> read(reader, 60));
             assertEquals("00000000000000001060.log", damaged.file());
-            assertEquals(1120, wal.soundFrom());
+            assertEquals(1120, wal.intactFrom());
 
             wal.verifySegment(1000);
             assertEquals(60, sent(sender.next(60)));
@@ -147,7 +147,7 @@ class WalReaderTest {
             assertEquals(1060, sender.unchecked());
             assertThrows(CorruptLogException.class, () -> wal.verifySegment(1060));
             assertNull(sender.next(60));
-            try (WalReader behind = wal.reader(wal.soundFrom())) {
+            try (WalReader behind = wal.reader(wal.intactFrom())) {
                 assertEquals("c".repeat(60) + "d".repeat(10), read(behind, 100));
             }
         }

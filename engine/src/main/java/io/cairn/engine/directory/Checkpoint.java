@@ -99,7 +99,7 @@ public final class Checkpoint implements Closeable {
     }
 
     /** Releases the WAL pin early, because no consumer will continue from this checkpoint's offset. */
-    public void giveUpLog() {
+    public void releaseWal() {
         Pin held = pin;
         if (held != null) {
             held.close();
@@ -190,7 +190,7 @@ public final class Checkpoint implements Closeable {
         } catch (IOException e) {
             throw new StorageException("checkpoint could not be removed: " + path, e);
         } finally {
-            giveUpLog();
+            releaseWal();
         }
     }
 }

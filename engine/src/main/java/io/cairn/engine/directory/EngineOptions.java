@@ -48,9 +48,9 @@ public record EngineOptions(
         if (!memory && !log) {
             throw new IllegalArgumentException("RocksDB needs the WAL: wal no is valid only with engine memory");
         }
-        if (databases < 1 || databases > AppliedState.DATABASES_MOST) {
+        if (databases < 1 || databases > AppliedState.MAX_DATABASES) {
             throw new IllegalArgumentException(
-                    "databases must be 1 to " + AppliedState.DATABASES_MOST + ", not " + databases);
+                    "databases must be 1 to " + AppliedState.MAX_DATABASES + ", not " + databases);
         }
     }
 

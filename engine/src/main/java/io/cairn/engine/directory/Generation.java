@@ -421,7 +421,7 @@ public final class Generation implements Closeable {
             points.dropAfter(position);
         }
         if (keyspace.state().offset() > position) {
-            keyspace.standsAt(position, streamDb);
+            keyspace.setPosition(position, streamDb);
             keyspace.store().flush(); // otherwise a crash would leave the rows ahead of the new WAL
         }
         steps.at(Step.BEFORE_CUT);
@@ -475,7 +475,7 @@ public final class Generation implements Closeable {
             LOG.info("the failed WAL did not close cleanly and is being replaced reason={}", e.toString());
         }
         Wal cut = exchangeLog(data, options, name);
-        cut.behaveAs(wal);
+        cut.copySettingsFrom(wal);
         steps.at(Step.AFTER_CUT);
         Keyspace same = keyspace.with(cut);
         same.restored(cut.identity());

@@ -171,7 +171,7 @@ public final class Loader implements EntrySink {
 
     /** Like {@link #finish()}, but first sets the offset and selected database of the loaded data. */
     public void finish(long offset, int streamDb) {
-        state.standsAt(offset, streamDb);
+        state.setPosition(offset, streamDb);
         finish();
     }
 

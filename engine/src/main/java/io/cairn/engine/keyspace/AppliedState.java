@@ -42,7 +42,7 @@ public final class AppliedState {
     static final byte[] LAYOUT_KEY = "layout".getBytes(StandardCharsets.US_ASCII);
 
     /** The maximum number of databases. */
-    public static final int DATABASES_MOST = 65_536;
+    public static final int MAX_DATABASES = 65_536;
 
     private static final byte FORMAT = 1;
 
@@ -94,7 +94,7 @@ public final class AppliedState {
     public static AppliedState empty(LogIdentity identity, int databases, boolean inSlots, long offset, int streamDb) {
         int spaces = inSlots ? KeySlot.COUNT : databases;
         AppliedState state = new AppliedState(identity, numbers(0, spaces), spaces, inSlots);
-        state.standsAt(offset, streamDb);
+        state.setPosition(offset, streamDb);
         return state;
     }
 
@@ -110,7 +110,7 @@ public final class AppliedState {
     AppliedState inSlots(int[] keysOf, int[] expiresOf) {
         AppliedState state =
                 new AppliedState(identity, numbers(nextNamespace - KeySlot.COUNT, KeySlot.COUNT), nextNamespace, true);
-        state.standsAt(offset, streamDb);
+        state.setPosition(offset, streamDb);
         state.versions = versions;
         state.imports = imports;
         for (int slot = 0; slot < keysOf.length; slot++) {
@@ -236,7 +236,7 @@ public final class AppliedState {
     }
 
     /** Sets the offset and selected database of a bulk load, before the keyspace is published. */
-    public void standsAt(long atOffset, int selectedDb) {
+    public void setPosition(long atOffset, int selectedDb) {
         advance(atOffset, selectedDb);
     }
 

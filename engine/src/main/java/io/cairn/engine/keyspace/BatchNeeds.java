@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class BatchNeeds {
     /** Up to this many bytes may be read, or changed, without a heap reservation. */
-    static final int SMALL_BYTES = LargeRows.LEAST_BYTES;
+    static final int SMALL_BYTES = LargeRows.THRESHOLD_BYTES;
 
     /** The most rows that an atomic unit may visit on an event loop. More would take too long even in memory. */
     public static final int ROWS_ON_LOOP_MAX = 8192;
@@ -115,7 +115,7 @@ public final class BatchNeeds {
     private void requireHeapForChanges() {
         boolean force = batch.mode().isStreaming(); // a replayed command has already succeeded and cannot be refused
         long needed = heapBytes + changedBytes;
-        long max = heapBytesMost();
+        long max = maxHeapBytes();
         if (needed > max && !force) {
             throw new StorageException("ERR too much is changed at once: the heap has room for " + (max >> 20)
                     + " MB of changes. Do it in several steps");
@@ -179,7 +179,7 @@ public final class BatchNeeds {
      *
      * @throws WouldBlockException if the batch is not exclusive; the command must be aborted
      */
-    public void requireAlone() {
+    public void requireExclusive() {
         if (!batch.isExclusive()) {
             throw new WouldBlockException(Need.Place.ALONE);
         }
@@ -201,7 +201,7 @@ public final class BatchNeeds {
             heapBytes = needed;
             return;
         }
-        long max = heapBytesMost();
+        long max = maxHeapBytes();
         if (needed > max) {
             throw new StorageException(
                     "OOM the heap has room for " + max + " bytes of large values, which is not enough");
@@ -234,8 +234,8 @@ public final class BatchNeeds {
         return new Gathered(this, pieces);
     }
 
-    long heapBytesMost() {
-        return batch.handle().heapBytesMost();
+    long maxHeapBytes() {
+        return batch.handle().maxHeapBytes();
     }
 
     /**

@@ -43,12 +43,12 @@ public final class EngineContext {
     private volatile @Nullable Keyspace current;
     private volatile @Nullable String writeError;
     private volatile Limits limits = Limits.DEFAULT;
-    private volatile long heapBytesMost = Long.MAX_VALUE;
+    private volatile long maxHeapBytes = Long.MAX_VALUE;
     private volatile SharedHeap sharedHeap = SharedHeap.ENDLESS;
     private volatile boolean lazyExpire;
     private volatile boolean primary = true;
     private volatile boolean importMode;
-    private volatile BooleanSupplier heldStill = () -> false;
+    private volatile BooleanSupplier pauseCheck = () -> false;
     private volatile Announcements announcements = Announcements.NONE;
     private volatile int wantedEvents;
     private volatile boolean followed;
@@ -170,13 +170,13 @@ public final class EngineContext {
     }
 
     /** Returns the total heap budget for large values in bytes. */
-    public long heapBytesMost() {
-        return heapBytesMost;
+    public long maxHeapBytes() {
+        return maxHeapBytes;
     }
 
     /** Sets the total heap budget for large values in bytes. */
-    public void heapBytesMost(long bytes) {
-        heapBytesMost = bytes;
+    public void maxHeapBytes(long bytes) {
+        maxHeapBytes = bytes;
     }
 
     /** Returns the heap budget that all batches share for uncommitted changes. */
@@ -242,7 +242,7 @@ public final class EngineContext {
 
     /** Returns whether this node currently deletes keys on its own, by expiry or eviction. */
     public boolean deletesByItself() {
-        return primary && !isHeldStill();
+        return primary && !isPaused();
     }
 
     /** Whether active expiry and eviction run now. */
@@ -264,13 +264,13 @@ public final class EngineContext {
     }
 
     /** Returns whether writes are paused. A pause that was in effect when a batch began lasts until it ends. */
-    public boolean isHeldStill() {
-        return heldStill.getAsBoolean();
+    public boolean isPaused() {
+        return pauseCheck.getAsBoolean();
     }
 
     /** Sets the check for a write pause, during which clients are paused so that a replica can catch up. */
-    public void heldStill(BooleanSupplier still) {
-        heldStill = still;
+    public void pauseCheck(BooleanSupplier still) {
+        pauseCheck = still;
     }
 
     /** Returns the receiver of committed batches' announcements. */

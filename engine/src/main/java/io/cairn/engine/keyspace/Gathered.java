@@ -20,7 +20,7 @@ public final class Gathered {
      */
     Gathered(BatchNeeds wants, long pieces) {
         this.wants = wants;
-        this.expected = Math.min(pieces, wants.heapBytesMost() / 2 / PIECE_BYTES);
+        this.expected = Math.min(pieces, wants.maxHeapBytes() / 2 / PIECE_BYTES);
         reserve(expected * PIECE_BYTES);
     }
 

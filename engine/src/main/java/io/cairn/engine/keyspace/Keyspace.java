@@ -216,7 +216,7 @@ public final class Keyspace implements AutoCloseable {
     }
 
     /** Returns whether the rows reflect the last commit, regardless of the WAL's state. */
-    public boolean hasSoundRows() {
+    public boolean hasIntactRows() {
         return failure == null && store.failure() == null;
     }
 
@@ -401,10 +401,10 @@ public final class Keyspace implements AutoCloseable {
      *
      * @param streamDb the database that the stream has selected there, or -1 for none
      */
-    public void standsAt(long offset, int streamDb) {
+    public void setPosition(long offset, int streamDb) {
         commitLock.lock();
         try {
-            state.standsAt(offset, streamDb);
+            state.setPosition(offset, streamDb);
             maintain(rowBatch -> {});
         } finally {
             commitLock.unlock();
@@ -444,7 +444,7 @@ public final class Keyspace implements AutoCloseable {
             requireSound();
             commit.steps().at(Step.BEFORE_APPEND);
             try {
-                store.requireRoom();
+                store.requireSpace();
                 append(commit);
             } catch (StorageException e) {
                 refused = e;

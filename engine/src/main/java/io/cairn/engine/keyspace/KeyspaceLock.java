@@ -150,7 +150,7 @@ final class KeyspaceLock {
         boolean timedOut = false;
         for (int owner = 1; owner <= owners.get(); owner++) {
             long entry = counted(owner);
-            while ((entry & 1) != 0 && isUnderWay(owner, entry) && !timedOut) {
+            while ((entry & 1) != 0 && isInProgress(owner, entry) && !timedOut) {
                 LockSupport.parkNanos(this, SHORT_SLEEP_NANOS);
                 interrupted |= Thread.interrupted();
                 timedOut = System.nanoTime() - begunNanos > nanos;
@@ -163,7 +163,7 @@ final class KeyspaceLock {
     }
 
     /** Returns whether the batch is still inside with the counter value {@code entry}. */
-    boolean isUnderWay(int owner, long entry) {
+    boolean isInProgress(int owner, long entry) {
         return counted(owner) == entry;
     }
 

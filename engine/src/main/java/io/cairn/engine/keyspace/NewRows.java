@@ -25,7 +25,7 @@ public final class NewRows implements AutoCloseable {
     /**
      * For fewer rows, a separate file costs more than sending them through the normal write, flush and compaction path.
      */
-    public static final long FILED_ROWS_LEAST = 1 << 15;
+    public static final long MIN_INGESTED_ROWS = 1 << 15;
 
     private final CommandBatch batch;
     private final @Nullable RowFiles files;
@@ -34,7 +34,7 @@ public final class NewRows implements AutoCloseable {
     /** Creates a destination for about {@code count} rows. */
     public NewRows(CommandBatch batch, long count) {
         this.batch = batch;
-        this.files = count >= FILED_ROWS_LEAST && batch.mayWaitForDisk()
+        this.files = count >= MIN_INGESTED_ROWS && batch.mayWaitForDisk()
                 ? batch.current().store().newFiles()
                 : null;
     }

@@ -18,7 +18,7 @@ public record Obstacle(KeyspaceLock keyspaceLock, int owner, long entry, long no
 
     @Override
     public boolean isOver() {
-        return !keyspaceLock.isUnderWay(owner, entry) && System.nanoTime() - notBeforeNanos >= 0;
+        return !keyspaceLock.isInProgress(owner, entry) && System.nanoTime() - notBeforeNanos >= 0;
     }
 
     /** Sleeps until {@link #isOver}. The calling thread must not have an open batch. */

@@ -205,7 +205,7 @@ public final class WholeDatabases {
     /** Flushes a database. This also aborts the slot imports in progress, whose data would be incomplete. */
     public void flush(int db) {
         if (!batch.mode().isStreaming()) {
-            giveUpImports();
+            abortImports();
         }
         batch.handle().watches().tellAll((of, key) -> of == db ? lost(db, key) : null);
         if (batch.hasSlots()) {
@@ -266,7 +266,7 @@ public final class WholeDatabases {
     }
 
     /** Aborts all slot imports and deletes their keys. Replicas are informed with Valkey's commands. */
-    public void giveUpImports() {
+    public void abortImports() {
         SlotImports given = layout.imports(state());
         if (batch.hasSlots()) {
             BitSet renewed = renew(given.slots());

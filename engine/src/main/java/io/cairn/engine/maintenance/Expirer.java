@@ -308,14 +308,14 @@ final class Expirer {
         boolean inRows = MetaRow.inRows(row);
         boolean resumes = inRows && upTo != null && MetaRow.version(row) == version;
         long count = Hashes.count(row);
-        if (inRows && !resumes && count > fieldsLeft && Hashes.areAllDue(batch, row, now)) {
+        if (inRows && !resumes && count > fieldsLeft && Hashes.areAllExpired(batch, row, now)) {
             batch.set(key.db(), key.key(), null); // its rows are garbage-collected in the background
             batch.effect(key.db(), handle.expireCommand(), key.key());
             notifyExpired(key, count);
             return;
         }
         Hashes.Removed removed =
-                Hashes.removeDue(batch, key.db(), key.key(), row, now, fieldsLeft, resumes ? upTo : null);
+                Hashes.removeExpired(batch, key.db(), key.key(), row, now, fieldsLeft, resumes ? upTo : null);
         version = inRows ? MetaRow.version(row) : 0;
         upTo = removed.upTo();
         List<byte[]> effect = new ArrayList<>(List.of(HDEL, key.key()));

@@ -152,7 +152,7 @@ public final class Janitor {
     }
 
     /** Returns the free disk space required to accept writes. */
-    public long leastBytes() {
+    public long minFreeBytes() {
         return space.minFreeBytes();
     }
 
@@ -244,7 +244,7 @@ public final class Janitor {
     public void close() {
         closed = true;
         all.forEach(task -> task.thread.stop());
-        handle.keyspace().store().endMerges();
+        handle.keyspace().store().cancelCompactions();
         all.forEach(task -> task.thread.join());
     }
 

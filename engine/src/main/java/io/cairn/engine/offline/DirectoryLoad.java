@@ -88,7 +88,7 @@ public final class DirectoryLoad implements LoadSteps, Closeable {
     private final EngineOptions options;
     private final long keepNanos;
     private final EngineContext handle = new EngineContext();
-    private final boolean goesOn;
+    private final boolean isResumed;
     private Note note;
     private @Nullable Loader loader; // set during the key phase
     private @Nullable BulkLoad bulk;
@@ -101,15 +101,15 @@ public final class DirectoryLoad implements LoadSteps, Closeable {
     private long commandsFrom;
     private long keptNanos = System.nanoTime();
 
-    private DirectoryLoad(DataDirectory data, EngineOptions options, long keepMillis, Note note, boolean goesOn)
+    private DirectoryLoad(DataDirectory data, EngineOptions options, long keepMillis, Note note, boolean isResumed)
             throws IOException {
         this.data = data;
         this.options = options;
         this.keepNanos = TimeUnit.MILLISECONDS.toNanos(keepMillis);
         this.note = note;
-        AppliedState stored = goesOn ? stored(data, options, note.generation()) : null;
-        this.goesOn = stored != null;
-        this.discardOnClose = !this.goesOn;
+        AppliedState stored = isResumed ? stored(data, options, note.generation()) : null;
+        this.isResumed = stored != null;
+        this.discardOnClose = !this.isResumed;
         this.state = stored == null
                 ? AppliedState.empty(LogIdentity.of(options.newId().get()), options.databases(), options.slots(), 0, -1)
                 : stored;
@@ -213,8 +213,8 @@ public final class DirectoryLoad implements LoadSteps, Closeable {
     // ---- progress
 
     /** Returns whether this load resumes an earlier attempt. */
-    public boolean goesOn() {
-        return goesOn;
+    public boolean isResumed() {
+        return isResumed;
     }
 
     /** Returns the input position up to which everything has been loaded. */
@@ -288,13 +288,14 @@ public final class DirectoryLoad implements LoadSteps, Closeable {
         Path rows = data.store(note.generation());
         reachedPosition = state.offset();
         reachedDb = state.streamDb();
-        if (!goesOn) {
+        if (!isResumed) {
             DataDirectory.delete(rows);
             Files.createDirectories(rows);
             note = note.with(0, -1);
         }
-        BulkLoad taking =
-                goesOn ? BulkLoad.goOn(rows, options.rocks(), state.versions()) : BulkLoad.begin(rows, options.rocks());
+        BulkLoad taking = isResumed
+                ? BulkLoad.resume(rows, options.rocks(), state.versions())
+                : BulkLoad.begin(rows, options.rocks());
         try (taking) {
             Loader sink = new Loader(taking, state, options.limits());
             bulk = taking;
@@ -369,7 +370,7 @@ public final class DirectoryLoad implements LoadSteps, Closeable {
                     // Repeat until no garbage is left.
                 }
             }));
-            keyspace.standsAt(Math.max(1, position()), -1); // offset 0 always denotes the empty keyspace
+            keyspace.setPosition(Math.max(1, position()), -1); // offset 0 always denotes the empty keyspace
             rows.flush();
         } finally {
             store = null;

@@ -264,7 +264,7 @@ public final class DirectoryRestore implements Closeable {
      * Reports the keys and hash fields that expire in {@code (afterMillis, toMillis]}. It reads from a checkpoint, so
      * the callback may modify the data.
      */
-    public void eachDue(long afterMillis, long toMillis, Due due) throws IOException {
+    public void forEachExpired(long afterMillis, long toMillis, Due due) throws IOException {
         AppliedState state = handle.keyspace().state();
         byte[] to = SystemRows.expiry(toMillis == Long.MAX_VALUE ? toMillis : toMillis + 1, 0, SystemRows.EMPTY);
         try (RowView frozen = handle.keyspace().store().checkpoint(data.checkpoint("due"));
@@ -295,7 +295,7 @@ public final class DirectoryRestore implements Closeable {
         Keyspace keyspace = handle.keyspace();
         AppliedState state = keyspace.state();
         LogIdentity own = LogIdentity.of(options.newId().get());
-        keyspace.standsAt(Math.max(1, state.offset()), -1); // offset 0 always denotes the empty keyspace
+        keyspace.setPosition(Math.max(1, state.offset()), -1); // offset 0 always denotes the empty keyspace
         keyspace.identity(own);
         keyspace.flush();
         closeRows();

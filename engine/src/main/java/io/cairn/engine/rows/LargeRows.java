@@ -11,7 +11,7 @@ import java.util.function.LongConsumer;
  */
 public final class LargeRows {
     /** Values above this size count as large, because a small heap cannot hold many of them at once. */
-    public static final int LEAST_BYTES =
+    public static final int THRESHOLD_BYTES =
             (int) Math.min(1 << 20, Runtime.getRuntime().maxMemory() / 256);
 
     private static final ThreadLocal<LongConsumer> HOOK = ThreadLocal.withInitial(() -> bytes -> {});
@@ -27,7 +27,7 @@ public final class LargeRows {
     }
 
     public static void reading(int bytes) {
-        if (bytes > LEAST_BYTES) {
+        if (bytes > THRESHOLD_BYTES) {
             HOOK.get().accept(bytes);
         }
     }

@@ -16,7 +16,7 @@ public final class RowChanges {
      * The largest capacity that is kept from one batch to the next. There are dozens of batches, and a small heap
      * cannot afford large arrays for all of them.
      */
-    public static final int KEPT = LargeRows.LEAST_BYTES / 128;
+    public static final int KEPT = LargeRows.THRESHOLD_BYTES / 128;
 
     private static final byte[] EMPTY = new byte[0];
 

@@ -30,7 +30,7 @@ public interface RowStore extends RowView, RowSink {
      *
      * @throws StoreFullException if it cannot until disk space is freed
      */
-    default void requireRoom() {}
+    default void requireSpace() {}
 
     /**
      * Whether rows are being written faster than the disk can absorb them. {@link #write} never stalls; instead a
@@ -153,7 +153,7 @@ public interface RowStore extends RowView, RowSink {
      * Cancels current and future calls of {@link #reclaim} and {@link #compact}, so that closing does not wait for
      * them.
      */
-    default void endMerges() {}
+    default void cancelCompactions() {}
 
     /** The heap temporarily used by large rows that are waiting to be flushed. */
     default long passingBytes() {

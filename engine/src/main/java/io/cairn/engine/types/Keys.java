@@ -48,7 +48,7 @@ public final class Keys {
         long count = 0;
         for (Family family : new Family[] {Family.ROWS, Family.SCORES}) {
             try (RowCursor cursor = cursor(batch, family, version)) {
-                for (cursor.seekToFirst(); cursor.valid() && count < NewRows.FILED_ROWS_LEAST; cursor.next()) {
+                for (cursor.seekToFirst(); cursor.valid() && count < NewRows.MIN_INGESTED_ROWS; cursor.next()) {
                     count += 1 + cursor.valueBytes() / ROW_BYTES;
                 }
             }

@@ -96,7 +96,7 @@ class CommandBatchTest {
 
     @Test
     void refusesMoreChangesAtOnceThanTheHeapHasRoomFor() {
-        handle.heapBytesMost(8 << 20);
+        handle.maxHeapBytes(8 << 20);
         int most = (8 << 20) / 100;
         for (int step = 0; step < 3; step++) {
             batch.begin(NOW);

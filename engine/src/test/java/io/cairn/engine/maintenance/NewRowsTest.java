@@ -157,7 +157,7 @@ class NewRowsTest {
     @Test
     void copiesMoreThanTheHeapHasRoomFor() {
         Running running = new Running(directory.resolve("rows"));
-        running.handle.heapBytesMost(2 << 20);
+        running.handle.maxHeapBytes(2 << 20);
         for (int i = 0; i < KEYS; i++) {
             storeSet(running, new Random(i));
             storeSortedSet(running, new Random(i + 1));
@@ -179,7 +179,7 @@ class NewRowsTest {
         row(running, key);
         Random random = new Random(1);
         MemberSet members = new MemberSet();
-        for (int i = 0; i < NewRows.FILED_ROWS_LEAST; i++) {
+        for (int i = 0; i < NewRows.MIN_INGESTED_ROWS; i++) {
             byte[] member = new byte[500];
             random.nextBytes(member);
             members.add(member);
@@ -247,7 +247,7 @@ class NewRowsTest {
     }
 
     private static int count(Random random) {
-        return (int) NewRows.FILED_ROWS_LEAST + random.nextInt(1000) - 100;
+        return (int) NewRows.MIN_INGESTED_ROWS + random.nextInt(1000) - 100;
     }
 
     private void storeSet(Running running, Random random) {

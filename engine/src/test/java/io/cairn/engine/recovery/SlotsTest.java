@@ -234,7 +234,7 @@ class SlotsTest {
                     List.copyOf(engine.keyspace().state().imports().arriving().keySet()));
             engine.beginHistory();
             assertSeen(List.of("other"));
-            batch.exclusively(1_000_000, () -> batch.whole().giveUpImports());
+            batch.exclusively(1_000_000, () -> batch.whole().abortImports());
             assertTrue(engine.keyspace().state().imports().isEmpty());
             assertEquals(List.of("other"), keys(engine));
         }

@@ -60,7 +60,7 @@ public final class ReplicaFeed {
     private volatile long acknowledged;
     private volatile long synced = -1;
     private volatile boolean hasReportedOffset; // whether the replica itself reported the acknowledged offset
-    private volatile long heardMillis;
+    private volatile long lastReceivedMillis;
     private long sentPosition; // WAL position up to which data was queued for sending
     private volatile @Nullable SnapshotSender sender;
     private volatile @Nullable Pin pin;
@@ -78,7 +78,7 @@ public final class ReplicaFeed {
         this.peer = peer;
         this.hello = hello;
         this.wal = wal;
-        this.heardMillis = nowMillis;
+        this.lastReceivedMillis = nowMillis;
         this.keepaliveMillis = nowMillis;
         this.startedMillis = nowMillis;
     }
@@ -108,8 +108,8 @@ public final class ReplicaFeed {
     }
 
     /** The wall-clock time of the last message from the replica. */
-    public long heardMillis() {
-        return heardMillis;
+    public long lastReceivedMillis() {
+        return lastReceivedMillis;
     }
 
     /** The options that the replica announced. */
@@ -212,7 +212,7 @@ public final class ReplicaFeed {
      * @param syncedOffset offset up to which the replica has synced the stream, or -1 if it does not report one
      */
     public void onAck(long offset, long syncedOffset, long nowMillis) {
-        heardMillis = nowMillis;
+        lastReceivedMillis = nowMillis;
         hasReportedOffset = true;
         synced = Math.max(synced, syncedOffset);
         if (offset > acknowledged) {
@@ -238,7 +238,7 @@ public final class ReplicaFeed {
 
     /** Handles a bare newline, which a busy replica sends as a keepalive. */
     public void onKeepalive(long nowMillis) {
-        heardMillis = nowMillis;
+        lastReceivedMillis = nowMillis;
     }
 
     /** Called when the connection becomes writable again. */
@@ -320,10 +320,10 @@ public final class ReplicaFeed {
             peer.send("\n");
         }
         boolean expectsAck = state == State.ONLINE || state == State.WAIT_ACK;
-        if (expectsAck && nowMillis - heardMillis > timeoutMillis) {
+        if (expectsAck && nowMillis - lastReceivedMillis > timeoutMillis) {
             drop("no acknowledgement for " + timeoutMillis + " ms");
         } else if (state == State.SEND_SNAPSHOT) {
-            heardMillis = nowMillis; // the sender enforces its own timeout
+            lastReceivedMillis = nowMillis; // the sender enforces its own timeout
         }
         Pin held = pin;
         if (held != null && wal.end() - held.position() > logBytesMax) {

@@ -84,7 +84,7 @@ public final class ReplicaFeeds {
     }
 
     /** Whether there are replicas, or clients that wait for replicas. */
-    public boolean isUnderWay() {
+    public boolean isActive() {
         return !feeds.isEmpty() || waiters.hasWaiters();
     }
 
@@ -140,7 +140,7 @@ public final class ReplicaFeeds {
             ids.addAll(hello.ids());
         }
         Resync resync = Resync.decide(ids, offset, identity, wal.start(), wal.replicable())
-                .unlessDamaged(wal.soundFrom());
+                .unlessCorrupt(wal.intactFrom());
         String retryReason = resync.partial() ? null : reasonToWait(resync, feed, wal);
         if (retryReason != null) {
             LOG.debug("replica must retry later replica={} reason=\"{}\"", feed.name(), retryReason);
@@ -378,11 +378,11 @@ public final class ReplicaFeeds {
     }
 
     /** The number of online replicas that sent a message within the last {@code lagMillis}. */
-    public int good(long lagMillis) {
+    public int goodReplicas(long lagMillis) {
         long now = wallMillis.getAsLong();
         int count = 0;
         for (ReplicaFeed feed : feeds) {
-            if (counts(feed) && now - feed.heardMillis() <= lagMillis) {
+            if (counts(feed) && now - feed.lastReceivedMillis() <= lagMillis) {
                 count++;
             }
         }

@@ -85,10 +85,10 @@ public record Resync(boolean partial, long position, Reason reason) {
     }
 
     /**
-     * Turns a partial resync into a full one if it needs WAL data before {@code soundFrom}, where there is corruption.
+     * Turns a partial resync into a full one if it needs WAL data before {@code intactFrom}, where there is corruption.
      */
-    public Resync unlessDamaged(long soundFrom) {
-        return partial && position < soundFrom ? full(Reason.DAMAGED) : this;
+    public Resync unlessCorrupt(long intactFrom) {
+        return partial && position < intactFrom ? full(Reason.DAMAGED) : this;
     }
 
     private static Resync full(Reason reason) {

@@ -63,7 +63,7 @@ final class SharedCheckpoints {
         Shared shared = current;
         Wal wal = engine.wal();
         if (shared == null
-                || wal != null && shared.checkpoint.state().offset() < wal.soundFrom()
+                || wal != null && shared.checkpoint.state().offset() < wal.intactFrom()
                 || engine.offset() - shared.checkpoint.state().offset() > maxLogBytes
                 || !shared.checkpoint
                         .state()
@@ -81,7 +81,7 @@ final class SharedCheckpoints {
     /** Creates a private checkpoint that does not pin the WAL, for a client that wants only the snapshot. */
     Lease acquireUnshared() throws IOException {
         Shared unshared = new Shared(engine.checkpoint());
-        unshared.checkpoint.giveUpLog();
+        unshared.checkpoint.releaseWal();
         unshared.users = 1;
         return new Lease(unshared);
     }

@@ -108,11 +108,11 @@ final class SnapshotSender implements RdbOutput {
                             + " still deleted through replication hashes={}",
                     writer.untimedHashes());
         }
-        if (writer.forgetfulStreams() > 0) {
+        if (writer.streamsWithoutProducerState() > 0) {
             LOG.warn(
                     "replica may not support idempotent stream producers; sent streams without producer state,"
                             + " so messages retried after its promotion will be duplicated streams={}",
-                    writer.forgetfulStreams());
+                    writer.streamsWithoutProducerState());
         }
     }
 

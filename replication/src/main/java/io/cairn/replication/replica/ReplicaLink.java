@@ -45,7 +45,7 @@ public final class ReplicaLink {
     private final LinkStatistics statistics;
 
     private volatile LinkState state = LinkState.CONNECT;
-    private volatile long heardMillis;
+    private volatile long lastReceivedMillis;
     private volatile boolean stopped;
     private volatile @Nullable SnapshotDownload transfer;
 
@@ -110,8 +110,8 @@ public final class ReplicaLink {
     }
 
     /** The wall-clock time at which data was last received from the primary. */
-    public long heardMillis() {
-        return heardMillis;
+    public long lastReceivedMillis() {
+        return lastReceivedMillis;
     }
 
     /** The counters of connections and resyncs, and the times at which the link went up and down. */
@@ -138,7 +138,7 @@ public final class ReplicaLink {
     }
 
     /** Whether reading is paused because the apply lag is too large or the disk is nearly full. */
-    public boolean held() {
+    public boolean isReadingPaused() {
         return backpressure.isOn();
     }
 
@@ -191,7 +191,7 @@ public final class ReplicaLink {
             case CONNECTING, HANDSHAKE, PSYNC, TRANSFER -> {
                 SnapshotDownload current = transfer;
                 if (current != null && !current.isStarved()) {
-                    heardMillis = now; // received data is still being stored
+                    lastReceivedMillis = now; // received data is still being stored
                 }
                 if (!disconnectIfTimedOut(now) && state == LinkState.TRANSFER) {
                     keepAlive(now);
@@ -200,7 +200,7 @@ public final class ReplicaLink {
             case INSTALL -> keepAlive(now);
             case CONNECTED -> {
                 if (backpressure.isOn()) {
-                    heardMillis = now; // this node paused reading, so the primary is not at fault
+                    lastReceivedMillis = now; // this node paused reading, so the primary is not at fault
                     resumeReading();
                 }
                 if (!disconnectIfTimedOut(now) && acknowledgements.shouldSend(now)) {
@@ -213,7 +213,7 @@ public final class ReplicaLink {
 
     private boolean disconnectIfTimedOut(long now) {
         long timeout = settings.get().timeoutMillis();
-        boolean timedOut = now - heardMillis > timeout;
+        boolean timedOut = now - lastReceivedMillis > timeout;
         if (timedOut) {
             disconnect("no data received from the primary for " + timeout + " ms");
         }
@@ -234,7 +234,7 @@ public final class ReplicaLink {
             state(LinkState.STOPPED, "the stream cannot be applied");
             return;
         }
-        heardMillis = wallMillis.getAsLong();
+        lastReceivedMillis = wallMillis.getAsLong();
         statistics.connecting();
         int current = ++attempt;
         state(LinkState.CONNECTING, "attempt=" + current);
@@ -352,7 +352,7 @@ public final class ReplicaLink {
 
     private void startHandshake(PeerChannel opened) {
         channel = opened;
-        heardMillis = wallMillis.getAsLong();
+        lastReceivedMillis = wallMillis.getAsLong();
         Handshake begun = new Handshake(settings.get(), engine.identity(), engine.offset());
         handshake = begun;
         state(LinkState.HANDSHAKE, "connected");
@@ -364,7 +364,7 @@ public final class ReplicaLink {
     }
 
     private void take(ByteBuffer bytes) {
-        heardMillis = wallMillis.getAsLong();
+        lastReceivedMillis = wallMillis.getAsLong();
         guarded(() -> {
             LinkStream streaming = stream;
             if (streaming != null) {
@@ -620,7 +620,7 @@ public final class ReplicaLink {
 
     private void resumeReading() {
         if (backpressure.end(channel)) {
-            heardMillis = wallMillis.getAsLong();
+            lastReceivedMillis = wallMillis.getAsLong();
         }
     }
 

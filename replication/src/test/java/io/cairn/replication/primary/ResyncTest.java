@@ -40,9 +40,9 @@ class ResyncTest {
 
     @Test
     void sendsEverythingToWhoNeedsWhatIsDamaged() {
-        assertEquals(Reason.DAMAGED, decide(OWN, 600).unlessDamaged(600).reason());
-        assertTrue(decide(OWN, 601).unlessDamaged(600).partial());
-        assertEquals(Reason.TOO_OLD, decide(OWN, 100).unlessDamaged(600).reason());
+        assertEquals(Reason.DAMAGED, decide(OWN, 600).unlessCorrupt(600).reason());
+        assertTrue(decide(OWN, 601).unlessCorrupt(600).partial());
+        assertEquals(Reason.TOO_OLD, decide(OWN, 100).unlessCorrupt(600).reason());
     }
 
     @Test

@@ -39,7 +39,7 @@ final class ClientHeap {
             long configured = configuration.share(Directives.MAXMEMORY_CLIENTS, heap);
             long bytes = configured > 0 ? configured : defaultBytes;
             all.resize(bytes);
-            engine.handle().heapBytesMost(bytes);
+            engine.handle().maxHeapBytes(bytes);
         });
         return all;
     }

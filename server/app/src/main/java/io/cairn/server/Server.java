@@ -169,7 +169,7 @@ public final class Server implements AutoCloseable {
             engine.handle().announcements(broker);
         }
         broker.monitored(counters::monitored);
-        engine.handle().heldStill(pause::isOn);
+        engine.handle().pauseCheck(pause::isOn);
         ClientRules rules = new ClientRules(
                 configuration,
                 sessions,

@@ -132,7 +132,7 @@ final class ServerSection {
             fields.add("writes_refused", error == null ? "" : error)
                     .add("writes_refused_reason", refusal == null ? error == null ? "" : "other" : refusal.code())
                     .add("disk_free_bytes", engine.janitor().usableBytes())
-                    .add("disk_least_bytes", engine.janitor().leastBytes());
+                    .add("disk_least_bytes", engine.janitor().minFreeBytes());
         });
     }
 }

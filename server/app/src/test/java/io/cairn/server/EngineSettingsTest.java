@@ -12,8 +12,8 @@ class EngineSettingsTest {
     /** What takes all memory outside of the heap leaves none for a full resynchronization. */
     @Test
     void leavesOthersHalfOfTheMemoryOutsideOfTheHeap() {
-        assertEquals(RocksOptions.rowCacheBytesMost(), rowCacheBytes("rocksdb-row-cache-bytes", "1000gb"));
-        assertEquals(RocksOptions.rowCacheBytesMost(), rowCacheBytes("maxmemory", "8000gb"));
+        assertEquals(RocksOptions.maxRowCacheBytes(), rowCacheBytes("rocksdb-row-cache-bytes", "1000gb"));
+        assertEquals(RocksOptions.maxRowCacheBytes(), rowCacheBytes("maxmemory", "8000gb"));
         assertEquals(1 << 20, rowCacheBytes("rocksdb-row-cache-bytes", "1mb"));
     }
 

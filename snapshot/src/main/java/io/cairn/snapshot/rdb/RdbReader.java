@@ -56,7 +56,7 @@ public final class RdbReader {
      * Makes {@link #read} skip the keys that an earlier load already delivered: all that end at or before a position
      * that {@link RdbEvents#key} reported. The checksum still covers all bytes, so it detects a changed stream.
      */
-    public void goOn(long position, int selectedDb) {
+    public void resumeAfter(long position, int selectedDb) {
         resumePosition = position;
         resumeDb = selectedDb;
     }

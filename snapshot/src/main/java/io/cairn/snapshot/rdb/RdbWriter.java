@@ -251,7 +251,7 @@ public final class RdbWriter implements EntrySink {
     }
 
     /** The number of streams that were written without their idempotent producer state. */
-    public long forgetfulStreams() {
+    public long streamsWithoutProducerState() {
         return streams.withoutProducers();
     }
 

@@ -38,7 +38,7 @@ import org.slf4j.LoggerFactory;
  *       any lock while {@link #isBehind} is true (see {@link WriteThrottle}). Batches that are already in progress are
  *       still added.
  *   <li>If a flush fails for lack of disk space or memory, the memtable is kept and the flush is retried. If the disk
- *       is full and the next memtable fills too, {@link #requireRoom} rejects writes. If a flush fails for any other
+ *       is full and the next memtable fills too, {@link #requireSpace} rejects writes. If a flush fails for any other
  *       reason, the memtable stays readable and all later writes fail.
  * </ul>
  *
@@ -247,7 +247,7 @@ public final class WriteBuffer {
      *
      * @throws StoreFullException if both the disk and the memtables are full
      */
-    public void requireRoom() {
+    public void requireSpace() {
         StoreFullException cause = fullDisk;
         if (cause != null && isFlushDue) {
             throw new StoreFullException(

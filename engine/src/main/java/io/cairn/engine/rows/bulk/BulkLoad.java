@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  * the store is in use, or here if there are so many files that the first writes would stall.
  *
  * <p>Life cycle: {@link #begin}, batches, {@link #finish}; the directory can then be opened like any other store. After
- * an early close or a crash, the directory is valid up to the last {@link #keep}, and {@link #goOn} resumes from there.
+ * an early close or a crash, the directory is valid up to the last {@link #keep}, and {@link #resume} resumes from there.
  * Without such a call, the directory is unusable.
  *
  * <p><i>Confined to the loading thread.</i>
@@ -74,7 +74,7 @@ public final class BulkLoad implements RowSink, AutoCloseable {
      * Resumes an interrupted load after its last {@link #keep}. Later rows may be partly present and must be loaded
      * again. Keys are overwritten with the same content; rows of versions above {@code versions} are deleted here.
      */
-    public static BulkLoad goOn(Path directory, RocksOptions options, long versions) {
+    public static BulkLoad resume(Path directory, RocksOptions options, long versions) {
         BulkLoad load = new BulkLoad(directory, options, false);
         try {
             byte[] later = ByteBuffer.allocate(Long.BYTES).putLong(versions + 1).array();

@@ -450,8 +450,8 @@ public final class RocksRowStore implements RowStore {
     }
 
     @Override
-    public void requireRoom() {
-        buffer.requireRoom();
+    public void requireSpace() {
+        buffer.requireSpace();
     }
 
     @Override
@@ -543,8 +543,8 @@ public final class RocksRowStore implements RowStore {
     }
 
     @Override
-    public void endMerges() {
-        writer.endMerges();
+    public void cancelCompactions() {
+        writer.cancelCompactions();
     }
 
     @Override

@@ -101,7 +101,7 @@ public record RocksOptions(
     }
 
     /** The largest row cache that leaves enough direct memory for other uses. */
-    public static long rowCacheBytesMost() {
+    public static long maxRowCacheBytes() {
         return MemoryBudget.rowCacheShare(MemoryBudget.maxDirectBytes());
     }
 

@@ -189,7 +189,7 @@ public final class RocksWriter implements AutoCloseable {
         database.work("compact files", db -> compactRange(db, family, null, null));
     }
 
-    /** Runs a manual compaction, which {@link #endMerges} can cancel. */
+    /** Runs a manual compaction, which {@link #cancelCompactions} can cancel. */
     private void compactRange(RocksDB db, Family family, byte @Nullable [] from, byte @Nullable [] to)
             throws RocksDBException {
         try (CompactRangeOptions compaction = new CompactRangeOptions().setExclusiveManualCompaction(false)) {
@@ -212,7 +212,7 @@ public final class RocksWriter implements AutoCloseable {
     }
 
     /** Cancels current and future manual compactions, because the database is about to be closed. */
-    public void endMerges() {
+    public void cancelCompactions() {
         synchronized (compactions) {
             compactionsCanceled = true;
             compactions.forEach(compaction -> compaction.setCanceled(true));
@@ -255,7 +255,7 @@ public final class RocksWriter implements AutoCloseable {
 
     @Override
     public void close() {
-        endMerges();
+        cancelCompactions();
         if (database.close()) {
             unlogged.close();
             flushing.close();

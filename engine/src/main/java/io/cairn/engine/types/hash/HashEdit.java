@@ -237,7 +237,7 @@ public final class HashEdit {
      * Removes a field if it has expired. Removing the last field deletes the hash, so later puts go into a new hash
      * without a TTL.
      */
-    public boolean removeIfDue(byte[] field, long nowMillis) {
+    public boolean removeIfExpired(byte[] field, long nowMillis) {
         if (firstMillis == NEVER || firstMillis > nowMillis) {
             return false;
         }

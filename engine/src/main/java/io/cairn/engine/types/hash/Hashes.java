@@ -165,7 +165,7 @@ public final class Hashes {
     }
 
     /** Returns whether all fields of a hash in rows have expired. */
-    public static boolean areAllDue(CommandBatch batch, byte[] row, long nowMillis) {
+    public static boolean areAllExpired(CommandBatch batch, byte[] row, long nowMillis) {
         long version = MetaRow.version(row);
         return FieldTimes.isLastDue(batch, version, nowMillis)
                 && FieldTimes.countDue(batch, version, nowMillis) == count(row);
@@ -183,7 +183,7 @@ public final class Hashes {
      *
      * @param from {@code upTo} of the previous call, or null; avoids scanning over the rows already deleted
      */
-    public static Removed removeDue(
+    public static Removed removeExpired(
             CommandBatch batch, int db, byte[] key, byte[] row, long nowMillis, int max, byte @Nullable [] from) {
         HashEdit hash = edit(batch, db, key, row);
         if (!MetaRow.inRows(row)) {

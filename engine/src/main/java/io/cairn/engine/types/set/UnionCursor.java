@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class UnionCursor implements AutoCloseable {
     /** With more sets than this, tracking the members already seen is cheaper than merging. */
-    public static final int SETS_MOST = 8;
+    public static final int MAX_SETS = 8;
 
     private final List<Source> sources = new ArrayList<>();
     private @Nullable Source current;

@@ -177,18 +177,18 @@ class WriteBufferTest {
         });
         rows.add(meta("first", "row"));
         assertThrows(StoreFullException.class, rows::flush);
-        rows.requireRoom(); // in memory
+        rows.requireSpace(); // in memory
         for (int i = 0; i < 100; i++) {
             rows.add(meta("k" + i, "x".repeat(2000))); // as if they were logged already
         }
-        assertThrows(StoreFullException.class, rows::requireRoom);
+        assertThrows(StoreFullException.class, rows::requireSpace);
         assertFalse(rows.isBehind());
         assertArrayEquals(bytes("row"), find("first"));
         full.set(false);
         while (rows.hasRows(Family.META)) {
             LockSupport.parkNanos(1_000_000); // nobody has to ask for it
         }
-        rows.requireRoom();
+        rows.requireSpace();
     }
 
     @Test

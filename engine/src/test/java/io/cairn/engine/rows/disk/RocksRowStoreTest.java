@@ -155,7 +155,7 @@ class RocksRowStoreTest extends RowStoreContract {
         write(batch -> batch.put(Family.ROWS, row(7, 2), bytes("left")));
         store.flush();
         long merged = store.stats().get("compaction_written_bytes");
-        store.endMerges();
+        store.cancelCompactions();
         store.compact();
         store.reclaim(Family.ROWS, row(6), row(7), 1L << 30);
         assertEquals(merged, store.stats().get("compaction_written_bytes"));
@@ -171,7 +171,7 @@ class RocksRowStoreTest extends RowStoreContract {
     void deletesAReclaimedRangeDurablyBeforeAnyMerge() {
         write(batch -> batch.put(Family.ROWS, row(7, 1), bytes("reclaimed")));
         write(batch -> batch.put(Family.ROWS, row(8, 1), bytes("in the same file")));
-        store.endMerges();
+        store.cancelCompactions();
         store.reclaim(Family.ROWS, row(7), row(8), 1L << 30);
         store.close();
         store = open(directory.resolve("rows"));

@@ -27,7 +27,7 @@ class UnionCursorTest {
         try (Workbench bench = new Workbench(new MemoryRowStore(), Limits.DEFAULT)) {
             Set<String> expected = new TreeSet<>();
             List<byte[]> sets = new ArrayList<>();
-            for (int number = random.nextInt(UnionCursor.SETS_MOST) + 1; number > 0; number--) {
+            for (int number = random.nextInt(UnionCursor.MAX_SETS) + 1; number > 0; number--) {
                 byte[] key = Workbench.bytes("set" + number);
                 SetEdit set = Sets.edit(bench.batch, 0, key, bench.row(key));
                 int kinds = 1 + random.nextInt(2000);

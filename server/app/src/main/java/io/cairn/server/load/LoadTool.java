@@ -196,7 +196,7 @@ public final class LoadTool implements Callable<Integer> {
             LoadProgress far = new LoadProgress(into, loading);
             try (ProgressLine line = new ProgressLine(out, far::text)) {
                 progress = line;
-                if (into.goesOn()) {
+                if (into.isResumed()) {
                     say(String.format(Locale.ROOT, "resuming with %,d keys already loaded", into.keys()));
                 }
                 withStackForScripts(() -> into.load(load));

@@ -272,7 +272,7 @@ final class Archiver {
 
     /** Whether writes will soon be refused unless old WAL is deleted. */
     private boolean isDiskShort() {
-        return engine.janitor().spareBytes() < engine.janitor().leastBytes() / 8;
+        return engine.janitor().spareBytes() < engine.janitor().minFreeBytes() / 8;
     }
 
     /** Preserves the unarchived rest of a WAL that is about to be replaced. */

@@ -55,7 +55,7 @@ final class CheckpointCopy {
         try (Checkpoint checkpoint = engine.checkpoint()) {
             long now = System.currentTimeMillis();
             long recordMillis = wal.millisAt(checkpoint.state().offset());
-            checkpoint.giveUpLog(); // the archiver has its own pin
+            checkpoint.releaseWal(); // the archiver has its own pin
             Manifest.Lineage lineage = placement.of(checkpoint);
             Closeable protection = destination.beginBase(lineage.sequence(), wanted);
             try {

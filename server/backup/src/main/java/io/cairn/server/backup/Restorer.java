@@ -225,7 +225,7 @@ public final class Restorer {
         long apply() throws IOException {
             restore.beginsAgain();
             try {
-                restore.eachDue(moment, expiring == Expiring.SHIFTED ? Long.MAX_VALUE : now, this);
+                restore.forEachExpired(moment, expiring == Expiring.SHIFTED ? Long.MAX_VALUE : now, this);
                 applier.commit(moment);
             } finally {
                 applier.abandon();

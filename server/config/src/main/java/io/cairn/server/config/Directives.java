@@ -82,7 +82,7 @@ public final class Directives {
             .fixed()
             .doc("Where rows are kept: on disk in RocksDB, or in memory.");
     public static final Directive DATABASES = GENERAL.directive(Kind.INTEGER, "databases", "16")
-            .range(1, AppliedState.DATABASES_MOST)
+            .range(1, AppliedState.MAX_DATABASES)
             .fixed()
             .doc("Number of databases; a start with fewer than hold keys is refused.");
     public static final Directive DIR = GENERAL.directive(Kind.TEXT, "dir", ".")

@@ -82,7 +82,7 @@ public final class EngineSettings {
                         Directives.ROCKS_BLOCK_CACHE,
                         caches == 0 ? machine.blockCacheBytes() : Math.max(CACHE_BYTES_LEAST, caches / 4 * 3)),
                 Math.min(
-                        RocksOptions.rowCacheBytesMost(),
+                        RocksOptions.maxRowCacheBytes(),
                         orElse(
                                 Directives.ROCKS_ROW_CACHE,
                                 caches == 0 ? machine.rowCacheBytes() : Math.max(CACHE_BYTES_LEAST, caches / 4))),

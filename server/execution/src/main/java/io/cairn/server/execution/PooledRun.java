@@ -156,7 +156,7 @@ final class PooledRun implements Recipient {
     private @Nullable Need tryNext(Worker worker, Request request) {
         CommandTable.Entry entry = request.entry();
         CommandBatch batch = worker.batch();
-        long mostBytes = batch.handle().heapBytesMost();
+        long mostBytes = batch.handle().maxHeapBytes();
         if (worker.requirements().runsOnce(session, entry) && batch.wants().givenBytes() < mostBytes) {
             return new BatchNeeds.Heap(mostBytes); // it cannot be retried
         }
@@ -211,7 +211,7 @@ final class PooledRun implements Recipient {
         Need missing = pause[0];
         if (missing == null && reply[0] == null) {
             if (worker.need() instanceof BatchNeeds.Heap heap) {
-                missing = more(heap, batch.handle().heapBytesMost());
+                missing = more(heap, batch.handle().maxHeapBytes());
             } else if (worker.need() instanceof Need.Until later) {
                 missing = later;
             }

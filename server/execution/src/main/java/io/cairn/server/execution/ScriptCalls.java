@@ -61,7 +61,7 @@ public final class ScriptCalls implements ScriptedCommands {
     public Reply run(CommandBatch batch, Session session, byte[][] args, Set<Limit> limits) {
         CommandTable.Entry entry = admit(batch, session, args, limits);
         if (entry.is(Flag.EXCLUSIVE)) {
-            batch.wants().requireAlone();
+            batch.wants().requireExclusive();
         }
         if (entry.is(Flag.OFF_LOOP) && !batch.mayWaitForDisk()) {
             throw WouldBlockException.INSTANCE;

@@ -83,7 +83,7 @@ final class FailedCommitIT {
         }
 
         @Override
-        public void requireRoom() {
+        public void requireSpace() {
             if (full.get()) {
                 throw new StoreFullException("MISCONF no room");
             }

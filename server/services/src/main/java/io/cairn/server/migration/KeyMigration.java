@@ -189,7 +189,7 @@ final class KeyMigration {
      */
     private void lockOnceWritesGoOn(List<Item> which) {
         lock(which);
-        while (handle.isHeldStill() && !targets.isClosed()) {
+        while (handle.isPaused() && !targets.isClosed()) {
             batch.commit();
             LockSupport.parkNanos(PAUSE_NANOS);
             lock(which);

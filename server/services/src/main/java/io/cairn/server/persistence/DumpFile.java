@@ -94,10 +94,10 @@ public final class DumpFile implements SnapshotSource {
                     checkpoint.drain(db, writer);
                 }
             }
-            if (writer.forgetfulStreams() > 0) {
+            if (writer.streamsWithoutProducerState() > 0) {
                 LOG.warn(
                         "the dump file omits idempotent producer state, because dump-format is valkey streams={}",
-                        writer.forgetfulStreams());
+                        writer.streamsWithoutProducerState());
             }
         });
     }

@@ -46,7 +46,7 @@ public final class LastWrites implements ServerCommands.Replicas {
 
     @Override
     public boolean await() {
-        int replicas = feeds.good(Long.MAX_VALUE);
+        int replicas = feeds.goodReplicas(Long.MAX_VALUE);
         long millis = maxMillis.getAsLong();
         if (isOver || replicas == 0 || millis == 0 || engine.isReplica()) {
             return true;

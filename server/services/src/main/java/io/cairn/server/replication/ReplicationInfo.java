@@ -102,7 +102,7 @@ final class ReplicationInfo {
         fields.add("master_host", link.host());
         fields.add("master_port", link.port());
         fields.add("master_link_status", up ? "up" : "down");
-        fields.add("master_last_io_seconds_ago", up ? (now - link.heardMillis()) / 1000 : -1);
+        fields.add("master_last_io_seconds_ago", up ? (now - link.lastReceivedMillis()) / 1000 : -1);
         fields.add("master_sync_in_progress", syncing ? 1 : 0);
         fields.add("slave_read_repl_offset", engine.offset());
         fields.add("slave_repl_offset", engine.applied());
@@ -113,7 +113,7 @@ final class ReplicationInfo {
             fields.add("master_sync_read_bytes", read);
             fields.add("master_sync_left_bytes", total < 0 ? 0 : total - read);
             fields.add("master_sync_perc", total <= 0 ? "0.00" : percent(read, total));
-            fields.add("master_sync_last_io_seconds_ago", (now - link.heardMillis()) / 1000);
+            fields.add("master_sync_last_io_seconds_ago", (now - link.lastReceivedMillis()) / 1000);
         }
         fields.add("master_current_sync_attempts", link.statistics().connects());
         fields.add(
@@ -137,7 +137,7 @@ final class ReplicationInfo {
         if (link.neededBytes() > 0) {
             fields.add("link_waits_for_disk_bytes", link.neededBytes());
         }
-        fields.add("link_reading", link.held() ? 0 : 1);
+        fields.add("link_reading", link.isReadingPaused() ? 0 : 1);
         fields.add("apply_lag_bytes", engine.applier().lagBytes());
         fields.add("apply_lag_millis", ageMillis(engine.applied()));
         Applier.Stop stop = engine.applier().stopped();
@@ -170,7 +170,7 @@ final class ReplicationInfo {
             lines.append(",port=").append(feed.hello().listeningPort());
             lines.append(",state=").append(feed.state().infoName());
             lines.append(",offset=").append(feed.acknowledged());
-            lines.append(",lag=").append((now - feed.heardMillis()) / 1000);
+            lines.append(",lag=").append((now - feed.lastReceivedMillis()) / 1000);
             lines.append(",lag_bytes=").append(Math.max(0, engine.offset() - feed.acknowledged()));
             lines.append(",lag_millis=").append(ageMillis(feed.acknowledged())).append("\r\n");
         }
@@ -179,7 +179,7 @@ final class ReplicationInfo {
         if (configuration.number(Directives.MIN_REPLICAS) > 0 && replication.link() == null) {
             fields.add(
                     "min_slaves_good_slaves",
-                    replication.feeds().good(configuration.number(Directives.MIN_REPLICAS_LAG) * 1000));
+                    replication.feeds().goodReplicas(configuration.number(Directives.MIN_REPLICAS_LAG) * 1000));
         }
     }
 
@@ -221,7 +221,7 @@ final class ReplicationInfo {
         long free = engine.janitor().usableBytes();
         long room = free < 0
                 ? Long.MAX_VALUE / 2
-                : Math.max(0, free - engine.janitor().leastBytes());
+                : Math.max(0, free - engine.janitor().minFreeBytes());
         long max = Math.min(retained == 0 ? Long.MAX_VALUE : retained, held + room);
         double bytesPerSecond = held * 1000.0 / Math.max(1000, ageMillis);
         long byBytes = held == 0 ? Long.MAX_VALUE : (long) (max / bytesPerSecond);

@@ -131,7 +131,7 @@ public final class ReplicationService implements AutoCloseable {
             replication.promote();
         }
         network.repeat(
-                counters.activity, () -> replication.isUnderWay() || failover.state() != Failover.State.NONE, () -> {
+                counters.activity, () -> replication.isActive() || failover.state() != Failover.State.NONE, () -> {
                     replication.tick();
                     failover.tick();
                 });

@@ -38,8 +38,9 @@ public final class RoleRules {
             return READONLY;
         }
         int wanted = minReplicas;
-        boolean tooFew =
-                wanted > 0 && minReplicasLagMillis > 0 && replication.feeds().good(minReplicasLagMillis) < wanted;
+        boolean tooFew = wanted > 0
+                && minReplicasLagMillis > 0
+                && replication.feeds().goodReplicas(minReplicasLagMillis) < wanted;
         return tooFew ? NOREPLICAS : null;
     }
 

@@ -122,7 +122,7 @@ final class HashWrites {
 
     /** On a primary, deletes the field that the command is about to access if it has expired. */
     private static void deleteIfDue(Call call, HashEdit hash) {
-        if (hash.removeIfDue(call.arg(2), call.batch().mode().expiryClockMillis())) {
+        if (hash.removeIfExpired(call.arg(2), call.batch().mode().expiryClockMillis())) {
             call.batch().effect(call.db(), HDEL, call.arg(1), call.arg(2));
             call.notify(Event.HASH, "hexpired", call.arg(1));
         }

@@ -192,7 +192,7 @@ final class Sort implements SortPattern.Values {
             return Hashes.get(batch, row, field);
         }
         HashEdit hash = Hashes.edit(batch, call.db(), key, row);
-        if (!hash.removeIfDue(field, batch.mode().expiryClockMillis())) {
+        if (!hash.removeIfExpired(field, batch.mode().expiryClockMillis())) {
             return hash.get(field);
         }
         hash.store();

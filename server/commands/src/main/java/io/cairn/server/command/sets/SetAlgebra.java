@@ -217,7 +217,7 @@ final class SetAlgebra {
                 sets.add(row);
             }
         }
-        if (sets.size() <= UnionCursor.SETS_MOST && sets.stream().anyMatch(MetaRow::inRows)) {
+        if (sets.size() <= UnionCursor.MAX_SETS && sets.stream().anyMatch(MetaRow::inRows)) {
             try (UnionCursor all = new UnionCursor(batch, sets)) {
                 while (all.next()) {
                     members.addNew(all.member());

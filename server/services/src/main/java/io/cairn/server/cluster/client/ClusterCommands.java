@@ -360,7 +360,7 @@ public final class ClusterCommands {
      */
     private Reply migrate(Call call, int slot, String node) {
         if (call.batch().isOpen()) {
-            call.batch().wants().requireAlone(); // Inside a transaction, other batches may be waiting for this one.
+            call.batch().wants().requireExclusive(); // Inside a transaction, other batches may be waiting for this one.
             return ok(control -> control.migrate(slot, node));
         }
         control().migrate(slot, node);

@@ -95,7 +95,7 @@ final class ImportedWrites {
             handle.keyspace().awaitRows();
             batch.begin(System.currentTimeMillis());
             requireWanted(move);
-            if (!handle.isHeldStill() && !handle.keyspace().isBehind()) {
+            if (!handle.isPaused() && !handle.keyspace().isBehind()) {
                 return;
             }
             batch.abandon();

@@ -270,7 +270,10 @@ public final class Imports implements AutoCloseable {
     private void whenSafe(long maxMillis, Consumer<Boolean> then) {
         ReplicaFeeds feeds = replicas.get();
         AckWaiters.Wanted all = new AckWaiters.Wanted(
-                handle.keyspace().end(), false, handle.keyspace().wal() != null, feeds.good(REPLICA_LAG_MILLIS));
+                handle.keyspace().end(),
+                false,
+                handle.keyspace().wal() != null,
+                feeds.goodReplicas(REPLICA_LAG_MILLIS));
         feeds.waiters()
                 .waiter(
                         all,

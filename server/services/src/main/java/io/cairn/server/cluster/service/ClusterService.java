@@ -319,7 +319,7 @@ public final class ClusterService implements NodePorts, AutoCloseable {
         }
         return nowMillis()
                 - (link.state() == LinkState.CONNECTED
-                        ? link.heardMillis()
+                        ? link.lastReceivedMillis()
                         : link.statistics().downSinceMillis());
     }
 
