@@ -275,7 +275,7 @@ class ArchitectureTest {
                     "server.heap",
                     "HeapBudget",
                     "HeapShare",
-                    "Holdings"),
+                    "UnreservedUsage"),
             new Together("a sketch and its older form", "server.command.hyperloglog", "Sketch", "SparseRegisters"),
             new Together(
                     "an interpreter: values, functions and calls are made of each other",

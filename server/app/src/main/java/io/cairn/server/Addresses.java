@@ -53,13 +53,13 @@ final class Addresses {
     private synchronized void move() {
         try {
             if (!wanted(Directives.PORT).equals(present)) {
-                network.leaveAddresses(false); // first: the old ones may be among the new ones
+                network.closeTcpListeners(false); // first: the old ones may be among the new ones
                 present = "";
                 bind();
                 log(Directives.PORT);
             }
             if (!wanted(TlsDirectives.PORT).equals(presentSecure)) {
-                network.leaveAddresses(true);
+                network.closeTcpListeners(true);
                 presentSecure = "";
                 bindSecure();
                 log(TlsDirectives.PORT);

@@ -84,7 +84,7 @@ final class ClientRules implements Clients, Policy {
 
     @Override
     public @Nullable String refuses(boolean loopback) {
-        if (sessions.count() >= maxClients && !(!users.first().isOpen() && sessions.endStranger())) {
+        if (sessions.count() >= maxClients && !(!users.first().isOpen() && sessions.closeOldestUnauthenticated())) {
             return "ERR max number of clients reached";
         }
         return isProtected && !loopback && users.first().isOpen() ? PROTECTED : null;
@@ -104,7 +104,7 @@ final class ClientRules implements Clients, Policy {
     }
 
     @Override
-    public Account newcomer() {
+    public Account defaultUser() {
         return users.first();
     }
 

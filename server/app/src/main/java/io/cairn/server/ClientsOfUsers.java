@@ -23,7 +23,7 @@ final class ClientsOfUsers implements Users.Listener {
 
     @Override
     public void changed(Account account) {
-        broker.endWhere((session, topic) -> session.account() == account && !session.mayHear(topic));
+        broker.endWhere((session, topic) -> session.account() == account && !session.maySubscribe(topic));
     }
 
     @Override

@@ -21,7 +21,7 @@ import io.cairn.server.config.Directives;
 import io.cairn.server.execution.Transactions;
 import io.cairn.server.info.Info;
 import io.cairn.server.info.MemoryCommands;
-import io.cairn.server.info.ProcessFigures;
+import io.cairn.server.info.ProcessInfo;
 import io.cairn.server.replay.ReplicatedCommands;
 import io.cairn.server.script.ScriptCommands;
 import io.cairn.server.session.Session;
@@ -76,8 +76,7 @@ final class CommandList {
                 .commands());
         commands.addAll(new SlowLogCommands(parts.counters().slowLog).commands());
         commands.addAll(new CommandLogCommands(parts.counters()).commands());
-        commands.addAll(
-                new HotKeysCommands(parts.counters().hotKeys, this::hasSlot, ProcessFigures::processorTime).commands());
+        commands.addAll(new HotKeysCommands(parts.counters().hotKeys, this::hasSlot, ProcessInfo::cpuTime).commands());
         commands.addAll(new LatencyCommands(parts.counters(), parts.table()).commands());
         commands.addAll(ModuleCommands.commands());
         commands.addAll(new ServerCommands(

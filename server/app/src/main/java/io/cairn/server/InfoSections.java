@@ -8,9 +8,9 @@ import io.cairn.server.config.Configuration;
 import io.cairn.server.config.Directives;
 import io.cairn.server.config.EngineSettings;
 import io.cairn.server.info.InfoSection;
-import io.cairn.server.info.MemoryShares;
-import io.cairn.server.info.ProcessFigures;
-import io.cairn.server.info.ServerFigures;
+import io.cairn.server.info.MemoryBudgetInfo;
+import io.cairn.server.info.ProcessInfo;
+import io.cairn.server.info.ServerInfo;
 import io.cairn.server.session.Topic;
 import java.util.List;
 import java.util.function.LongSupplier;
@@ -38,7 +38,7 @@ final class InfoSections {
 
     /** Creates the sections, in the order in which INFO shows them. */
     List<InfoSection> all() {
-        ServerFigures figures = new ServerFigures(
+        ServerInfo figures = new ServerInfo(
                 parts.sessions(),
                 parts.counters(),
                 parts.rates(),
@@ -57,7 +57,7 @@ final class InfoSections {
                 figures.threads(),
                 figures.stats(stats()),
                 parts.replication().section(),
-                ProcessFigures.cpu(),
+                ProcessInfo.cpu(),
                 figures.hotKeys(),
                 new InfoSection("Modules", true, fields -> {}),
                 figures.commandStats(),
@@ -76,7 +76,7 @@ final class InfoSections {
     }
 
     private InfoSection memory() {
-        return ProcessFigures.memory(
+        return ProcessInfo.memory(
                 () -> ClientHeap.datasetBytes(engine),
                 () -> parts.heapBudget().takenBytes() + parts.heapBudget().heldBytes(),
                 () -> configuration.number(Directives.MAXMEMORY),
@@ -90,7 +90,7 @@ final class InfoSections {
                                 busLinks().stream()
                                         .mapToLong(BusLink::sendBufferAllocatedBytes)
                                         .sum()),
-                new MemoryShares(
+                new MemoryBudgetInfo(
                         new EngineSettings(configuration).budget(),
                         () -> engine.keyspace().store().stats()));
     }
@@ -123,7 +123,7 @@ final class InfoSections {
                 false,
                 fields -> fields.add("clients_heap", parts.heapBudget().takenBytes())
                         .add("clients_heap_held", parts.heapBudget().heldBytes())
-                        .add("clients_heap_max", parts.heapBudget().mostBytes())
+                        .add("clients_heap_max", parts.heapBudget().maxBytes())
                         .add("clients_waiting_for_heap", parts.heapBudget().waiting())
                         .add("clients_waiting_for_thread", waitingForThread.getAsLong())
                         .add("eventloop_silent_millis", eventLoopSilentMillis.getAsLong()));

@@ -46,9 +46,9 @@ public final class Account {
     }
 
     /** Whether the user may subscribe to a channel or a channel pattern. */
-    public boolean mayHear(byte[] channel, boolean isPattern) {
+    public boolean maySubscribe(byte[] channel, boolean isPattern) {
         User now = user;
-        return limits == null || now == null || now.mayHear(channel, isPattern);
+        return limits == null || now == null || now.maySubscribe(channel, isPattern);
     }
 
     /** The current definition, or null if no rules have ever been applied. */

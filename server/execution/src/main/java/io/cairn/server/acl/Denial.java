@@ -52,7 +52,7 @@ public record Denial(Reason reason, byte[] object, int argument) {
     }
 
     /** The reply to a command that was allowed when it was queued but is denied at EXEC. */
-    public String lostMeanwhile() {
+    public String deniedAtExec() {
         return "NOPERM ACLs rules changed between the moment the transaction was accumulated and the EXEC call. This"
                 + " command is no longer allowed for the following reason: " + reason.inTransaction;
     }

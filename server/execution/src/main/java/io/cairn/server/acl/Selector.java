@@ -67,7 +67,7 @@ record Selector(
         Channels named = entry.command().channels();
         int end = named == Channels.FIRST ? 2 : args.length;
         for (int i = 1; i < end; i++) {
-            if (!mayHear(args[i], named == Channels.PATTERNS)) {
+            if (!maySubscribe(args[i], named == Channels.PATTERNS)) {
                 return i;
             }
         }
@@ -75,7 +75,7 @@ record Selector(
     }
 
     /** Whether a channel is allowed. A channel pattern must literally equal one of the allowed patterns. */
-    boolean mayHear(byte[] channel, boolean isPattern) {
+    boolean maySubscribe(byte[] channel, boolean isPattern) {
         if (allChannels) {
             return true;
         }

@@ -63,9 +63,9 @@ public record User(
     }
 
     /** Whether the user may subscribe to a channel or a channel pattern. */
-    boolean mayHear(byte[] channel, boolean isPattern) {
-        return root.mayHear(channel, isPattern)
-                || more.stream().anyMatch(selector -> selector.mayHear(channel, isPattern));
+    boolean maySubscribe(byte[] channel, boolean isPattern) {
+        return root.maySubscribe(channel, isPattern)
+                || more.stream().anyMatch(selector -> selector.maySubscribe(channel, isPattern));
     }
 
     /** The user's flags, each in the form of a rule. */

@@ -89,14 +89,14 @@ public final class BlockedClientServer {
      *
      * @return a long-running batch that holds a required key, in which case the call must be repeated; otherwise null
      */
-    public @Nullable Obstacle serveAlone(int db, byte[] key) {
+    public @Nullable Obstacle serveInOwnBatch(int db, byte[] key) {
         List<DbKey> keys = new ArrayList<>(List.of(new DbKey(db, key)));
         while (waiters.any(db, key)) {
             batch.begin(System.currentTimeMillis());
-            Obstacle inTheWay = batch.tryLockAll(keys);
-            if (inTheWay != null) {
+            Obstacle blocker = batch.tryLockAll(keys);
+            if (blocker != null) {
                 batch.abandon();
-                return inTheWay;
+                return blocker;
             }
             try {
                 batch.beginUnit(false);
@@ -168,7 +168,7 @@ public final class BlockedClientServer {
             ValueType left = typeOf(db, key);
             for (ValueType other : TYPES) {
                 if (other != left && waiters.any(db, other, key)) {
-                    tellLoss(db, key, other);
+                    notifyKeyLost(db, key, other);
                 }
             }
         }
@@ -185,7 +185,7 @@ public final class BlockedClientServer {
         }
     }
 
-    private void tellLoss(int db, byte[] key, ValueType type) {
+    private void notifyKeyLost(int db, byte[] key, ValueType type) {
         Waiter waiter = waiters.next(db, type, key, 0);
         while (waiter != null) {
             if (waiter.waiting().noticesLoss()) {

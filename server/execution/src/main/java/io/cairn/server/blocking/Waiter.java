@@ -61,7 +61,7 @@ final class Waiter implements Suspension, Outcome {
     private @Nullable Ending late;
     private Set<ByteBuffer> missed = Set.of();
     private @Nullable Runnable timer;
-    private Map<ByteBuffer, Runnable> looks = Map.of();
+    private Map<ByteBuffer, Runnable> rechecks = Map.of();
     private volatile @Nullable Reply reply;
 
     Waiter(Waiters table, long number, Session session, Command command, BlockRequest waiting) {
@@ -93,13 +93,13 @@ final class Waiter implements Suspension, Outcome {
     }
 
     /** Schedules a recheck of a key, replacing any earlier one. */
-    void again(byte[] key, long millis, Runnable look) {
-        Runnable started = session.wire().after(millis, look);
+    void again(byte[] key, long millis, Runnable recheck) {
+        Runnable started = session.wire().after(millis, recheck);
         Runnable former = started;
         synchronized (this) {
             if (state != State.ENDED) {
-                looks = looks.isEmpty() ? new HashMap<>() : looks;
-                former = looks.put(ByteBuffer.wrap(key), started);
+                rechecks = rechecks.isEmpty() ? new HashMap<>() : rechecks;
+                former = rechecks.put(ByteBuffer.wrap(key), started);
             }
         }
         if (former != null) {
@@ -234,9 +234,9 @@ final class Waiter implements Suspension, Outcome {
             state = State.ENDED;
         }
         forget();
-        Reply told = how.reply();
-        if (told != null) {
-            session.wire().complete(deferral, told, 0, how.andClose());
+        Reply endingReply = how.reply();
+        if (endingReply != null) {
+            session.wire().complete(deferral, endingReply, 0, how.andClose());
         }
         return true;
     }
@@ -247,7 +247,7 @@ final class Waiter implements Suspension, Outcome {
         Map<ByteBuffer, Runnable> ahead;
         synchronized (this) {
             started = timer;
-            ahead = looks;
+            ahead = rechecks;
         }
         if (started != null) {
             started.run();

@@ -114,7 +114,7 @@ public final class Waiters {
         batch.whenEnded(new Outcome() {
             @Override
             public void committed(long offset) {
-                refuseInVain(waiter); // the empty result is now final
+                unblockIfUnservable(waiter); // the empty result is now final
             }
 
             @Override
@@ -207,10 +207,10 @@ public final class Waiters {
 
     /** Unblocks, with an error, the clients that can no longer be served on this node. */
     public void lookAgain() {
-        byKey.values().forEach(queue -> queue.values().forEach(this::refuseInVain));
+        byKey.values().forEach(queue -> queue.values().forEach(this::unblockIfUnservable));
     }
 
-    private void refuseInVain(Waiter waiter) {
+    private void unblockIfUnservable(Waiter waiter) {
         String reason = refusal.why(waiter.session(), waiter.waiting().keys().get(0), false);
         if (reason != null) {
             waiter.refuse(Reply.error(reason));

@@ -41,7 +41,7 @@ public final class AppliedCommands {
             applied.called(counted.index(), nanos, false);
         }
         if (counters.isMonitored()) {
-            MonitorFeed.tell(batch, db, primary.get(), entry, args);
+            MonitorFeed.report(batch, db, primary.get(), entry, args);
         }
     }
 }

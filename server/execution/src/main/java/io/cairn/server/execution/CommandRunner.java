@@ -21,12 +21,12 @@ import org.jspecify.annotations.Nullable;
  */
 public final class CommandRunner {
     private final Counters counters;
-    private final ThreadLocal<CommandAccounts> accounts;
+    private final ThreadLocal<CommandRecorder> accounts;
 
     /** Creates a runner. {@code table} is a supplier because the command table is built later. */
     public CommandRunner(Counters counters, Supplier<CommandTable> table) {
         this.counters = counters;
-        this.accounts = ThreadLocal.withInitial(() -> new CommandAccounts(
+        this.accounts = ThreadLocal.withInitial(() -> new CommandRecorder(
                 counters, counters.newThread(table.get().all().size())));
     }
 
@@ -75,8 +75,8 @@ public final class CommandRunner {
         CommandBatch.Mark mark = batch.mark();
         boolean isMonitored = counters.isMonitored();
         try {
-            if (isMonitored && MonitorFeed.isToldFirst(entry)) {
-                MonitorFeed.tell(batch, session, entry, args);
+            if (isMonitored && MonitorFeed.isReportedFirst(entry)) {
+                MonitorFeed.report(batch, session, entry, args);
                 isMonitored = false;
             }
             Tracking tracking = session.tracking();
@@ -85,14 +85,14 @@ public final class CommandRunner {
             }
             Reply reply = call(entry.command(), new Call(batch, session.db(), args, session));
             if (isMonitored) {
-                MonitorFeed.tell(batch, session, entry, args);
+                MonitorFeed.report(batch, session, entry, args);
             }
             accounts.get().ranWithin(session, entry, args, reply, start);
             return reply;
         } catch (CommandException e) {
             batch.rollback(mark);
             if (counters.isMonitored()) {
-                MonitorFeed.tell(batch, session, entry, args);
+                MonitorFeed.report(batch, session, entry, args);
             }
             accounts.get().ranWithin(session, entry, args, Reply.error(e.reply()), start);
             throw e;

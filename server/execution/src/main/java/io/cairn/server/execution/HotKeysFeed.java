@@ -16,7 +16,7 @@ import java.util.List;
 final class HotKeysFeed {
     private HotKeysFeed() {}
 
-    static void tell(HotKeys hot, CommandTable.Entry entry, byte[][] args, Reply reply, long nanos) {
+    static void report(HotKeys hot, CommandTable.Entry entry, byte[][] args, Reply reply, long nanos) {
         List<byte[]> keys = new ArrayList<>();
         entry.command().eachKey(0, args, (key, db) -> keys.add(key));
         if (!keys.isEmpty()) {

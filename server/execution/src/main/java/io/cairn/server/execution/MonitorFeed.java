@@ -22,18 +22,18 @@ final class MonitorFeed {
     private MonitorFeed() {}
 
     /** Whether the command is reported before it runs. */
-    static boolean isToldFirst(CommandTable.Entry entry) {
+    static boolean isReportedFirst(CommandTable.Entry entry) {
         return entry.is(Flag.RUNS_SCRIPT);
     }
 
     /** Reports a command, unless it is an administrative command or otherwise hidden from MONITOR. */
-    static void tell(CommandBatch batch, Session session, CommandTable.Entry entry, byte[][] args) {
-        tell(batch, session.db(), caller(session), entry, args);
+    static void report(CommandBatch batch, Session session, CommandTable.Entry entry, byte[][] args) {
+        report(batch, session.db(), caller(session), entry, args);
     }
 
     /** Reports a command with an explicit database and source address. */
-    static void tell(CommandBatch batch, int db, String from, CommandTable.Entry entry, byte[][] args) {
-        if (entry.is(Flag.ADMIN) || entry.is(Flag.SKIP_MONITOR) && !isToldFirst(entry)) {
+    static void report(CommandBatch batch, int db, String from, CommandTable.Entry entry, byte[][] args) {
+        if (entry.is(Flag.ADMIN) || entry.is(Flag.SKIP_MONITOR) && !isReportedFirst(entry)) {
             return;
         }
         Instant now = Instant.now();

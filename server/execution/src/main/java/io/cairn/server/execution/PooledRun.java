@@ -35,7 +35,7 @@ final class PooledRun implements Recipient {
     private static final int FIRST_BYTES = 512; // initial size of the reply buffer
 
     /** Retries with additional keys before a command gets the locks of all keys. */
-    private static final int MOST_ROUNDS = 16;
+    private static final int MAX_RETRIES = 16;
 
     private static final String BUSY =
             "BUSY Redis is busy running a script. You can only call SCRIPT KILL or SHUTDOWN NOSAVE.";
@@ -48,7 +48,7 @@ final class PooledRun implements Recipient {
     private final ReplyBuffer replies = new ReplyBuffer(new byte[FIRST_BYTES]);
     private int answered; // number of requests
     private long durablePosition;
-    private CompletableFuture<?> told =
+    private CompletableFuture<?> invalidated =
             CompletableFuture.completedFuture(null); // invalidations that precede the replies
 
     // Retry state of the next request.
@@ -83,7 +83,7 @@ final class PooledRun implements Recipient {
 
     @Override
     public void sendAfter(CompletableFuture<?> more) {
-        told = CompletableFuture.allOf(told, more);
+        invalidated = CompletableFuture.allOf(invalidated, more);
     }
 
     /** The requests that have not run. */
@@ -93,8 +93,8 @@ final class PooledRun implements Recipient {
 
     /** Whether the remaining requests may access enough rows for a parallel prefetch to pay off. */
     boolean namesSeveral() {
-        return requests.size() - answered >= SideBySide.FEW
-                || requests.get(answered).args().length > SideBySide.FEW;
+        return requests.size() - answered >= ParallelPrefetch.FEW
+                || requests.get(answered).args().length > ParallelPrefetch.FEW;
     }
 
     CommandTable.Entry next() {
@@ -156,9 +156,9 @@ final class PooledRun implements Recipient {
     private @Nullable Need tryNext(Worker worker, Request request) {
         CommandTable.Entry entry = request.entry();
         CommandBatch batch = worker.batch();
-        long mostBytes = batch.handle().maxHeapBytes();
-        if (worker.requirements().runsOnce(session, entry) && batch.wants().givenBytes() < mostBytes) {
-            return new BatchNeeds.Heap(mostBytes); // it cannot be retried
+        long maxBytes = batch.handle().maxHeapBytes();
+        if (worker.requirements().runsOnce(session, entry) && batch.wants().givenBytes() < maxBytes) {
+            return new BatchNeeds.Heap(maxBytes); // it cannot be retried
         }
         needsAllKeys |= worker.requirements().needsAllKeys(session, entry);
         needsExclusive |= worker.requirements().isExclusive(session, entry);
@@ -177,18 +177,18 @@ final class PooledRun implements Recipient {
             }
             worker.commit();
             if (need instanceof BatchNeeds.Heap heap) {
-                return more(heap, mostBytes);
+                return more(heap, maxBytes);
             }
             if (need instanceof BatchNeeds.Key more) {
                 wanted.add(more.key());
             }
             needsExclusive = need == Need.Place.ALONE || needsAllKeys;
-            needsAllKeys = need == Need.Place.ALL_KEYS || ++rounds == MOST_ROUNDS;
+            needsAllKeys = need == Need.Place.ALL_KEYS || ++rounds == MAX_RETRIES;
         }
-        return tryAlone(worker, request);
+        return tryExclusive(worker, request);
     }
 
-    private @Nullable Need tryAlone(Worker worker, Request request) {
+    private @Nullable Need tryExclusive(Worker worker, Request request) {
         CommandBatch batch = worker.batch();
         worker.commit();
         @Nullable Reply[] reply = new Reply[1];
@@ -203,9 +203,9 @@ final class PooledRun implements Recipient {
         if (worker.requirements().preempts(session, request.entry())) {
             batch.handle().preempt(() -> batch.exclusively(System.currentTimeMillis(), work));
         } else {
-            Obstacle inTheWay = batch.tryExclusively(System.currentTimeMillis(), work);
-            if (inTheWay != null) {
-                return parked(worker, inTheWay);
+            Obstacle blocker = batch.tryExclusively(System.currentTimeMillis(), work);
+            if (blocker != null) {
+                return parked(worker, blocker);
             }
         }
         Need missing = pause[0];
@@ -224,14 +224,14 @@ final class PooledRun implements Recipient {
     }
 
     /** Grows the reservation geometrically, because a command discovers its large values one at a time. */
-    private Need more(BatchNeeds.Heap wants, long mostBytes) {
+    private Need more(BatchNeeds.Heap wants, long maxBytes) {
         long more = heapBytes < FEW_BYTES ? 4 * heapBytes : 2 * heapBytes;
-        return new BatchNeeds.Heap(Math.max(wants.bytes(), Math.min(more, mostBytes)));
+        return new BatchNeeds.Heap(Math.max(wants.bytes(), Math.min(more, maxBytes)));
     }
 
     /** Replies BUSY if a long-running script blocks the request; otherwise returns the condition to park on. */
     private @Nullable Need parked(Worker worker, Need until) {
-        if (until instanceof Obstacle inTheWay && busy.test(inTheWay.owner())) {
+        if (until instanceof Obstacle blocker && busy.test(blocker.owner())) {
             refuse(worker);
             return null;
         }
@@ -272,8 +272,8 @@ final class PooledRun implements Recipient {
     }
 
     /** The pending invalidations, which must be sent before {@link #complete} is called. */
-    CompletableFuture<?> told() {
-        return told;
+    CompletableFuture<?> invalidated() {
+        return invalidated;
     }
 
     /** Delivers the replies and the requests that have not run; {@code missing} is what the first of those needs. */

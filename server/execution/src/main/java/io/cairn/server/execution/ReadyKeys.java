@@ -17,10 +17,10 @@ final class ReadyKeys implements ChangeListener {
 
     private final Waiters waiters;
     private final WorkerPool pool;
-    private final Conditions conditions;
+    private final ConditionPoller conditions;
     private final Set<Changed> scheduled = ConcurrentHashMap.newKeySet();
 
-    ReadyKeys(Waiters waiters, WorkerPool pool, Conditions conditions) {
+    ReadyKeys(Waiters waiters, WorkerPool pool, ConditionPoller conditions) {
         this.waiters = waiters;
         this.pool = pool;
         this.conditions = conditions;

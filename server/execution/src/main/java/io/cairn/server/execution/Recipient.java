@@ -16,6 +16,6 @@ public interface Recipient {
     /** The buffer for replies, which are written before the batch is committed. */
     ReplyBuffer out();
 
-    /** Holds back the unsent replies, and all later ones, until {@code told} completes. */
-    void sendAfter(CompletableFuture<?> told);
+    /** Holds back the unsent replies, and all later ones, until {@code invalidated} completes. */
+    void sendAfter(CompletableFuture<?> invalidated);
 }

@@ -33,7 +33,7 @@ public final class Scheduler implements AutoCloseable {
     private static final long MEMORY_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
     private final WorkerPool pool;
-    private final Conditions conditions;
+    private final ConditionPoller conditions;
     private final Transactions transactions;
     private final IntPredicate busy;
 
@@ -57,7 +57,7 @@ public final class Scheduler implements AutoCloseable {
                 batch -> new Worker(
                         batch, counters, counters.newThread(table.all().size()), transactions, waiters, pause),
                 size);
-        conditions = new Conditions(() -> pool.refuseScripts(busy));
+        conditions = new ConditionPoller(() -> pool.refuseScripts(busy));
         handle.changes(new ReadyKeys(waiters, pool, conditions));
     }
 
@@ -129,7 +129,8 @@ public final class Scheduler implements AutoCloseable {
         if (idle <= 0 || !run.namesSeveral() || lane(run.session(), run.next()) != WorkerPool.Lane.DISK) {
             return;
         }
-        SideBySide reads = SideBySide.of(batch.handle(), run.session().db(), run.left());
+        ParallelPrefetch reads =
+                ParallelPrefetch.of(batch.handle(), run.session().db(), run.left());
         if (reads != null) {
             for (int i = Math.min(idle, reads.size() / 2); i > 0; i--) {
                 pool.add(WorkerPool.Lane.DISK, helper -> reads.run(pool::isWanted));
@@ -140,14 +141,14 @@ public final class Scheduler implements AutoCloseable {
 
     /** Delivers the replies once pending invalidations are sent. Retries when out of memory, which may be transient. */
     private static void complete(PooledRun run, @Nullable Need missing) {
-        if (!run.told().isDone()) {
-            run.told().thenRun(() -> complete(run, missing));
+        if (!run.invalidated().isDone()) {
+            run.invalidated().thenRun(() -> complete(run, missing));
             return;
         }
-        for (boolean told = false; !told; ) {
+        for (boolean delivered = false; !delivered; ) {
             try {
                 run.complete(missing);
-                told = true;
+                delivered = true;
             } catch (OutOfMemoryError e) {
                 LOG.warn(
                         "out of memory while delivering replies; retrying client={}",

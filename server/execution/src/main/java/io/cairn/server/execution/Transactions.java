@@ -224,7 +224,7 @@ public final class Transactions {
     private Reply run(CommandBatch batch, Session session, Transaction.Queued queued) {
         Denial denial = policy.denies(session, queued.entry(), queued.args());
         if (denial != null) {
-            return Reply.error(denial.lostMeanwhile());
+            return Reply.error(denial.deniedAtExec());
         }
         try {
             return calls.runWithin(batch, session, queued.entry(), queued.args());

@@ -62,8 +62,8 @@ final class UncommittedReplies {
         clients.clear();
     }
 
-    /** Holds back the replies until {@code told} completes. */
-    void sendAfter(CompletableFuture<?> told) {
-        clients.forEach(client -> client.sendAfter(told));
+    /** Holds back the replies until {@code invalidated} completes. */
+    void sendAfter(CompletableFuture<?> invalidated) {
+        clients.forEach(client -> client.sendAfter(invalidated));
     }
 }

@@ -66,7 +66,7 @@ public final class Worker implements Committer {
 
     private final CommandBatch batch;
     private final Counters counters;
-    private final CommandAccounts accounts;
+    private final CommandRecorder accounts;
     private final Transactions transactions;
     private final Requirements requirements;
     private final BlockedClientServer serving;
@@ -90,7 +90,7 @@ public final class Worker implements Committer {
             Pause pause) {
         this.batch = batch;
         this.counters = counters;
-        this.accounts = new CommandAccounts(counters, commandCounters);
+        this.accounts = new CommandRecorder(counters, commandCounters);
         this.transactions = transactions;
         this.requirements = new Requirements(transactions);
         this.serving = new BlockedClientServer(waiters, batch);
@@ -139,8 +139,8 @@ public final class Worker implements Committer {
     }
 
     private @Nullable Reply runUnless(
-            @Nullable Obstacle inTheWay, Session session, CommandTable.Entry entry, byte[][] args) {
-        Need missing = inTheWay == null ? hold(session, entry, args) : inTheWay;
+            @Nullable Obstacle blocker, Session session, CommandTable.Entry entry, byte[][] args) {
+        Need missing = blocker == null ? hold(session, entry, args) : blocker;
         if (missing != null) {
             need = missing;
             return null;
@@ -165,17 +165,18 @@ public final class Worker implements Committer {
         batch.begin(System.currentTimeMillis());
         List<DbKey> keys = requirements.keys(batch.databases(), session, entry, args);
         keys.addAll(more);
-        Obstacle inTheWay = keys.isEmpty() ? null : batch.tryLockAll(keys);
+        Obstacle blocker = keys.isEmpty() ? null : batch.tryLockAll(keys);
         begunNanos = System.nanoTime();
         batch.begin(System.currentTimeMillis()); // it may have waited, and TTLs count from now
-        return inTheWay;
+        return blocker;
     }
 
     /** Whether a tracking client's command needs a new batch, one without pending invalidations for that client. */
     private boolean isApart(Session session, CommandTable.Entry entry, byte[][] args) {
         Tracking tracking = session.tracking();
         return tracking != null
-                && (isAuthor(tracking, session, entry, args) || tracking.readsUntold(entry, batch, session.db(), args));
+                && (isAuthor(tracking, session, entry, args)
+                        || tracking.readsUninvalidated(entry, batch, session.db(), args));
     }
 
     /**
@@ -237,7 +238,7 @@ public final class Worker implements Committer {
         long start = System.nanoTime();
         long cycle = batch.cycle();
         CommandBatch.Mark mark = batch.mark();
-        int told = batch.events().size();
+        int eventsBefore = batch.events().size();
         int db = session.db();
         boolean ends = requirements.isExec(entry) && session.transaction().isOpen();
         boolean isMonitored = counters.isMonitored();
@@ -249,8 +250,8 @@ public final class Worker implements Committer {
             }
             batch.beginUnit(requirements.writes(session, entry)
                     || requirements.runsScript(session, entry) && transactions.isPrimary());
-            if (isMonitored && MonitorFeed.isToldFirst(entry)) {
-                MonitorFeed.tell(batch, session, entry, args);
+            if (isMonitored && MonitorFeed.isReportedFirst(entry)) {
+                MonitorFeed.report(batch, session, entry, args);
                 isMonitored = false;
             }
             Call call = new Call(batch, db, args, session);
@@ -266,7 +267,7 @@ public final class Worker implements Committer {
             if (waiting != null) {
                 serving.add(session, entry.command(), waiting, call.again());
             }
-            hasPublished = batch.events().size() != told;
+            hasPublished = batch.events().size() != eventsBefore;
         } catch (WouldBlockException e) {
             batch.rollback(mark);
             batch.lookups().clear();
@@ -295,7 +296,7 @@ public final class Worker implements Committer {
             }
         }
         if (isMonitored) {
-            MonitorFeed.tell(batch, session, entry, args);
+            MonitorFeed.report(batch, session, entry, args);
         }
         if (tracking != null) {
             tracking.ran(entry);
@@ -426,17 +427,17 @@ public final class Worker implements Committer {
     }
 
     @Override
-    public void answerAfter(CompletableFuture<?> told) {
+    public void answerAfter(CompletableFuture<?> invalidated) {
         if (only == null) {
-            uncommitted.sendAfter(told);
+            uncommitted.sendAfter(invalidated);
         } else {
-            only.sendAfter(told); // also if the command commits before it returns (MIGRATE)
+            only.sendAfter(invalidated); // also if the command commits before it returns (MIGRATE)
         }
     }
 
     /** Serves the clients blocked on a key that was changed outside a worker. Returns the blocking batch, or null. */
     @Nullable
     Obstacle serve(int db, byte[] key) {
-        return serving.serveAlone(db, key);
+        return serving.serveInOwnBatch(db, key);
     }
 }

@@ -49,7 +49,7 @@ final class WorkerPool implements AutoCloseable {
         int size(int diskThreads) {
             return switch (this) {
                 case DISK -> diskThreads;
-                case SCRIPT -> Math.min(diskThreads, SCRIPT_THREADS_MOST);
+                case SCRIPT -> Math.min(diskThreads, MAX_SCRIPT_THREADS);
                 case REMOTE, OPERATOR -> FEW_THREADS;
             };
         }
@@ -68,7 +68,7 @@ final class WorkerPool implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(WorkerPool.class);
     private static final int FEW_THREADS = 4;
-    private static final int SCRIPT_THREADS_MOST = 16;
+    private static final int MAX_SCRIPT_THREADS = 16;
 
     private final Map<Lane, BlockingQueue<Optional<Task>>> queues = new EnumMap<>(Lane.class);
     private final List<Thread> threads = new ArrayList<>();

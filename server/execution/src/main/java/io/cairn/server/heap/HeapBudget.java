@@ -23,7 +23,7 @@ import java.util.List;
  * memory that is free immediately ({@link SharedHeap}). Otherwise it releases its locks and waits for a reservation
  * like a reply.
  *
- * <p>All other memory is counted after allocation ({@link Holdings}): partial requests, pending requests, queued
+ * <p>All other memory is counted after allocation ({@link UnreservedUsage}): partial requests, pending requests, queued
  * commands, and unread replies and messages. Its limit is half of the budget, but at least 32 MB. Above half of that
  * limit, clients are throttled ({@link #isTight}) and small requests also need a reservation. Above the limit, the
  * largest client is evicted; an exempt client is evicted only if no other holds much. Unauthenticated clients have a
@@ -45,40 +45,40 @@ public final class HeapBudget implements SharedHeap {
         }
     }
 
-    private static final long LEAST_HELD_BYTES =
+    private static final long MIN_HELD_BYTES =
             Math.min(32 << 20, Runtime.getRuntime().maxMemory() / 8);
 
-    private static final int STRANGERS_PART = 8;
+    private static final int UNAUTHENTICATED_DIVISOR = 8;
 
-    private long mostBytes;
+    private long maxBytes;
     private final Rows rows;
     private final List<HeapShare> shares = new ArrayList<>(); // the non-empty shares
     private final Deque<HeapShare> waiting = new ArrayDeque<>();
     private long takenBytes;
     private long changedBytes; // held by open batches
-    private final Holdings clients = new Holdings();
-    private final Holdings strangers = new Holdings();
+    private final UnreservedUsage clients = new UnreservedUsage();
+    private final UnreservedUsage unauthenticated = new UnreservedUsage();
     private volatile boolean tight;
 
     /** Creates an unused budget of the given size. */
-    public HeapBudget(long mostBytes, Rows rows) {
+    public HeapBudget(long maxBytes, Rows rows) {
         this.rows = rows;
-        resize(mostBytes);
+        resize(maxBytes);
     }
 
     /** Changes the size. Existing reservations are kept even if they exceed it. */
     public final synchronized void resize(long bytes) {
-        mostBytes = bytes;
-        long mostHeldBytes = Math.max(bytes / 2, LEAST_HELD_BYTES);
-        clients.resize(mostHeldBytes);
-        strangers.resize(mostHeldBytes / STRANGERS_PART);
+        maxBytes = bytes;
+        long maxHeldBytes = Math.max(bytes / 2, MIN_HELD_BYTES);
+        clients.resize(maxHeldBytes);
+        unauthenticated.resize(maxHeldBytes / UNAUTHENTICATED_DIVISOR);
         tight = clients.isTight();
-        letIn();
+        grant();
     }
 
     /** The size of the budget, which is also the maximum for one client. */
-    public synchronized long mostBytes() {
-        return mostBytes;
+    public synchronized long maxBytes() {
+        return maxBytes;
     }
 
     /** Bytes reserved by clients. */
@@ -92,7 +92,7 @@ public final class HeapBudget implements SharedHeap {
 
     /** Bytes that clients hold without a reservation. */
     public synchronized long heldBytes() {
-        return clients.bytes() + strangers.bytes();
+        return clients.bytes() + unauthenticated.bytes();
     }
 
     /** Whether unreserved usage is so high that anything adding to it should be throttled. */
@@ -112,8 +112,8 @@ public final class HeapBudget implements SharedHeap {
         }
         holdingsOf(share).remove(share);
         share.heldBytes += more;
-        share.isAmongStrangers = share.isStranger();
-        Holdings holdings = holdingsOf(share);
+        share.countsAsUnauthenticated = share.isUnauthenticated();
+        UnreservedUsage holdings = holdingsOf(share);
         holdings.add(share);
         if (more > 0) {
             holdings.dismissLargest();
@@ -121,8 +121,8 @@ public final class HeapBudget implements SharedHeap {
         tight = clients.isTight();
     }
 
-    private Holdings holdingsOf(HeapShare share) {
-        return share.isAmongStrangers ? strangers : clients;
+    private UnreservedUsage holdingsOf(HeapShare share) {
+        return share.countsAsUnauthenticated ? unauthenticated : clients;
     }
 
     /** Number of clients waiting for a reservation. */
@@ -139,18 +139,18 @@ public final class HeapBudget implements SharedHeap {
     synchronized boolean take(HeapShare share, long bytes, Runnable later) {
         HeapShare first = waiting.peek();
         boolean isNext = first == null || share.bytes > 0 && first.bytes == 0;
-        if (isNext && hasRoomFor(share, bytes)) {
+        if (isNext && fits(share, bytes)) {
             add(share, bytes);
             return true;
         }
         share.wantedBytes = bytes;
-        share.whenLetIn = later;
+        share.whenGranted = later;
         if (share.bytes > 0) {
             waiting.addFirst(share);
         } else {
             waiting.addLast(share);
         }
-        letIn(); // this may have been the last holder that could release memory
+        grant(); // this may have been the last holder that could release memory
         return false;
     }
 
@@ -162,7 +162,7 @@ public final class HeapBudget implements SharedHeap {
             if (bytes == 0) {
                 shares.remove(share);
             }
-            letIn();
+            grant();
         }
     }
 
@@ -170,7 +170,7 @@ public final class HeapBudget implements SharedHeap {
     synchronized boolean withdraw(HeapShare share) {
         boolean waited = waiting.remove(share);
         share.wantedBytes = 0;
-        letIn();
+        grant();
         return waited;
     }
 
@@ -178,14 +178,12 @@ public final class HeapBudget implements SharedHeap {
      * Grants the pending reservations that fit. Must be called periodically, because rows leave the heap without
      * notice.
      */
-    public synchronized void letIn() {
-        for (HeapShare next = waiting.peek();
-                next != null && hasRoomFor(next, next.wantedBytes);
-                next = waiting.peek()) {
+    public synchronized void grant() {
+        for (HeapShare next = waiting.peek(); next != null && fits(next, next.wantedBytes); next = waiting.peek()) {
             waiting.remove();
             add(next, next.wantedBytes);
             next.wantedBytes = 0;
-            next.whenLetIn.run();
+            next.whenGranted.run();
         }
     }
 
@@ -198,7 +196,7 @@ public final class HeapBudget implements SharedHeap {
     }
 
     private void resize(HeapShare share, long bytes) {
-        Holdings holdings = holdingsOf(share);
+        UnreservedUsage holdings = holdingsOf(share);
         holdings.remove(share);
         share.bytes = bytes;
         if (!share.dismissed) {
@@ -207,16 +205,16 @@ public final class HeapBudget implements SharedHeap {
         tight = clients.isTight();
     }
 
-    private boolean hasRoomFor(HeapShare share, long bytes) {
+    private boolean fits(HeapShare share, long bytes) {
         boolean isAlone = takenBytes + changedBytes == 0;
-        return Math.min(bytes, mostBytes) <= freeBytes() + (isAlone ? heldBytes() : -rows.stayingBytes())
+        return Math.min(bytes, maxBytes) <= freeBytes() + (isAlone ? heldBytes() : -rows.stayingBytes())
                 || share.bytes > 0
                         && changedBytes == 0
                         && shares.stream().allMatch(each -> each == share || each.wantedBytes > 0);
     }
 
     private long freeBytes() {
-        return mostBytes - takenBytes - changedBytes - heldBytes() - rows.passingBytes();
+        return maxBytes - takenBytes - changedBytes - heldBytes() - rows.passingBytes();
     }
 
     // ---- batches
@@ -231,6 +229,6 @@ public final class HeapBudget implements SharedHeap {
     @Override
     public synchronized void giveBack(long bytes) {
         changedBytes -= bytes;
-        letIn();
+        grant();
     }
 }

@@ -23,7 +23,7 @@ public final class HeapShare {
         }
 
         /** Whether the client is unauthenticated. */
-        default boolean isStranger() {
+        default boolean isUnauthenticated() {
             return false;
         }
 
@@ -33,7 +33,7 @@ public final class HeapShare {
 
     private static final long PATIENCE_MILLIS = 10_000;
     private static final long MOMENT_MILLIS = 1_000;
-    private static final int LEAST_MOVED_BYTES = 1 << 20;
+    private static final int MIN_MOVED_BYTES = 1 << 20;
 
     // Usage is reported to the budget in steps, so that most clients never report. Small amounts count too, because
     // there may be many clients.
@@ -47,12 +47,12 @@ public final class HeapShare {
     long wantedBytes; // while the client waits
     long heldBytes;
     boolean dismissed;
-    boolean isAmongStrangers;
-    Runnable whenLetIn = () -> {};
+    boolean countsAsUnauthenticated;
+    Runnable whenGranted = () -> {};
 
     private final Owner owner;
     private final AtomicLong mailBytes = new AtomicLong();
-    private long toldBytes;
+    private long reportedBytes;
     private boolean isEmpty = true; // as far as the event loop knows
     private long movedBytes;
     private long stillMillis;
@@ -67,9 +67,9 @@ public final class HeapShare {
     /** Sets the client's unreserved usage: pending and partial requests, queued commands and unread replies. */
     public void holds(long all) {
         long bytes = all - all % (all < STEP_BYTES ? SMALL_STEP_BYTES : STEP_BYTES);
-        if (bytes != toldBytes) {
-            heapBudget.hold(this, bytes - toldBytes);
-            toldBytes = bytes;
+        if (bytes != reportedBytes) {
+            heapBudget.hold(this, bytes - reportedBytes);
+            reportedBytes = bytes;
         }
     }
 
@@ -86,8 +86,8 @@ public final class HeapShare {
         return owner.isExempt();
     }
 
-    boolean isStranger() {
-        return owner.isStranger();
+    boolean isUnauthenticated() {
+        return owner.isUnauthenticated();
     }
 
     void dismiss() {
@@ -112,10 +112,10 @@ public final class HeapShare {
     }
 
     /** Shrinks the reservation to the given size. */
-    public void keep(long most) {
+    public void keep(long max) {
         if (!isEmpty) {
-            heapBudget.keep(this, most);
-            isEmpty = most == 0;
+            heapBudget.keep(this, max);
+            isEmpty = max == 0;
         }
     }
 
@@ -137,10 +137,10 @@ public final class HeapShare {
      * @param isSending whether the client has sent a partial request
      */
     public boolean isStuck(long nowMillis, boolean isServed, boolean isSending) {
-        boolean isInTheWay = heapBudget.waiting() > 0 || heapBudget.isTight() || isStranger();
+        boolean blocksOthers = heapBudget.waiting() > 0 || heapBudget.isTight() || isUnauthenticated();
         boolean isExcused = isServed
-                || movedBytes >= LEAST_MOVED_BYTES
-                || !isInTheWay
+                || movedBytes >= MIN_MOVED_BYTES
+                || !blocksOthers
                 || isEmpty && !isSending && !heapBudget.isHeldBy(this);
         // No client can make progress while this process is stalled, so a late call counts as one second at most.
         stillMillis += askedMillis < 0 ? 0 : Math.min(nowMillis - askedMillis, MOMENT_MILLIS);

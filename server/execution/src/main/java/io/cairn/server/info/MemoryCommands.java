@@ -68,28 +68,28 @@ public final class MemoryCommands {
         return Command.of(name, arity, handler).group("server");
     }
 
-    private Map<String, String> figures(Call call) {
+    private Map<String, String> metrics(Call call) {
         StringBuilder text = new StringBuilder();
         section.fields().accept(new InfoSection.Fields(text, call.batch(), Map.of(), false));
-        Map<String, String> figures = new HashMap<>();
+        Map<String, String> metrics = new HashMap<>();
         text.toString().lines().forEach(line -> {
             int colon = line.indexOf(':');
-            figures.put(line.substring(0, colon), line.substring(colon + 1));
+            metrics.put(line.substring(0, colon), line.substring(colon + 1));
         });
-        return figures;
+        return metrics;
     }
 
-    private static long number(Map<String, String> figures, String name) {
-        return Long.parseLong(figures.getOrDefault(name, "0"));
+    private static long number(Map<String, String> metrics, String name) {
+        return Long.parseLong(metrics.getOrDefault(name, "0"));
     }
 
     private Reply doctor(Call call) {
-        Map<String, String> figures = figures(call);
+        Map<String, String> metrics = metrics(call);
         StringBuilder text = new StringBuilder();
-        if (number(figures, "heap_used") > number(figures, "heap_max") / 10 * 9) {
+        if (number(metrics, "heap_used") > number(metrics, "heap_max") / 10 * 9) {
             text.append("The heap is nearly full: see memory-budget and maxmemory-clients.\n");
         }
-        if (number(figures, "used_memory") > number(figures, "total_system_memory") / 10 * 9) {
+        if (number(metrics, "used_memory") > number(metrics, "total_system_memory") / 10 * 9) {
             text.append("The server uses nearly all of the machine's memory: lower memory-budget.\n");
         }
         return verbatim(text.isEmpty() ? "No problem with the server's memory was found.\n" : text.toString());
@@ -101,26 +101,26 @@ public final class MemoryCommands {
 
     /** The fields of Redis 8.6 in their order; 0 for structures that do not exist here. */
     private Reply stats(Call call) {
-        Map<String, String> figures = figures(call);
-        long used = number(figures, "used_memory");
-        long peak = number(figures, "used_memory_peak");
-        long data = number(figures, "used_memory_dataset");
-        long allocated = number(figures, "allocator_allocated");
-        long resident = number(figures, "allocator_resident");
+        Map<String, String> metrics = metrics(call);
+        long used = number(metrics, "used_memory");
+        long peak = number(metrics, "used_memory_peak");
+        long data = number(metrics, "used_memory_dataset");
+        long allocated = number(metrics, "allocator_allocated");
+        long resident = number(metrics, "allocator_resident");
         long count = keys.getAsLong();
         List<Reply> pairs = new ArrayList<>();
         add(pairs, "peak.allocated", peak);
         add(pairs, "total.allocated", used);
-        add(pairs, "startup.allocated", number(figures, "used_memory_startup"));
+        add(pairs, "startup.allocated", number(metrics, "used_memory_startup"));
         add(pairs, "replication.backlog", 0);
         add(pairs, "replica.fullsync.buffer", 0);
         add(pairs, "clients.slaves", 0);
-        add(pairs, "clients.normal", number(figures, "mem_clients_normal"));
-        add(pairs, "cluster.links", number(figures, "mem_cluster_links"));
+        add(pairs, "clients.normal", number(metrics, "mem_clients_normal"));
+        add(pairs, "cluster.links", number(metrics, "mem_cluster_links"));
         add(pairs, "aof.buffer", 0);
-        add(pairs, "lua.caches", number(figures, "used_memory_scripts_eval"));
-        add(pairs, "functions.caches", number(figures, "used_memory_functions"));
-        add(pairs, "script.VMs", number(figures, "used_memory_vm_total"));
+        add(pairs, "lua.caches", number(metrics, "used_memory_scripts_eval"));
+        add(pairs, "functions.caches", number(metrics, "used_memory_functions"));
+        add(pairs, "script.VMs", number(metrics, "used_memory_vm_total"));
         add(pairs, "overhead.db.hashtable.lut", 0);
         add(pairs, "overhead.db.hashtable.rehashing", 0);
         add(pairs, "overhead.total", used - data);

@@ -92,7 +92,7 @@ final class ClientRun {
     private final Worker worker;
     private final Requirements requirements;
     private final RequestQueue requestQueue;
-    private final RequestRoom room;
+    private final RequestReservation room;
     private State state = State.IDLE;
     private long readyBytes;
 
@@ -107,19 +107,19 @@ final class ClientRun {
         this.worker = loop.worker();
         this.requirements = worker.requirements();
         this.requestQueue = requestQueue;
-        this.room = new RequestRoom(connection::inLoop, requestQueue, share);
+        this.room = new RequestReservation(connection::inLoop, requestQueue, share);
     }
 
     State state() {
         return state;
     }
 
-    RequestRoom room() {
+    RequestReservation room() {
         return room;
     }
 
     /** Whether the next request must wait. */
-    boolean isHeldUp() {
+    boolean mustWait() {
         return state.isWaiting()
                 || connection.replyQueue().isBlocked()
                 || connection.session().isClosing();
@@ -127,7 +127,7 @@ final class ClientRun {
 
     /** Whether new input must be buffered without decoding. */
     boolean keepsInput() {
-        return state == State.READY || state == State.RUNNING || isHeldUp();
+        return state == State.READY || state == State.RUNNING || mustWait();
     }
 
     /** Schedules a decoded request for the end of the loop iteration. */
@@ -178,10 +178,10 @@ final class ClientRun {
 
     /** Whether decoding can continue with a request that the decoder suspended for lack of a heap reservation. */
     private boolean readsOn() {
-        if (state != State.RUNNING || requestQueue.decoder().excessBytes() == 0 || !connection.isOpen() || isHeldUp()) {
+        if (state != State.RUNNING || requestQueue.decoder().excessBytes() == 0 || !connection.isOpen() || mustWait()) {
             return false;
         }
-        if (room.letIn(loop.heapBudget().isTight(), this::runOn)) {
+        if (room.grant(loop.heapBudget().isTight(), this::runOn)) {
             return true;
         }
         state = State.TOO_LARGE;
@@ -200,7 +200,7 @@ final class ClientRun {
             loop.messages().handFirst();
         }
         try {
-            for (int ran = 0; !isHeldUp(); ran++) {
+            for (int ran = 0; !mustWait(); ran++) {
                 // Run at least one command: this client's input may be what keeps the iteration from ending.
                 if ((ran >= RUN_AT_ONCE || ran > 0 && loop.isTurnOver()) && isMoreDecoded()) {
                     beReady();
@@ -212,7 +212,7 @@ final class ClientRun {
                     return;
                 }
                 admit(next.entry(), next.args());
-                loop.sendIfMuch(connection);
+                loop.flushIfLarge(connection);
             }
         } catch (ProtocolException e) {
             if (e instanceof RequestTooLargeException) {
@@ -230,7 +230,7 @@ final class ClientRun {
     }
 
     /** Releases the heap reservation that is no longer needed. No request may be in progress. */
-    void giveBackRoom() {
+    void releaseReservation() {
         if (!room.isEmpty()
                 && !connection.session().transaction().isOpen()
                 && connection.replyQueue().heapBytes() < RequestDecoder.FREE_BYTES) {
@@ -240,7 +240,7 @@ final class ClientRun {
 
     /** Takes the next request; returns null if it is incomplete. */
     private @Nullable ParsedRequest next() {
-        giveBackRoom();
+        releaseReservation();
         if (connection.session().transaction().isOpen()) {
             connection.account();
         }
@@ -344,7 +344,7 @@ final class ClientRun {
     /** Suspends execution until the blocked command is answered. */
     private void defer() {
         state = State.DEFERRED;
-        giveBackRoom(); // it may block forever and must not keep its reservation
+        releaseReservation(); // it may block forever and must not keep its reservation
         connection.readOn();
     }
 
@@ -360,12 +360,12 @@ final class ClientRun {
             if (reply instanceof Reply.Error error) {
                 loop.endedWithError(session, error);
             }
-            goOn(durablePosition, () -> reply(reply, false));
+            answerAndResume(durablePosition, () -> reply(reply, false));
         }
     }
 
     /** Writes the reply that the client was waiting for and runs the requests after it. */
-    private void goOn(long durablePosition, Runnable answer) {
+    private void answerAndResume(long durablePosition, Runnable answer) {
         loop.renewTime(); // the pool used a later time, and an expired key must not reappear
         connection.endWaiting();
         if (connection.isGone()) {
@@ -376,7 +376,7 @@ final class ClientRun {
         answer.run();
         loop.messages().handKept(connection);
         runBetween();
-        loop.sendIfMuch(connection);
+        loop.flushIfLarge(connection);
         connection.resume();
     }
 
@@ -480,7 +480,7 @@ final class ClientRun {
         leaving = List.of();
         loop.counters().commandsOffLoop.add(requests.size());
         boolean writes = requests.stream().anyMatch(each -> requirements.mayChange(each.entry()));
-        room.whenLetIn(
+        room.whenGranted(
                 writes,
                 bytes -> loop.services()
                         .scheduler()
@@ -512,7 +512,7 @@ final class ClientRun {
         room.cameBack(!left.isEmpty(), isAgain, missing);
         loop.messages().handFirst();
         state = State.IDLE;
-        goOn(durablePosition, () -> {
+        answerAndResume(durablePosition, () -> {
             connection.out().append(replies);
             if (connection.session().isDeferred()) {
                 defer();

@@ -17,7 +17,7 @@ public interface Clients {
     String refuses(boolean loopback);
 
     /** The user that new clients start as. */
-    Account newcomer();
+    Account defaultUser();
 
     /** Maximum size of one argument. */
     long maxBulkBytes();

@@ -63,7 +63,7 @@ final class Connection extends ChannelInboundHandlerAdapter
     private @Nullable Session session;
     private Life life = Life.OPEN;
 
-    private boolean isToldWhy; // the reason for closing has been logged
+    private boolean isReasonLogged; // the reason for closing has been logged
     private long overSinceMillis = -1;
 
     Connection(Loop loop, Channel channel) {
@@ -187,10 +187,10 @@ final class Connection extends ChannelInboundHandlerAdapter
 
     /** Closes the connection immediately and logs the reason. */
     void end(String reason, LongAdder count) {
-        if (!isToldWhy) {
-            isToldWhy = true;
+        if (!isReasonLogged) {
+            isReasonLogged = true;
             count.increment();
-            if (loop.mayTell()) {
+            if (loop.mayLogClosing()) {
                 LOG.warn(
                         "connection closed: {} client={} address={} heap_bytes={}",
                         reason,
@@ -205,7 +205,7 @@ final class Connection extends ChannelInboundHandlerAdapter
     private void endIfDone() {
         ClientRun.State state = run.state();
         if (!state.isWaiting()) {
-            run.giveBackRoom();
+            run.releaseReservation();
         }
         boolean ends = state.isWaiting()
                 ? life == Life.INPUT_ENDED && !state.outlivesClient()
@@ -276,7 +276,7 @@ final class Connection extends ChannelInboundHandlerAdapter
         if (run.state() == ClientRun.State.READY) {
             return; // continues in the next iteration
         }
-        if (!run.isHeldUp()) {
+        if (!run.mustWait()) {
             flow.reset();
             if (life != Life.OPEN) {
                 session().closeAfterReply();
@@ -346,9 +346,9 @@ final class Connection extends ChannelInboundHandlerAdapter
     }
 
     @Override
-    public void sendAfter(CompletableFuture<?> told) {
+    public void sendAfter(CompletableFuture<?> invalidated) {
         replyQueue.hold();
-        told.thenRun(() -> inLoop(() -> {
+        invalidated.thenRun(() -> inLoop(() -> {
             replyQueue.release();
             sendOn();
         }));
@@ -356,16 +356,16 @@ final class Connection extends ChannelInboundHandlerAdapter
 
     /** While a pool thread owns the session and its subscriptions, the message is kept for later. */
     @Override
-    public boolean receives(PushMessage letter) {
+    public boolean receives(PushMessage pushMessage) {
         if (life == Life.GONE || session().isClosing()) {
             return false;
         }
         if (run.state() == ClientRun.State.ELSEWHERE) {
-            replyQueue.keep(letter);
+            replyQueue.keep(pushMessage);
             account();
             return false;
         }
-        return session().subscriptions().contains(letter.topic());
+        return session().subscriptions().contains(pushMessage.topic());
     }
 
     // ---- limits
@@ -399,7 +399,7 @@ final class Connection extends ChannelInboundHandlerAdapter
     }
 
     @Override
-    public boolean isStranger() {
+    public boolean isUnauthenticated() {
         return !session().isAuthenticated();
     }
 
@@ -420,7 +420,7 @@ final class Connection extends ChannelInboundHandlerAdapter
     }
 
     private boolean isOverFor(OutputLimit limit, long nowMillis) {
-        if (!limit.isOverInTheLongRun(replyQueue.waitingBytes())) {
+        if (!limit.isOverSoftLimit(replyQueue.waitingBytes())) {
             overSinceMillis = -1;
             return false;
         }
@@ -484,12 +484,12 @@ final class Connection extends ChannelInboundHandlerAdapter
     }
 
     @Override
-    public void deliver(PushMessage letter, long durablePosition) {
+    public void deliver(PushMessage pushMessage, long durablePosition) {
         if (session().isClosing()) {
             return; // a script may keep publishing long after the client was killed
         }
         try {
-            loop.post(new PushQueue.Mail(this, letter, durablePosition));
+            loop.post(new PushQueue.Mail(this, pushMessage, durablePosition));
         } catch (RejectedExecutionException e) {
             LOG.debug("event loop has stopped; dropping a message", e);
         }
@@ -511,14 +511,14 @@ final class Connection extends ChannelInboundHandlerAdapter
             run.between(task, meanwhile);
             return;
         }
-        CompletableFuture<Void> told = new CompletableFuture<>();
+        CompletableFuture<Void> invalidated = new CompletableFuture<>();
         boolean isPosted = inLoop(() -> {
             run.between(task, meanwhile);
-            loop.whenSent(told);
+            loop.whenSent(invalidated);
         });
         Committer committer = Committer.CURRENT.get();
         if (isPosted && committer != null && committer.author() != session()) {
-            committer.answerAfter(told);
+            committer.answerAfter(invalidated);
         }
     }
 

@@ -16,13 +16,13 @@ public final class FailedAccepts extends ChannelInboundHandlerAdapter {
     private static final Logger LOG = LoggerFactory.getLogger(FailedAccepts.class);
     private static final long SILENCE_NANOS = TimeUnit.MINUTES.toNanos(1);
 
-    private long toldNanos = System.nanoTime() - SILENCE_NANOS;
+    private long loggedNanos = System.nanoTime() - SILENCE_NANOS;
 
     @Override
     public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
         long now = System.nanoTime();
-        if (now - toldNanos >= SILENCE_NANOS) {
-            toldNanos = now;
+        if (now - loggedNanos >= SILENCE_NANOS) {
+            loggedNanos = now;
             LOG.warn("cannot accept connections; retrying reason={}", String.valueOf(cause.getMessage()));
         }
     }

@@ -62,10 +62,10 @@ final class Loop {
     private static final long MAX_TURN_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
 
     private static final int MAX_EVENTS_PER_COMMIT = 16;
-    private static final int MOST_TOLD = 10; // closed connections logged per second
+    private static final int MAX_LOGGED_CLOSINGS = 10; // closed connections logged per second
 
     // Maximum time that a publisher is throttled.
-    private static final long MOST_SLOWED_MILLIS = 1000;
+    private static final long MAX_THROTTLE_MILLIS = 1000;
     private static final long TIGHT_MILLIS = 10;
 
     private final LoopServices services;
@@ -88,7 +88,7 @@ final class Loop {
     private boolean endScheduled;
     private boolean isUnfinishedDue; // no unfinished connection ran in the last iteration
     private int closings;
-    private long toldMillis;
+    private long loggedMillis;
     private int uncommittedCommands;
     private int turnCommands; // since the last end-of-iteration task began
     private long busyNanos; // the worker's total at that time
@@ -136,7 +136,7 @@ final class Loop {
                 SocketNames.of(channel.remoteAddress(), channel.localAddress()),
                 SocketNames.of(channel.localAddress(), channel.remoteAddress()),
                 System.currentTimeMillis(),
-                clients.newcomer(),
+                clients.defaultUser(),
                 services.sessions().cursors());
         services.sessions().add(session);
         connection
@@ -144,7 +144,7 @@ final class Loop {
                 .limits(
                         clients.maxBulkBytes(),
                         clients.maxRequestBytes(),
-                        RequestRoom.largestRequest(services.heapBudget()));
+                        RequestReservation.largestRequest(services.heapBudget()));
         return session;
     }
 
@@ -161,11 +161,11 @@ final class Loop {
 
     /** Closes connections that exceed a limit or the idle timeout. Called periodically on the event loop. */
     void look(long nowMillis) {
-        if (nowMillis - toldMillis > TimeUnit.SECONDS.toMillis(1)) {
-            if (closings > MOST_TOLD) {
-                LOG.warn("more connections were closed for similar reasons count={}", closings - MOST_TOLD);
+        if (nowMillis - loggedMillis > TimeUnit.SECONDS.toMillis(1)) {
+            if (closings > MAX_LOGGED_CLOSINGS) {
+                LOG.warn("more connections were closed for similar reasons count={}", closings - MAX_LOGGED_CLOSINGS);
             }
-            toldMillis = nowMillis;
+            loggedMillis = nowMillis;
             closings = 0;
         }
         long maxIdleMillis = TimeUnit.SECONDS.toMillis(services.clients().idleSeconds());
@@ -193,8 +193,8 @@ final class Loop {
     }
 
     /** Whether another closed connection may be logged. Beyond the rate limit they are only counted. */
-    boolean mayTell() {
-        return ++closings <= MOST_TOLD;
+    boolean mayLogClosing() {
+        return ++closings <= MAX_LOGGED_CLOSINGS;
     }
 
     HeapBudget heapBudget() {
@@ -291,7 +291,7 @@ final class Loop {
 
     private long slowingMillis() {
         if (fullPushQueues.get() > 0) {
-            return MOST_SLOWED_MILLIS;
+            return MAX_THROTTLE_MILLIS;
         }
         return services.heapBudget().isTight() ? TIGHT_MILLIS : 0;
     }
@@ -325,7 +325,7 @@ final class Loop {
     }
 
     /** Flushes if a connection's replies are large, so that a slow reader is detected before more are produced. */
-    void sendIfMuch(Connection connection) {
+    void flushIfLarge(Connection connection) {
         if (connection.out().position() > MAX_REPLY_BYTES) {
             finishBatch();
         }
@@ -439,7 +439,7 @@ final class Loop {
         leaving.clear();
         services.counters().batches.increment();
         services.counters().activity.noted();
-        traffic.tell();
+        traffic.publish();
     }
 
     /**

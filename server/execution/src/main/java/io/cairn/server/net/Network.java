@@ -56,7 +56,7 @@ public final class Network implements AutoCloseable {
     /**
      * Connections accepted per iteration. Accepting few at a time would be slow on a busy loop with long iterations.
      */
-    private static final int ACCEPTED_MOST = 128;
+    private static final int MAX_ACCEPTS = 128;
 
     /** Output that a channel buffers for a client that is not reading; sized for a thousand such clients. */
     private static final int OUTBOUND_BYTES =
@@ -88,9 +88,9 @@ public final class Network implements AutoCloseable {
         for (EventExecutor executor : group) {
             EventLoop eventLoop = (EventLoop) executor;
             Loop loop = new Loop(services, eventLoop, fullPushQueues);
-            int arrivingMost = Integer.MAX_VALUE; // maxclients bounds them
+            int maxArriving = Integer.MAX_VALUE; // maxclients bounds them
             Handshakes arriving =
-                    new Handshakes(tls, handshakesMost(), false, arrivingMost, services.sessions()::arriving);
+                    new Handshakes(tls, maxHandshakes(), false, maxArriving, services.sessions()::arriving);
             int index = loops.size();
             loops.put(eventLoop, loop);
             handshakes.put(eventLoop, arriving);
@@ -107,8 +107,8 @@ public final class Network implements AutoCloseable {
     }
 
     /** Limit of concurrent TLS handshakes per loop, so that they use only a small part of the client heap budget. */
-    private int handshakesMost() {
-        return (int) Math.max(8, Math.min(128, services.heapBudget().mostBytes() >> 20));
+    private int maxHandshakes() {
+        return (int) Math.max(8, Math.min(128, services.heapBudget().maxBytes() >> 20));
     }
 
     private static ThreadFactory threadNames() {
@@ -131,7 +131,7 @@ public final class Network implements AutoCloseable {
         long now = System.currentTimeMillis();
         services.pause().tick(now);
         services.rates().sample(now);
-        services.heapBudget().letIn();
+        services.heapBudget().grant();
         tls.look();
         loop.look(now);
     }
@@ -178,14 +178,14 @@ public final class Network implements AutoCloseable {
         bind(bootstrap(this::admit).channel(transport.domainServerChannel()), transport.domainAddress(path));
     }
 
-    private ServerBootstrap bootstrap(Consumer<Channel> letIn) {
+    private ServerBootstrap bootstrap(Consumer<Channel> admission) {
         return new ServerBootstrap()
                 .group(group)
                 .option(ChannelOption.SO_BACKLOG, options.backlog())
                 .option(ChannelOption.AUTO_READ, accepts)
                 .option(
                         ChannelOption.RECVBUF_ALLOCATOR,
-                        new ServerChannelRecvByteBufAllocator().maxMessagesPerRead(ACCEPTED_MOST))
+                        new ServerChannelRecvByteBufAllocator().maxMessagesPerRead(MAX_ACCEPTS))
                 .childOption(ChannelOption.ALLOCATOR, PooledByteBufAllocator.DEFAULT)
                 .childOption(
                         ChannelOption.RECVBUF_ALLOCATOR,
@@ -193,7 +193,7 @@ public final class Network implements AutoCloseable {
                                 .maxMessagesPerRead(1)) // one read per client and iteration
                 .childOption(ChannelOption.WRITE_BUFFER_WATER_MARK, OUTBOUND)
                 .childOption(ChannelOption.ALLOW_HALF_CLOSURE, true) // a half-closed client still gets replies
-                .childHandler(new Acceptor(letIn));
+                .childHandler(new Acceptor(admission));
     }
 
     private Channel bind(ServerBootstrap bootstrap, SocketAddress address) throws IOException {
@@ -219,10 +219,10 @@ public final class Network implements AutoCloseable {
 
     /** Initializes an accepted connection, which is then admitted or rejected. */
     private final class Acceptor extends ChannelInitializer<Channel> {
-        private final Consumer<Channel> letIn;
+        private final Consumer<Channel> admission;
 
-        Acceptor(Consumer<Channel> letIn) {
-            this.letIn = letIn;
+        Acceptor(Consumer<Channel> admission) {
+            this.admission = admission;
         }
 
         @Override
@@ -231,7 +231,7 @@ public final class Network implements AutoCloseable {
             if (channel instanceof SocketChannel tcp) {
                 transport.keepAlive(tcp, options.keepAliveSeconds().getAsInt());
             }
-            letIn.accept(channel);
+            admission.accept(channel);
             services.counters().activity.noted();
         }
     }
@@ -241,7 +241,7 @@ public final class Network implements AutoCloseable {
         @Nullable String refusal = services.clients().refuses(isLocal(channel));
         if (refusal != null) {
             services.counters().rejectedConnections.increment();
-            services.counters().refusals.told(refusal);
+            services.counters().refusals.countError(refusal);
             channel.pipeline().addLast(new ConnectionRejection(refusal));
             return;
         }
@@ -302,7 +302,7 @@ public final class Network implements AutoCloseable {
      *
      * @param areSecure whether to close the TLS listeners or the plaintext ones
      */
-    public void leaveAddresses(boolean areSecure) {
+    public void closeTcpListeners(boolean areSecure) {
         listeners.removeIf(listener -> {
             if (!Objects.equals(listener.attr(SECURE).get(), areSecure)) {
                 return false;

@@ -31,7 +31,7 @@ public record OutputLimit(long hardBytes, long softBytes, long softSeconds) {
     }
 
     /** Whether the size reaches the soft limit. */
-    boolean isOverInTheLongRun(long bytes) {
+    boolean isOverSoftLimit(long bytes) {
         return softBytes > 0 && bytes >= softBytes;
     }
 }

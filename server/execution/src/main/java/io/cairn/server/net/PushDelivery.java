@@ -28,7 +28,7 @@ final class PushDelivery {
 
     /** Queues a message for one of this loop's connections; may be called from any thread. */
     void post(PushQueue.Mail mail) {
-        mail.to().share().awaits(mail.letter().heapBytes());
+        mail.to().share().awaits(mail.pushMessage().heapBytes());
         if (pushQueue.post(mail)) {
             // Run after all other tasks and before sockets are read again, so that a flood of messages starves no
             // client.
@@ -61,10 +61,10 @@ final class PushDelivery {
             if (mail == null) {
                 return;
             }
-            mail.to().share().awaits(-mail.letter().heapBytes());
-            if (mail.to().receives(mail.letter())) {
+            mail.to().share().awaits(-mail.pushMessage().heapBytes());
+            if (mail.to().receives(mail.pushMessage())) {
                 gate.reach(mail.durablePosition());
-                bytes += write(mail.to(), mail.letter().text());
+                bytes += write(mail.to(), mail.pushMessage().text());
             }
             if (bytes > Loop.MAX_REPLY_BYTES && isCommitted) {
                 gate.send();

@@ -27,11 +27,11 @@ final class PushQueue {
         ReplyQueue replyQueue();
 
         /** Whether a message is to be sent now. */
-        boolean receives(PushMessage letter);
+        boolean receives(PushMessage pushMessage);
     }
 
     /** A message, its receiver, and the WAL position that must be durable before it is sent. */
-    record Mail(Receiver to, PushMessage letter, long durablePosition) {}
+    record Mail(Receiver to, PushMessage pushMessage, long durablePosition) {}
 
     private static final int FULL = 4096;
 

@@ -68,7 +68,7 @@ final class ReplyGate {
     private final List<CompletableFuture<?>> notices = new ArrayList<>();
     private final Queue<Held> held = new ArrayDeque<>();
     private final AtomicBoolean durableScheduled = new AtomicBoolean();
-    private boolean undurableForGood; // the WAL failed, and the waiting clients were disconnected
+    private boolean walFailed; // the WAL failed, and the waiting clients were disconnected
     private long position;
 
     ReplyGate(Durability durability, EventLoop eventLoop) {
@@ -101,7 +101,7 @@ final class ReplyGate {
 
     /** Sends or holds all output. Everything that it depends on must be committed. */
     void send() {
-        boolean waits = !held.isEmpty() || !(isUndurableForGood() || durability.isReached(position));
+        boolean waits = !held.isEmpty() || !(isWalFailed() || durability.isReached(position));
         if (!first.isEmpty()) {
             send(first, waits);
         }
@@ -141,9 +141,9 @@ final class ReplyGate {
     }
 
     /** After a WAL failure nothing is committed, so the remaining replies are reads and errors, which need not wait. */
-    private boolean isUndurableForGood() {
-        undurableForGood &= durability.hasFailed(); // a full resync may have replaced the WAL
-        return undurableForGood;
+    private boolean isWalFailed() {
+        walFailed &= durability.hasFailed(); // a full resync may have replaced the WAL
+        return walFailed;
     }
 
     /** Sends the replies whose WAL position has become durable; may be called from any thread. */
@@ -165,7 +165,7 @@ final class ReplyGate {
             held.clear();
             first.forEach(queue -> queue.owner().kill());
             dirty.forEach(queue -> queue.owner().kill()); // they may have replies to committed but unsynced writes
-            undurableForGood = true;
+            walFailed = true;
         });
     }
 }

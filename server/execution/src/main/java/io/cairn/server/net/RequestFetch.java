@@ -26,10 +26,10 @@ final class RequestFetch {
     }
 
     /** Elements of one request beyond this number are not prefetched. */
-    private static final int ELEMENTS_MOST = 64;
+    private static final int MAX_ELEMENTS = 64;
 
     /** No more requests than this run in one iteration. */
-    private static final int REQUESTS_MOST = Loop.MAX_COMMANDS_PER_TURN;
+    private static final int MAX_REQUESTS = Loop.MAX_COMMANDS_PER_TURN;
 
     private final RowFetch keys;
     private final ElementFetch elements;
@@ -48,7 +48,7 @@ final class RequestFetch {
         anyElements = false;
         requests = 0;
         for (Source client : clients) {
-            if (requests >= REQUESTS_MOST) {
+            if (requests >= MAX_REQUESTS) {
                 break;
             }
             keys(client.session().db(), client.ahead());
@@ -88,7 +88,7 @@ final class RequestFetch {
                 continue;
             }
             byte[][] args = request.args();
-            long last = Math.min(named.last(), named.first() + (long) ELEMENTS_MOST * named.step());
+            long last = Math.min(named.last(), named.first() + (long) MAX_ELEMENTS * named.step());
             for (int at = named.first(); at < args.length && at <= last; at += named.step()) {
                 elements.add(args[entry.onlyKey()], args[at]);
             }

@@ -160,10 +160,10 @@ final class RequestQueue {
     /** Decodes pipelined requests, so that the loop can prefetch the rows of several at once. */
     void lookAhead(boolean authenticated) {
         // The size limit of a request depends on whether the previous one authenticated.
-        int most = authenticated ? AHEAD_REQUESTS : 1;
+        int max = authenticated ? AHEAD_REQUESTS : 1;
         decoder.authenticated(authenticated);
         try {
-            while (ahead.size() < most && aheadBytes < AHEAD_BYTES) {
+            while (ahead.size() < max && aheadBytes < AHEAD_BYTES) {
                 byte[][] args = decoder.next();
                 if (args != null) {
                     ParsedRequest request = new ParsedRequest(table.find(args), args, decoder.requestHeapBytes());
@@ -213,10 +213,10 @@ final class RequestQueue {
             aheadBytes -= request.heapBytes();
             return;
         }
-        ProtocolException told = error;
-        if (told != null) {
+        ProtocolException pending = error;
+        if (pending != null) {
             error = null;
-            throw told;
+            throw pending;
         }
     }
 

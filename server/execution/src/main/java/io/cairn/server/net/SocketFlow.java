@@ -20,9 +20,9 @@ import io.netty.channel.Channel;
  * <p><i>Confined to the connection's event loop thread.</i>
  */
 final class SocketFlow {
-    private static final long LOOK_MILLIS = 10;
+    private static final long CHECK_MILLIS = 10;
     private static final int PATIENCE_BYTES = 1 << 20;
-    private static final long MOST_STUCK_MILLIS = 10_000;
+    private static final long MAX_STALL_MILLIS = 10_000;
 
     private final Connection connection;
     private final Loop loop;
@@ -60,7 +60,7 @@ final class SocketFlow {
             return;
         }
         connection.account();
-        if (bytes > mostBytes()) {
+        if (bytes > maxBytes()) {
             stop();
         }
     }
@@ -74,7 +74,7 @@ final class SocketFlow {
         }
     }
 
-    private long mostBytes() {
+    private long maxBytes() {
         if (connection.session().isDeferred()) {
             return Long.MAX_VALUE;
         }
@@ -85,7 +85,7 @@ final class SocketFlow {
     void watch() {
         if (!watched && stopped && connection.replyQueue().isBlocked() && connection.isOpen()) {
             watched = true;
-            connection.after(LOOK_MILLIS, this::readFurther);
+            connection.after(CHECK_MILLIS, this::readFurther);
         }
     }
 
@@ -99,12 +99,12 @@ final class SocketFlow {
             stuckMillis = 0;
         } else if (!loop.heapBudget().isTight()) {
             patienceBytes += PATIENCE_BYTES;
-        } else if ((stuckMillis += LOOK_MILLIS) > MOST_STUCK_MILLIS) {
+        } else if ((stuckMillis += CHECK_MILLIS) > MAX_STALL_MILLIS) {
             connection.end(
                     "client sends without reading while client heap usage is high", loop.counters().evictedClients);
             return;
         }
-        if (requestQueue.heapBytes() <= mostBytes()) {
+        if (requestQueue.heapBytes() <= maxBytes()) {
             readOn();
         }
         watch();

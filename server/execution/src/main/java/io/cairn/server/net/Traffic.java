@@ -3,7 +3,7 @@ package io.cairn.server.net;
 import io.cairn.server.stats.Counters;
 
 /**
- * Counts the socket traffic of one event loop since the last {@link #tell}.
+ * Counts the socket traffic of one event loop since the last {@link #publish}.
  *
  * <p><i>Confined to the event loop thread.</i>
  */
@@ -36,7 +36,7 @@ final class Traffic {
     }
 
     /** Adds the counts to the server's counters and resets them. */
-    void tell() {
+    void publish() {
         counters.netInputBytes.add(bytesReceived);
         counters.netOutputBytes.add(bytesSent);
         thread.reads().add(reads);

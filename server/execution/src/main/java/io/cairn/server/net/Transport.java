@@ -60,11 +60,11 @@ public enum Transport {
     IoHandlerFactory handlers() {
         return switch (this) {
             case EPOLL -> {
-                IoHandlerFactory epoll = EpollIoHandler.newFactory(0, PatientSelect::new);
-                yield executor -> new LastingEpoll(epoll.newHandler(executor));
+                IoHandlerFactory epoll = EpollIoHandler.newFactory(0, YieldingSelectStrategy::new);
+                yield executor -> new RegistrationKeepingEpoll(epoll.newHandler(executor));
             }
             case IO_URING -> IoUringIoHandler.newFactory();
-            case NIO -> NioIoHandler.newFactory(SelectorProvider.provider(), PatientSelect::new);
+            case NIO -> NioIoHandler.newFactory(SelectorProvider.provider(), YieldingSelectStrategy::new);
         };
     }
 

@@ -67,15 +67,15 @@ public final class Broker implements Announcements {
             counted();
         }
         classify(session);
-        if (!session.mayHear(topic)) { // the user's permissions have changed since admission
+        if (!session.maySubscribe(topic)) { // the user's permissions have changed since admission
             session.wire().kill();
         }
         return true;
     }
 
     /** Sets the listener that is notified whether any client monitors {@linkplain Topic#COMMANDS commands}. */
-    public void monitored(Consumer<Boolean> told) {
-        monitored = told;
+    public void monitored(Consumer<Boolean> listener) {
+        monitored = listener;
     }
 
     private void counted() {
@@ -282,10 +282,10 @@ public final class Broker implements Announcements {
     }
 
     private static void send(Audience audience, Reply text, long offset) {
-        PushMessage letter =
+        PushMessage pushMessage =
                 new PushMessage(audience.topic(), text, audience.sessions().size());
         for (Session session : audience.sessions()) {
-            session.wire().deliver(letter, offset);
+            session.wire().deliver(pushMessage, offset);
         }
     }
 }

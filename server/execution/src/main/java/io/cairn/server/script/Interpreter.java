@@ -31,11 +31,11 @@ final class Interpreter implements Watch {
     private static final String BAD_ARGUMENTS = "ERR Lua redis lib command arguments must be strings or integers";
     private static final long LOAD_NANOS = 500_000_000;
     /** Bytes that a script may allocate or process on an event loop before it is moved to the worker pool. */
-    private static final long MOST_HASTY_BYTES = 1 << 20;
+    private static final long MAX_BYTES_ON_LOOP = 1 << 20;
 
     private static final int VALUE_BYTES = 40;
 
-    private static final String REHEARSAL = """
+    private static final String WARM_UP_SCRIPT = """
             local seen = {}
             for name, value in pairs(cjson.decode('{"a": [1, 2.5], "b": "c"}')) do
               seen[#seen + 1] = name .. type(value)
@@ -52,7 +52,7 @@ final class Interpreter implements Watch {
     private final LuaMemory memory = new LuaMemory();
     private final Map<String, Registration> libraries = new HashMap<>();
     private long measured;
-    private long hasty; // bytes allocated or processed in this run
+    private long workBytes; // bytes allocated or processed in this run
     private volatile @Nullable ScriptRun current;
     private @Nullable Registration loading;
 
@@ -84,7 +84,7 @@ final class Interpreter implements Watch {
 
     /** Runs a warm-up script that uses most features; returns the memory used, in KiB. */
     int prepare() {
-        byte[] text = REHEARSAL.getBytes(StandardCharsets.US_ASCII);
+        byte[] text = WARM_UP_SCRIPT.getBytes(StandardCharsets.US_ASCII);
         lua.call(sandbox.script(Script.compile(text, "@rehearsal", "", this)));
         lua.reset();
         return kibibytes();
@@ -121,7 +121,7 @@ final class Interpreter implements Watch {
     }
 
     private Reply outcome(ScriptRun script, LuaFunction function, LuaTable... args) {
-        hasty = 0;
+        workBytes = 0;
         current = script; // not earlier: a script may only be aborted while Lua code runs
         try {
             @Nullable Object[] results = lua.call(function, (Object[]) args);
@@ -242,8 +242,8 @@ final class Interpreter implements Watch {
     @Override
     public void lookAhead(long bytes) {
         ScriptRun script = current;
-        hasty += bytes;
-        if (script != null && hasty > MOST_HASTY_BYTES && script.leave()) {
+        workBytes += bytes;
+        if (script != null && workBytes > MAX_BYTES_ON_LOOP && script.leave()) {
             throw new Ended();
         }
         look();
@@ -308,11 +308,11 @@ final class Interpreter implements Watch {
 
     private @Nullable Object converted(Reply reply, ScriptRun script) {
         if (reply instanceof Reply.Bulk bulk) {
-            hasty += bulk.to() - bulk.from() + VALUE_BYTES;
+            workBytes += bulk.to() - bulk.from() + VALUE_BYTES;
         } else if (reply instanceof Reply.Array array) {
-            hasty += (long) array.items().size() * VALUE_BYTES;
+            workBytes += (long) array.items().size() * VALUE_BYTES;
         }
-        if (hasty > MOST_HASTY_BYTES && script.leave()) {
+        if (workBytes > MAX_BYTES_ON_LOOP && script.leave()) {
             throw new Ended();
         }
         return LuaConversions.of(lua, reply, script.protocol());

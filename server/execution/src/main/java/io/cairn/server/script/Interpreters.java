@@ -15,12 +15,12 @@ import org.jspecify.annotations.Nullable;
  * <p><i>Thread-safe.</i>
  */
 final class Interpreters {
-    private static final int MOST_KEPT_KIB = 64 << 10;
-    private static final int MOST_GROWTH_KIB = 1 << 10;
-    private static final int MOST_IDLE = 64;
+    private static final int MAX_KEPT_KIB = 64 << 10;
+    private static final int MAX_GROWTH_KIB = 1 << 10;
+    private static final int MAX_IDLE = 64;
 
     /** Idle interpreters. A thread first tries the slot that it last returned one to, for CPU cache locality. */
-    private final AtomicReferenceArray<@Nullable Interpreter> idle = new AtomicReferenceArray<>(MOST_IDLE);
+    private final AtomicReferenceArray<@Nullable Interpreter> idle = new AtomicReferenceArray<>(MAX_IDLE);
 
     private final LongAdder luaKibibytes = new LongAdder();
     private final Set<Interpreter> all = ConcurrentHashMap.newKeySet();
@@ -47,8 +47,8 @@ final class Interpreters {
 
     private Interpreter borrow() {
         int own = ownPlace();
-        for (int i = 0; i < MOST_IDLE; i++) {
-            int place = (own + i) % MOST_IDLE;
+        for (int i = 0; i < MAX_IDLE; i++) {
+            int place = (own + i) % MAX_IDLE;
             Interpreter interpreter = idle.get(place) == null ? null : idle.getAndSet(place, null);
             if (interpreter != null) {
                 return interpreter;
@@ -60,12 +60,12 @@ final class Interpreters {
     }
 
     private static int ownPlace() {
-        return (int) (Thread.currentThread().getId() % MOST_IDLE);
+        return (int) (Thread.currentThread().getId() % MAX_IDLE);
     }
 
     private void giveBack(Interpreter interpreter, int place) {
         int growth = interpreter.growth();
-        if (growth > MOST_GROWTH_KIB) {
+        if (growth > MAX_GROWTH_KIB) {
             // Otherwise the next script could allocate as much again before it is moved off the event loop.
             interpreter.collect();
             growth += interpreter.growth();
@@ -73,12 +73,12 @@ final class Interpreters {
         if (growth != 0) {
             luaKibibytes.add(growth);
         }
-        if (interpreter.kibibytes() > MOST_KEPT_KIB) {
+        if (interpreter.kibibytes() > MAX_KEPT_KIB) {
             discard(interpreter);
             return;
         }
-        for (int i = 0; i < MOST_IDLE; i++) {
-            if (idle.compareAndSet((place + i) % MOST_IDLE, null, interpreter)) {
+        for (int i = 0; i < MAX_IDLE; i++) {
+            if (idle.compareAndSet((place + i) % MAX_IDLE, null, interpreter)) {
                 return;
             }
         }
@@ -93,7 +93,7 @@ final class Interpreters {
 
     /** Discards the idle interpreters, and with them the variables of function libraries. */
     void flush() {
-        for (int i = 0; i < MOST_IDLE; i++) {
+        for (int i = 0; i < MAX_IDLE; i++) {
             Interpreter old = idle.getAndSet(i, null);
             if (old != null) {
                 discard(old);
@@ -106,7 +106,7 @@ final class Interpreters {
      * script runs.
      */
     void dropStaleLibraries() {
-        for (int i = 0; i < MOST_IDLE; i++) {
+        for (int i = 0; i < MAX_IDLE; i++) {
             Interpreter interpreter = idle.getAndSet(i, null);
             if (interpreter != null) {
                 interpreter.dropStaleLibraries();

@@ -33,7 +33,7 @@ final class LuaConversions {
     private static final LuaString FORMAT = LuaString.of("format");
     private static final LuaString STRING = LuaString.of("string");
 
-    private static final int MOST_DEPTH = 1000;
+    private static final int MAX_DEPTH = 1000;
     private static final int FORMAT_CHARS = 3; // fixed length of a verbatim string's format
     private static final double TWO_TO_63 = 0x1p63;
 
@@ -203,7 +203,7 @@ final class LuaConversions {
     }
 
     private static Reply reply(LuaTable table, int protocol, Gathered gathered, int depth) {
-        if (depth == MOST_DEPTH) {
+        if (depth == MAX_DEPTH) {
             throw new ConversionException("ERR reached lua stack limit");
         }
         Reply special = table.hasOnlyList() ? null : special(table, protocol, gathered, depth);

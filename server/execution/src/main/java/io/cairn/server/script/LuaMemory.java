@@ -13,10 +13,10 @@ import org.jspecify.annotations.Nullable;
  */
 final class LuaMemory {
     /** A quarter of the heap; half of it is reserved for client requests and replies. */
-    private static final long MOST_OF_ALL_KIB = Runtime.getRuntime().maxMemory() / 4 >> 10;
+    private static final long MAX_TOTAL_KIB = Runtime.getRuntime().maxMemory() / 4 >> 10;
 
-    private static final long MOST_KIB = Math.min(1 << 20, MOST_OF_ALL_KIB);
-    private static final long LITTLE_KIB = MOST_KIB / 64;
+    private static final long MAX_KIB = Math.min(1 << 20, MAX_TOTAL_KIB);
+    private static final long LITTLE_KIB = MAX_KIB / 64;
     private static final long SMALL_BYTES = 64 << 20;
     private static final AtomicLong ALL_KIB = new AtomicLong();
 
@@ -25,21 +25,21 @@ final class LuaMemory {
     /** Returns the error reply if this usage exceeds a limit, otherwise null. */
     @Nullable
     String refuses(long kibibytes) {
-        if (kibibytes > MOST_KIB) {
-            return "ERR a script that used more than " + (MOST_KIB >> 10) + " MiB was aborted";
+        if (kibibytes > MAX_KIB) {
+            return "ERR a script that used more than " + (MAX_KIB >> 10) + " MiB was aborted";
         }
-        return count(kibibytes) > MOST_OF_ALL_KIB && counted > 0
-                ? "ERR script aborted because all scripts together used more than " + (MOST_OF_ALL_KIB >> 10) + " MiB"
+        return count(kibibytes) > MAX_TOTAL_KIB && counted > 0
+                ? "ERR script aborted because all scripts together used more than " + (MAX_TOTAL_KIB >> 10) + " MiB"
                 : null;
     }
 
     /** Returns the usage at which an interpreter that now uses {@code bytes} is checked again. */
     static long next(long bytes) {
-        long most = MOST_KIB << 10;
-        if (most < SMALL_BYTES) { // many concurrent scripts must not exhaust the heap between two checks
-            return bytes + Math.max(bytes / 4, most / 32);
+        long max = MAX_KIB << 10;
+        if (max < SMALL_BYTES) { // many concurrent scripts must not exhaust the heap between two checks
+            return bytes + Math.max(bytes / 4, max / 32);
         }
-        return Math.max(Math.min(bytes * 2, most), bytes + most / 16);
+        return Math.max(Math.min(bytes * 2, max), bytes + max / 16);
     }
 
     /** Sets this interpreter's usage and returns the total of all interpreters. */

@@ -32,18 +32,18 @@ record Script(String digest, byte[] text, Prototype code, ScriptFlags flags) {
     private static final byte BINARY_CHUNK = 0x1B;
 
     /** A crafted script of this size can take 100 ms to compile. */
-    private static final int MOST_HASTY_BYTES = 64 << 10;
+    private static final int MAX_BYTES_ON_LOOP = 64 << 10;
 
     /**
      * Compiles a script.
      *
-     * @param mayLast whether this thread may run for a long time
+     * @param mayRunLong whether this thread may run for a long time
      * @throws CommandException if the shebang line or the Lua code is invalid
      * @throws WouldBlockException if the script is too large to compile on an event loop
      */
-    static Script of(byte[] text, boolean mayLast) {
+    static Script of(byte[] text, boolean mayRunLong) {
         ScriptFlags flags = flags(text);
-        if (!mayLast && text.length > MOST_HASTY_BYTES) {
+        if (!mayRunLong && text.length > MAX_BYTES_ON_LOOP) {
             throw WouldBlockException.INSTANCE;
         }
         byte[] code = flags.declared() ? Arrays.copyOfRange(text, firstLine(text), text.length) : text;

@@ -31,10 +31,10 @@ final class ScriptRun {
     private static final long LOOP_NANOS = 2_000_000;
 
     /** Number of commands between abort checks, in addition to the interpreter's periodic checks. */
-    private static final int CALLS_UNASKED = 8;
+    private static final int CALLS_PER_CHECK = 8;
 
     /** A role change or shutdown aborts a script that has run this long; shorter scripts finish normally. */
-    private static final long SPARED_NANOS = 100_000_000;
+    private static final long GRACE_NANOS = 100_000_000;
 
     /** Whether SCRIPT KILL or FUNCTION KILL applies to the run. */
     enum Kind {
@@ -159,13 +159,13 @@ final class ScriptRun {
     }
 
     /** Whether this thread allows a long-running script. */
-    boolean mayLast() {
+    boolean mayRunLong() {
         return batch.mayWaitForDisk();
     }
 
     /** Aborts the run for a retry on the worker pool; returns false if it may continue on this thread. */
     boolean leave() {
-        if (!mayLast() && abandoned == null) {
+        if (!mayRunLong() && abandoned == null) {
             abandoned = WouldBlockException.INSTANCE;
         }
         return abandoned != null;
@@ -175,7 +175,7 @@ final class ScriptRun {
     boolean mustEnd() {
         if (abandoned == null && killed) {
             abandoned = killedError();
-        } else if (abandoned == null && batch.handle().isPreempted() && nanos() > SPARED_NANOS) {
+        } else if (abandoned == null && batch.handle().isPreempted() && nanos() > GRACE_NANOS) {
             abandoned = CommandException.abortingTransaction(
                     "ERR script aborted and rolled back because of a role change or shutdown script: " + name);
         } else if (abandoned == null && batch.isExclusive() && isLong(busyMillis.getAsLong())) {
@@ -195,7 +195,7 @@ final class ScriptRun {
      */
     @Nullable
     Reply call(byte[][] args) {
-        if ((killed || abandoned != null || ++calls % CALLS_UNASKED == 0) && mustEnd()) {
+        if ((killed || abandoned != null || ++calls % CALLS_PER_CHECK == 0) && mustEnd()) {
             return null;
         }
         try {

@@ -28,7 +28,7 @@ public final class Scripts {
 
     private final ScriptedCommands commands;
     private final LongSupplier busyMillis;
-    private final KnownScripts known;
+    private final ScriptCache known;
     private final Functions functions;
     private final Interpreters interpreters;
 
@@ -41,7 +41,7 @@ public final class Scripts {
      */
     public Scripts(ScriptedCommands commands, LongSupplier busyMillis, boolean hasDeprecatedApi, long heapBytes) {
         CompiledLibraries libraries = new CompiledLibraries();
-        this.known = new KnownScripts(heapBytes / 8, heapBytes / 16);
+        this.known = new ScriptCache(heapBytes / 8, heapBytes / 16);
         this.interpreters = new Interpreters(() -> new Interpreter(libraries, hasDeprecatedApi));
         this.functions = new Functions(this, interpreters, libraries, heapBytes / 16);
         this.commands = commands;
@@ -65,23 +65,23 @@ public final class Scripts {
      *
      * @throws CommandException if it does not compile or exceeds the memory limit
      */
-    Script load(byte[] text, boolean mayLast) {
+    Script load(byte[] text, boolean mayRunLong) {
         String digest = known.digest(text);
         Script script = known.find(digest);
         if (script == null) {
-            script = Script.of(text, mayLast);
+            script = Script.of(text, mayRunLong);
         }
         known.keep(script);
         return script;
     }
 
     /** Returns the compiled script for EVAL, and caches it for EVALSHA until it is evicted. */
-    Script evaluated(byte[] text, boolean mayLast) {
+    Script evaluated(byte[] text, boolean mayRunLong) {
         String digest = known.digest(text);
         Script script = known.find(digest);
         if (script == null) {
-            script = Script.of(text, mayLast);
-            known.keepForNow(script);
+            script = Script.of(text, mayRunLong);
+            known.keepEvictable(script);
         }
         return script;
     }

@@ -38,7 +38,7 @@ public interface ClientConnection {
      *
      * @param durablePosition WAL position that must be durable first under {@code appendfsync always}
      */
-    void deliver(PushMessage letter, long durablePosition);
+    void deliver(PushMessage pushMessage, long durablePosition);
 
     /** Answers the command in progress, which returned {@link Reply.Silent} after {@link Session#defer}. */
     default void complete(Deferral deferral, Reply reply) {

@@ -19,6 +19,6 @@ public interface Committer {
     @Nullable
     Session author();
 
-    /** Holds back the replies to the writers in this commit until {@code told} completes. */
-    void answerAfter(CompletableFuture<?> told);
+    /** Holds back the replies to the writers in this commit until {@code invalidated} completes. */
+    void answerAfter(CompletableFuture<?> invalidated);
 }

@@ -298,8 +298,9 @@ public final class Session implements Caller {
     }
 
     /** Whether the user may subscribe to the topic. */
-    public boolean mayHear(Topic topic) {
-        return topic.kind() == Topic.Kind.MONITOR || account.mayHear(topic.name(), topic.kind() == Topic.Kind.PATTERN);
+    public boolean maySubscribe(Topic topic) {
+        return topic.kind() == Topic.Kind.MONITOR
+                || account.maySubscribe(topic.name(), topic.kind() == Topic.Kind.PATTERN);
     }
 
     @Override
@@ -506,7 +507,7 @@ public final class Session implements Caller {
     }
 
     /** Cancels the wait of a client that is about to be disconnected; may be called from any thread. */
-    public void forsake() {
+    public void cancelWait() {
         Deferral promised = deferral;
         if (promised != null) {
             promised.abandon();
@@ -560,7 +561,7 @@ public final class Session implements Caller {
     }
 
     /** Resets all state except the connection and its subscriptions, and reverts to the default user (RESET). */
-    public void reset(Account newcomer) {
+    public void reset(Account defaultUser) {
         transaction.close();
         watched.clear();
         slots.reset();
@@ -574,8 +575,8 @@ public final class Session implements Caller {
         if (replies == Replies.OFF) { // a pending SKIP still applies to the reply to RESET
             replies = Replies.ON;
         }
-        account = newcomer;
-        authenticated = newcomer.isOpen();
+        account = defaultUser;
+        authenticated = defaultUser.isOpen();
     }
 
     @Override

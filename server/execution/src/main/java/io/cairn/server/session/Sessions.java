@@ -52,7 +52,7 @@ public final class Sessions {
     }
 
     /** Closes the oldest unauthenticated client that has had time to authenticate; returns whether there was one. */
-    public boolean endStranger() {
+    public boolean closeOldestUnauthenticated() {
         long before = System.currentTimeMillis() - LOGIN_MILLIS;
         for (Session session : byId.values()) {
             if (session.createdMillis() > before) {

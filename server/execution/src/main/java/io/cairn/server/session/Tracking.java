@@ -38,7 +38,7 @@ public final class Tracking implements Watches.Observer {
     private static final int KEY_BYTES = 300;
 
     /** Maximum number of invalidations waiting for a command of the client, which may run for a long time. */
-    private static final int WAITING_MOST = 10_000;
+    private static final int MAX_WAITING = 10_000;
 
     private static final Reply INVALIDATE = Reply.bulk("invalidate");
     private static final Reply MESSAGE = Reply.bulk("message");
@@ -60,10 +60,10 @@ public final class Tracking implements Watches.Observer {
     private record DbKey(int db, ByteBuffer bytes) {}
 
     /** A tracked key. */
-    private final class Noted implements Watches.Watcher {
+    private final class TrackedKey implements Watches.Watcher {
         private final DbKey key;
 
-        Noted(DbKey key) {
+        TrackedKey(DbKey key) {
             this.key = key;
         }
 
@@ -74,7 +74,7 @@ public final class Tracking implements Watches.Observer {
         @Override
         public void modified() {
             if (forget(this) && !isLoop()) {
-                tell(key(), true);
+                invalidate(key(), true);
             }
         }
     }
@@ -82,8 +82,8 @@ public final class Tracking implements Watches.Observer {
     private final Session session;
     private final Watches watches;
     private final LongFunction<@Nullable Session> sessions;
-    private final LongSupplier most;
-    private final Map<DbKey, Noted> keys = new ConcurrentHashMap<>();
+    private final LongSupplier max;
+    private final Map<DbKey, TrackedKey> keys = new ConcurrentHashMap<>();
     private final AtomicLong heapBytes = new AtomicLong();
     private final AtomicInteger waiting = new AtomicInteger();
     private volatile Mode mode;
@@ -94,11 +94,11 @@ public final class Tracking implements Watches.Observer {
      * Starts tracking.
      *
      * @param sessions looks up a client by ID
-     * @param most maximum number of tracked keys; 0 means no limit
+     * @param max maximum number of tracked keys; 0 means no limit
      */
     public Tracking(
-            Session session, Watches watches, LongFunction<@Nullable Session> sessions, LongSupplier most, Mode mode) {
-        this.most = most;
+            Session session, Watches watches, LongFunction<@Nullable Session> sessions, LongSupplier max, Mode mode) {
+        this.max = max;
         this.session = session;
         this.watches = watches;
         this.sessions = sessions;
@@ -159,33 +159,33 @@ public final class Tracking implements Watches.Observer {
         boolean isWanted = now.optIn() ? Boolean.TRUE.equals(caching) : !now.optOut() || caching == null;
         // A script's keys are tracked by the commands that read them.
         if (isWanted && !now.broadcast() && entry.is(Flag.READONLY) && !entry.is(Flag.RUNS_SCRIPT)) {
-            entry.command().eachKey(db, args, (key, of) -> note(of, key));
+            entry.command().eachKey(db, args, (key, of) -> track(of, key));
             enforceLimit();
         }
     }
 
     /** Invalidates tracked keys until their number is within the limit; from any thread. */
     void enforceLimit() {
-        long limit = most.getAsLong();
-        for (Iterator<Noted> all = keys.values().iterator(); limit > 0 && keys.size() > limit && all.hasNext(); ) {
-            Noted one = all.next();
+        long limit = max.getAsLong();
+        for (Iterator<TrackedKey> all = keys.values().iterator(); limit > 0 && keys.size() > limit && all.hasNext(); ) {
+            TrackedKey one = all.next();
             if (forget(one)) {
-                tell(one.key(), false);
+                invalidate(one.key(), false);
             }
         }
     }
 
     /** Whether a write command may change a key that this client tracks, as far as is known before execution. */
     public boolean mayChangeOwn(CommandTable.Entry entry, int db, byte[][] args) {
-        return !entry.is(Flag.WRITE) || !entry.locks() || isAny(entry, db, args, this::isNoted);
+        return !entry.is(Flag.WRITE) || !entry.locks() || isAny(entry, db, args, this::isTracked);
     }
 
-    private boolean isNoted(int db, byte[] key) {
+    private boolean isTracked(int db, byte[] key) {
         return keys.containsKey(new DbKey(db, ByteBuffer.wrap(key)));
     }
 
     /** Whether a command would read a key that the batch has changed but not yet invalidated. */
-    public boolean readsUntold(CommandTable.Entry entry, CommandBatch batch, int db, byte[][] args) {
+    public boolean readsUninvalidated(CommandTable.Entry entry, CommandBatch batch, int db, byte[][] args) {
         return !mode.broadcast() && isAny(entry, db, args, batch::isTouched);
     }
 
@@ -208,16 +208,16 @@ public final class Tracking implements Watches.Observer {
         }
     }
 
-    private void note(int db, byte[] key) {
+    private void track(int db, byte[] key) {
         DbKey named = new DbKey(db, ByteBuffer.wrap(key));
-        Noted noted = new Noted(named);
+        TrackedKey noted = new TrackedKey(named);
         if (keys.putIfAbsent(named, noted) == null) {
             heapBytes.addAndGet(KEY_BYTES + key.length);
             watches.add(db, key, noted);
         }
     }
 
-    private boolean forget(Noted noted) {
+    private boolean forget(TrackedKey noted) {
         if (!keys.remove(noted.key, noted)) {
             return false;
         }
@@ -250,7 +250,7 @@ public final class Tracking implements Watches.Observer {
                     .map(Reply::bulk)
                     .toList();
             if (!stale.isEmpty()) {
-                tell(Reply.array(stale), true);
+                invalidate(Reply.array(stale), true);
             }
         }
     }
@@ -262,16 +262,16 @@ public final class Tracking implements Watches.Observer {
     @Override
     public void flushed() {
         keys.values().forEach(this::forget);
-        tell(Reply.NULL, true);
+        invalidate(Reply.NULL, true);
     }
 
     /**
      * Sends an invalidation after the client's command in progress, which may have read the key. For a change that is
      * being committed, it is also sent immediately.
      */
-    private void tell(Reply stale, boolean isCommitted) {
+    private void invalidate(Reply stale, boolean isCommitted) {
         int number = waiting.incrementAndGet();
-        if (number > WAITING_MOST) {
+        if (number > MAX_WAITING) {
             waiting.decrementAndGet();
             return; // the last queued message invalidates everything
         }
@@ -279,7 +279,7 @@ public final class Tracking implements Watches.Observer {
         Session redirected = id == 0 ? session : sessions.apply(id);
         isBroken = redirected == null;
         Session to = redirected == null ? session : redirected;
-        Reply told = number == WAITING_MOST ? Reply.NULL : stale;
+        Reply told = number == MAX_WAITING ? Reply.NULL : stale;
         Runnable message = redirected == null ? () -> broken(id) : () -> push(to, told);
         Runnable last = () -> {
             waiting.decrementAndGet();

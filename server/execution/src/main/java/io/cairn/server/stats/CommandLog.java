@@ -31,8 +31,8 @@ public final class CommandLog {
     public CommandLog() {}
 
     /** Sets the threshold in microseconds or bytes; a negative value disables the log. */
-    public void threshold(long least) {
-        threshold = least < 0 ? Long.MAX_VALUE : least;
+    public void threshold(long min) {
+        threshold = min < 0 ? Long.MAX_VALUE : min;
     }
 
     /** Sets the maximum number of entries. */

@@ -216,7 +216,7 @@ public final class Counters {
     /** Counts an error reply by its code, the text's first word. */
     public void error(String text) {
         errorReplies.increment();
-        refusals.told(text);
+        refusals.countError(text);
         int blank = text.indexOf(' ');
         String code = text.substring(0, Math.min(blank < 0 ? text.length() : blank, MAX_ERROR_CODE_CHARS));
         LongAdder count = errors.get(code);

@@ -23,7 +23,7 @@ public final class HotKeys {
     public record Request(
             boolean time,
             boolean traffic,
-            int most,
+            int max,
             long millis,
             int sampleRatio,
             @Nullable BitSet slots) {}
@@ -171,14 +171,14 @@ public final class HotKeys {
                         all,
                         selected,
                         sampled,
-                        byTime.first(asked.most()),
-                        byTraffic.first(asked.most()));
+                        byTime.first(asked.max()),
+                        byTraffic.first(asked.max()));
     }
 
     /** Totals per key. When there are too many keys, the lower half is dropped. */
     private static final class Top {
-        private static final int KEYS_MOST = 1 << 13;
-        private static final long BYTES_MOST = 1 << 22;
+        private static final int MAX_KEYS = 1 << 13;
+        private static final long MAX_BYTES = 1 << 22;
 
         private final Map<ByteBuffer, Long> amounts = new HashMap<>();
         private long bytes;
@@ -186,7 +186,7 @@ public final class HotKeys {
         void add(byte[] key, long amount) {
             if (amounts.merge(ByteBuffer.wrap(key), amount, Long::sum) == amount) {
                 bytes += key.length;
-                if (amounts.size() > KEYS_MOST || bytes > BYTES_MOST) {
+                if (amounts.size() > MAX_KEYS || bytes > MAX_BYTES) {
                     prune();
                 }
             }
@@ -202,11 +202,11 @@ public final class HotKeys {
             }
         }
 
-        List<Key> first(int most) {
+        List<Key> first(int max) {
             return amounts.entrySet().stream()
                     .map(entry -> new Key(entry.getKey().array(), entry.getValue()))
                     .sorted(Comparator.comparingLong(Key::amount).reversed())
-                    .limit(most)
+                    .limit(max)
                     .toList();
         }
     }

@@ -22,7 +22,7 @@ public final class LatencyEvents {
     /** A command that is declared to be fast. */
     public static final String FAST_COMMAND = "fast-command";
 
-    private static final int MOST_SAMPLES = 160;
+    private static final int MAX_SAMPLES = 160;
 
     private final Map<String, Series> byEvent = new TreeMap<>();
     private volatile long thresholdNanos = Long.MAX_VALUE;
@@ -63,7 +63,7 @@ public final class LatencyEvents {
             samples.removeLast();
             samples.addLast(sample);
         }
-        if (samples.size() > MOST_SAMPLES) {
+        if (samples.size() > MAX_SAMPLES) {
             samples.removeFirst();
         }
         byEvent.put(event, new Series(samples, Math.max(sample.millis(), known == null ? 0 : known.maxMillis())));

@@ -48,7 +48,7 @@ public final class LatencyHistogram {
     }
 
     /** The upper bound of a bucket. */
-    private static long mostNanos(int bucket) {
+    private static long upperBoundNanos(int bucket) {
         int shift = Math.max(0, bucket / SUBS - 1);
         return ((long) (bucket - shift * SUBS) + 1 << shift) - 1;
     }
@@ -61,7 +61,7 @@ public final class LatencyHistogram {
     /** Number of calls that took at most the given time, to the accuracy of the buckets. */
     public long callsWithin(long nanos) {
         long sum = 0;
-        for (int i = 0; i < BUCKETS && mostNanos(i) <= nanos; i++) {
+        for (int i = 0; i < BUCKETS && upperBoundNanos(i) <= nanos; i++) {
             sum += counts.getOpaque(i);
         }
         return sum;
@@ -89,7 +89,7 @@ public final class LatencyHistogram {
         for (int i = 0; i < BUCKETS; i++) {
             sum += counts.getOpaque(i);
             if (sum >= wanted) {
-                return mostNanos(i);
+                return upperBoundNanos(i);
             }
         }
         return 0;

@@ -20,25 +20,25 @@ public final class Refusals {
     private static final Refusal[] ALL = Refusal.values(); // values() would copy the array
 
     private final AtomicLongArray counts = new AtomicLongArray(ALL.length);
-    private final AtomicLongArray toldNanos = new AtomicLongArray(ALL.length);
+    private final AtomicLongArray loggedNanos = new AtomicLongArray(ALL.length);
 
     Refusals() {
         for (int i = 0; i < ALL.length; i++) {
-            toldNanos.set(i, System.nanoTime() - REST_NANOS);
+            loggedNanos.set(i, System.nanoTime() - REST_NANOS);
         }
     }
 
     /** Counts an error reply if it is such a rejection. */
-    public void told(String error) {
+    public void countError(String error) {
         Refusal refusal = Refusal.of(error);
         if (refusal == null) {
             return;
         }
         int index = refusal.ordinal();
         long count = counts.incrementAndGet(index);
-        long told = toldNanos.get(index);
+        long logged = loggedNanos.get(index);
         long now = System.nanoTime();
-        if (now - told >= REST_NANOS && toldNanos.compareAndSet(index, told, now)) {
+        if (now - logged >= REST_NANOS && loggedNanos.compareAndSet(index, logged, now)) {
             LOG.warn("rejecting client requests reason={} count={} answer=\"{}\"", refusal.code(), count, error);
         }
     }

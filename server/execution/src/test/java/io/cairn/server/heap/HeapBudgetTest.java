@@ -27,7 +27,7 @@ class HeapBudgetTest {
             return staying;
         }
     });
-    private final List<String> letIn = new ArrayList<>();
+    private final List<String> grant = new ArrayList<>();
 
     private HeapShare take(String name, long bytes) {
         HeapShare share = new HeapShare(heapBudget, () -> {});
@@ -36,8 +36,8 @@ class HeapBudgetTest {
     }
 
     private void take(HeapShare share, String name, long bytes) {
-        if (share.take(bytes, () -> letIn.add(name))) {
-            letIn.add(name);
+        if (share.take(bytes, () -> grant.add(name))) {
+            grant.add(name);
         }
     }
 
@@ -46,12 +46,12 @@ class HeapBudgetTest {
         HeapShare first = take("first", 60);
         take("large", 80);
         take("small", 10);
-        assertEquals(List.of("first"), letIn); // the small one does not overtake
+        assertEquals(List.of("first"), grant); // the small one does not overtake
         assertEquals(2, heapBudget.waiting());
         first.keep(20);
-        assertEquals(List.of("first", "large"), letIn);
+        assertEquals(List.of("first", "large"), grant);
         first.keep(0);
-        assertEquals(List.of("first", "large", "small"), letIn);
+        assertEquals(List.of("first", "large", "small"), grant);
         assertEquals(90, heapBudget.takenBytes());
     }
 
@@ -61,9 +61,9 @@ class HeapBudgetTest {
         HeapShare other = take("other", 40);
         take("none yet", 30);
         take(first, "first again", 20);
-        assertEquals(List.of("first", "other"), letIn);
+        assertEquals(List.of("first", "other"), grant);
         other.keep(0);
-        assertEquals(List.of("first", "other", "first again", "none yet"), letIn);
+        assertEquals(List.of("first", "other", "first again", "none yet"), grant);
     }
 
     @Test
@@ -73,10 +73,10 @@ class HeapBudgetTest {
         take(first, "first again", 50);
         assertEquals(1, heapBudget.waiting());
         take(second, "second again", 50);
-        assertEquals(List.of("first", "second", "second again"), letIn);
+        assertEquals(List.of("first", "second", "second again"), grant);
         assertEquals(150, heapBudget.takenBytes());
         second.keep(0);
-        assertEquals(List.of("first", "second", "second again", "first again"), letIn);
+        assertEquals(List.of("first", "second", "second again", "first again"), grant);
     }
 
     @Test
@@ -86,20 +86,20 @@ class HeapBudgetTest {
         take("next", 40);
         assertTrue(waits.withdraw());
         assertFalse(waits.withdraw());
-        assertEquals(List.of("first", "next"), letIn);
+        assertEquals(List.of("first", "next"), grant);
         take("last", 60);
         first.keep(0);
-        assertEquals(List.of("first", "next", "last"), letIn);
+        assertEquals(List.of("first", "next", "last"), grant);
     }
 
     @Test
     void rowsCountAsLongAsTheyAreInTheHeap() {
         passing = 50;
         take("first", 60);
-        assertEquals(List.of(), letIn);
+        assertEquals(List.of(), grant);
         passing = 30;
-        heapBudget.letIn();
-        assertEquals(List.of("first"), letIn);
+        heapBudget.grant();
+        assertEquals(List.of("first"), grant);
     }
 
     @Test
@@ -110,7 +110,7 @@ class HeapBudgetTest {
         take("second", 20);
         assertFalse(heapBudget.take(5, false)); // or a client that waits would wait for ever
         heapBudget.giveBack(40);
-        assertEquals(List.of("first", "second"), letIn);
+        assertEquals(List.of("first", "second"), grant);
         assertTrue(heapBudget.take(40, true)); // what a primary has done must be done
         first.keep(0);
         assertFalse(heapBudget.take(50, false));
@@ -123,7 +123,7 @@ class HeapBudgetTest {
         HeapShare first = take("first", 10);
         take("large", 2 * MOST);
         first.keep(0);
-        assertEquals(List.of("first", "large"), letIn);
+        assertEquals(List.of("first", "large"), grant);
     }
 
     @Test
@@ -131,9 +131,9 @@ class HeapBudgetTest {
         staying = 90;
         HeapShare first = take("first", 100);
         take("second", 20);
-        assertEquals(List.of("first"), letIn);
+        assertEquals(List.of("first"), grant);
         first.keep(0);
-        assertEquals(List.of("first", "second"), letIn);
+        assertEquals(List.of("first", "second"), grant);
     }
 
     /** Asks once a second for so long; the last answer. */
@@ -235,7 +235,7 @@ class HeapBudgetTest {
     private HeapShare stranger(Runnable dismissal) {
         return new HeapShare(heapBudget, new HeapShare.Owner() {
             @Override
-            public boolean isStranger() {
+            public boolean isUnauthenticated() {
                 return true;
             }
 

@@ -188,7 +188,7 @@ final class FailedCommitIT {
         }
 
         @Override
-        public Account newcomer() {
+        public Account defaultUser() {
             return Account.unlimited("default");
         }
 

@@ -25,22 +25,22 @@ import org.jspecify.annotations.Nullable;
  * <p><i>Thread-safe.</i>
  */
 public final class HotKeysCommands {
-    private static final int KEYS_MOST = 64;
-    private static final long SECONDS_MOST = 1_000_000;
+    private static final int MAX_KEYS = 64;
+    private static final long MAX_SECONDS = 1_000_000;
 
     private final HotKeys keys;
     private final IntPredicate hasSlot;
-    private final Supplier<ProcessorTime> processor;
-    private volatile ProcessorTime atStart = new ProcessorTime(0, 0);
+    private final Supplier<CpuTime> cpuTime;
+    private volatile CpuTime atStart = new CpuTime(0, 0);
 
     /** CPU time of this process, in milliseconds. */
-    public record ProcessorTime(long user, long system) {}
+    public record CpuTime(long user, long system) {}
 
     /** Creates the command; {@code hasSlot} tests whether this cluster node owns a slot. */
-    public HotKeysCommands(HotKeys keys, IntPredicate hasSlot, Supplier<ProcessorTime> processor) {
+    public HotKeysCommands(HotKeys keys, IntPredicate hasSlot, Supplier<CpuTime> cpuTime) {
         this.keys = keys;
         this.hasSlot = hasSlot;
-        this.processor = processor;
+        this.cpuTime = cpuTime;
     }
 
     /** The command definition. */
@@ -93,7 +93,7 @@ public final class HotKeysCommands {
                 throw error("METRICS parameter is required");
             }
             metrics();
-            int most = 10;
+            int max = 10;
             long seconds = 0;
             int ratio = 1;
             BitSet slots = null;
@@ -103,9 +103,9 @@ public final class HotKeysCommands {
                 }
                 int value = at + 1;
                 if (call.is(at, "count")) {
-                    most = (int) number(value, KEYS_MOST, "COUNT must be between 1 and 64");
+                    max = (int) number(value, MAX_KEYS, "COUNT must be between 1 and 64");
                 } else if (call.is(at, "duration")) {
-                    seconds = number(value, SECONDS_MOST, "DURATION must be between 1 and 1000000");
+                    seconds = number(value, MAX_SECONDS, "DURATION must be between 1 and 1000000");
                 } else if (call.is(at, "sample")) {
                     ratio = (int) number(value, Integer.MAX_VALUE, "SAMPLE ratio must be positive");
                 } else if (call.is(at, "slots")) {
@@ -116,7 +116,7 @@ public final class HotKeysCommands {
                 }
                 at += 2;
             }
-            return new HotKeys.Request(time, traffic, most, seconds * 1000, ratio, slots);
+            return new HotKeys.Request(time, traffic, max, seconds * 1000, ratio, slots);
         }
 
         private long number(int index, long greatest, String refusal) {
@@ -178,7 +178,7 @@ public final class HotKeysCommands {
         if (!keys.start(request, System.currentTimeMillis())) {
             throw error("hotkey tracking session already in progress");
         }
-        atStart = processor.get();
+        atStart = cpuTime.get();
         return Reply.OK;
     }
 
@@ -231,7 +231,7 @@ public final class HotKeysCommands {
         add(fields, "collection-start-time-unix-ms", result.startMillis());
         add(fields, "collection-duration-ms", result.millis());
         if (request.time()) {
-            ProcessorTime now = processor.get();
+            CpuTime now = cpuTime.get();
             add(fields, "total-cpu-time-user-ms", now.user() - atStart.user());
             add(fields, "total-cpu-time-sys-ms", now.system() - atStart.system());
         }

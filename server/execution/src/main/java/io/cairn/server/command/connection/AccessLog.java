@@ -20,13 +20,13 @@ import java.util.function.IntSupplier;
  * <p><i>Thread-safe.</i>
  */
 public final class AccessLog {
-    private static final long TOGETHER_MILLIS = 60_000;
-    private static final int TEXT_MOST = 256; // a client may try names of any length
+    private static final long MERGE_MILLIS = 60_000;
+    private static final int MAX_TEXT_LENGTH = 256; // a client may try names of any length
     private static final int MAX_CLIENT_CHARS = 4096; // the line contains names that the client has chosen
 
     private final Deque<Refusal> refusals = new ArrayDeque<>(); // newest first
     private final Counters counters;
-    private final IntSupplier most;
+    private final IntSupplier max;
     private long next;
 
     private record Refusal(
@@ -44,14 +44,14 @@ public final class AccessLog {
                     && context.equals(other.context)
                     && Arrays.equals(object, other.object)
                     && user.equals(other.user)
-                    && other.last - last <= TOGETHER_MILLIS;
+                    && other.last - last <= MERGE_MILLIS;
         }
     }
 
-    /** Creates an empty log with at most {@code most} entries. */
-    public AccessLog(Counters counters, IntSupplier most) {
+    /** Creates an empty log with at most {@code max} entries. */
+    public AccessLog(Counters counters, IntSupplier max) {
         this.counters = counters;
-        this.most = most;
+        this.max = max;
     }
 
     /** Records a failed authentication. */
@@ -89,13 +89,13 @@ public final class AccessLog {
                 1,
                 reason,
                 context(session),
-                object.length > TEXT_MOST ? Arrays.copyOf(object, TEXT_MOST) : object,
-                name.length() > TEXT_MOST ? name.substring(0, TEXT_MOST) : name,
+                object.length > MAX_TEXT_LENGTH ? Arrays.copyOf(object, MAX_TEXT_LENGTH) : object,
+                name.length() > MAX_TEXT_LENGTH ? name.substring(0, MAX_TEXT_LENGTH) : name,
                 client.substring(0, Math.min(client.length(), MAX_CLIENT_CHARS)),
                 now,
                 now);
         refusals.addFirst(joined(refusal));
-        while (refusals.size() > most.getAsInt()) {
+        while (refusals.size() > max.getAsInt()) {
             refusals.removeLast();
         }
     }

@@ -88,7 +88,7 @@ public final class AclCommands {
         "    Return the name of this connection's user.",
     };
     private static final int PASSWORD_BITS = 256;
-    private static final int MOST_BITS = 4096;
+    private static final int MAX_BITS = 4096;
     private static final long SHOWN_FAILURES = 10;
 
     private final Users users;
@@ -163,9 +163,9 @@ public final class AclCommands {
     private Reply password(Call call) {
         requireAtMost(3, call);
         long bits = call.count() == 3 ? call.integer(2) : PASSWORD_BITS;
-        if (bits <= 0 || bits > MOST_BITS) {
+        if (bits <= 0 || bits > MAX_BITS) {
             throw new CommandException("ERR ACL GENPASS argument must be the number of bits for the output password, a"
-                    + " positive number up to " + MOST_BITS);
+                    + " positive number up to " + MAX_BITS);
         }
         int digits = (int) (bits + 3) / 4;
         byte[] bytes = new byte[(digits + 1) / 2];

@@ -78,16 +78,16 @@ public final class ClientCommands {
     private final Sessions sessions;
     private final Predicate<String> isUser;
     private final Pause pause;
-    private final LongSupplier mostTracked;
+    private final LongSupplier maxTrackedKeys;
 
     /**
      * Creates the command.
      *
-     * @param mostTracked maximum number of tracked keys per client; 0 means no limit
+     * @param maxTrackedKeys maximum number of tracked keys per client; 0 means no limit
      */
-    public ClientCommands(Sessions sessions, Predicate<String> isUser, Pause pause, LongSupplier mostTracked) {
+    public ClientCommands(Sessions sessions, Predicate<String> isUser, Pause pause, LongSupplier maxTrackedKeys) {
         this.isUser = isUser;
-        this.mostTracked = mostTracked;
+        this.maxTrackedKeys = maxTrackedKeys;
         this.sessions = sessions;
         this.pause = pause;
     }
@@ -113,7 +113,7 @@ public final class ClientCommands {
                 .sub(admin("unblock", -3, this::unblock))
                 .sub(admin("unpause", 2, this::unpause))
                 .sub(Help.of("client", "connection", HELP));
-        new TrackingCommands(sessions, mostTracked).add(client);
+        new TrackingCommands(sessions, maxTrackedKeys).add(client);
         return List.of(client.build());
     }
 
@@ -301,7 +301,7 @@ public final class ClientCommands {
                 session.closeAfterReply();
             } else {
                 sessions.remove(session); // immediately, because its event loop may be busy
-                session.forsake(); // it must not be served any more
+                session.cancelWait(); // it must not be served any more
                 session.wire().kill();
             }
         }

@@ -53,7 +53,7 @@ final class ClientFilter {
         int value = at + 1;
         at += 2;
         Predicate<Session> accepts = isOpposite
-                ? byWhatItIs(name.substring(NOT.length()), value).negate()
+                ? byAttribute(name.substring(NOT.length()), value).negate()
                 : switch (name) {
                     case "skipme" -> skip(value);
                     case "maxage" -> {
@@ -64,7 +64,7 @@ final class ClientFilter {
                         long seconds = seconds("idle", value);
                         yield session -> nowMillis / 1000 - session.lastActiveMillis() / 1000 >= seconds;
                     }
-                    default -> byWhatItIs(name, value);
+                    default -> byAttribute(name, value);
                 };
         accepted.put(name, accepts);
     }
@@ -88,7 +88,7 @@ final class ClientFilter {
         return seconds;
     }
 
-    private Predicate<Session> byWhatItIs(String name, int value) {
+    private Predicate<Session> byAttribute(String name, int value) {
         String text = call.text(value);
         return switch (name) {
             case "id" -> ids(value);

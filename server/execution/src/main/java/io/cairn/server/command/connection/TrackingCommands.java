@@ -29,10 +29,10 @@ final class TrackingCommands {
             " before disabling tracking for this client, and then re-enabling it with a different mode.";
 
     private final Sessions sessions;
-    private final LongSupplier most; // maximum number of tracked keys per client
+    private final LongSupplier max; // maximum number of tracked keys per client
 
-    TrackingCommands(Sessions sessions, LongSupplier most) {
-        this.most = most;
+    TrackingCommands(Sessions sessions, LongSupplier max) {
+        this.max = max;
         this.sessions = sessions;
     }
 
@@ -112,7 +112,7 @@ final class TrackingCommands {
         List<byte[]> all = broadcast ? prefixes(before, prefixes) : List.of();
         Tracking.Mode mode = new Tracking.Mode(broadcast, optIn, optOut, noLoop, redirect, all);
         if (before == null) {
-            session.tracking(new Tracking(session, call.batch().handle().watches(), sessions::find, most, mode));
+            session.tracking(new Tracking(session, call.batch().handle().watches(), sessions::find, max, mode));
         } else {
             before.mode(mode);
         }

@@ -253,7 +253,7 @@ final class BusNetwork implements Executor, AutoCloseable {
         private final HeapShare share = new HeapShare(heapBudget, this);
         private final Channel channel;
         private @Nullable Link link;
-        private volatile boolean isStranger;
+        private volatile boolean isUnauthenticated;
         private long heardMillis = System.currentTimeMillis();
 
         Input(Channel channel, @Nullable Link link) {
@@ -267,9 +267,12 @@ final class BusNetwork implements Executor, AutoCloseable {
             if (wanted != null) {
                 machine().opened(wanted, this);
             } else {
-                isStranger = true;
+                isUnauthenticated = true;
                 if (++unidentified > maxUnidentified) {
-                    accepted.stream().filter(Input::isStranger).findFirst().ifPresent(Input::close);
+                    accepted.stream()
+                            .filter(Input::isUnauthenticated)
+                            .findFirst()
+                            .ifPresent(Input::close);
                 }
                 accepted.add(this);
                 link = machine().accepted(this);
@@ -281,17 +284,17 @@ final class BusNetwork implements Executor, AutoCloseable {
          */
         boolean isInTheWay(long nowMillis) {
             return share.isStuck(nowMillis, false, reader.isWithinMessage())
-                    || isStranger && nowMillis - heardMillis > SILENCE_MILLIS;
+                    || isUnauthenticated && nowMillis - heardMillis > SILENCE_MILLIS;
         }
 
         @Override
-        public boolean isStranger() {
-            return isStranger;
+        public boolean isUnauthenticated() {
+            return isUnauthenticated;
         }
 
         @Override
         public boolean isExempt() {
-            return !isStranger;
+            return !isUnauthenticated;
         }
 
         @Override
@@ -328,8 +331,8 @@ final class BusNetwork implements Executor, AutoCloseable {
         }
 
         private void known() {
-            if (isStranger) {
-                isStranger = false;
+            if (isUnauthenticated) {
+                isUnauthenticated = false;
                 unidentified--;
             }
         }
@@ -350,7 +353,7 @@ final class BusNetwork implements Executor, AutoCloseable {
                 if (accepted.remove(this)) {
                     accepted.add(this);
                 }
-                if (isStranger && machine().isKnown(message.header().sender())) {
+                if (isUnauthenticated && machine().isKnown(message.header().sender())) {
                     known();
                 }
                 machine().received(open, message);

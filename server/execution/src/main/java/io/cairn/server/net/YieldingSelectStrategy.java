@@ -11,14 +11,14 @@ import io.netty.util.IntSupplier;
  *
  * <p><i>Immutable.</i>
  */
-final class PatientSelect implements SelectStrategy {
-    private static final int LOOKS = 5;
+final class YieldingSelectStrategy implements SelectStrategy {
+    private static final int POLLS = 5;
 
     @Override
     @SuppressWarnings("ThreadPriorityCheck") // yield returns immediately if no other thread is runnable
     public int calculateStrategy(IntSupplier ready, boolean hasTasks) throws Exception {
         int found = ready.get();
-        for (int looks = 0; found == 0 && !hasTasks && looks < LOOKS; looks++) {
+        for (int polls = 0; found == 0 && !hasTasks && polls < POLLS; polls++) {
             Thread.yield();
             found = ready.get();
         }

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p><i>Confined to the connection's event loop thread.</i>
  */
-final class RequestRoom {
+final class RequestReservation {
     /** A large argument is on the heap twice: as received, and in the rows built from it. */
     private static final int REQUEST_COPIES = 2;
 
@@ -29,7 +29,7 @@ final class RequestRoom {
     private boolean waitsToWrite;
 
     /** Creates an empty reservation; {@code eventLoop} runs the callbacks. */
-    RequestRoom(Consumer<Runnable> eventLoop, RequestQueue requestQueue, HeapShare share) {
+    RequestReservation(Consumer<Runnable> eventLoop, RequestQueue requestQueue, HeapShare share) {
         this.eventLoop = eventLoop;
         this.requestQueue = requestQueue;
         this.share = share;
@@ -37,7 +37,7 @@ final class RequestRoom {
 
     /** Size of the largest request that the budget can ever admit. */
     static long largestRequest(HeapBudget heapBudget) {
-        return heapBudget.mostBytes() / REQUEST_COPIES;
+        return heapBudget.maxBytes() / REQUEST_COPIES;
     }
 
     /** Whether the next request has or needs a reservation. */
@@ -71,7 +71,7 @@ final class RequestRoom {
      * Reserves heap for the argument at which the decoder has stopped. Returns true if it is granted immediately;
      * otherwise {@code again} runs when it is.
      */
-    boolean letIn(boolean isTight, Runnable again) {
+    boolean grant(boolean isTight, Runnable again) {
         waitsToWrite = false;
         RequestDecoder decoder = requestQueue.decoder();
         // Reserve ahead instead of per argument: a client that holds a reservation and waits for more blocks others.
@@ -116,7 +116,7 @@ final class RequestRoom {
      * granted. If {@code writes} is set, a disconnect does not cancel the wait. The reservation of a large request
      * already covers its rows.
      */
-    void whenLetIn(boolean writes, LongConsumer next) {
+    void whenGranted(boolean writes, LongConsumer next) {
         long rowBytes = Math.max(0, share.takenBytes() - grantedBytes) / REQUEST_COPIES;
         long bytes = Math.max(wantedBytes, grantedBytes);
         long more = bytes - grantedBytes;

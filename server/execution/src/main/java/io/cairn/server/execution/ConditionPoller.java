@@ -18,14 +18,14 @@ import org.slf4j.LoggerFactory;
  *
  * <p><i>Thread-safe.</i>
  */
-final class Conditions implements AutoCloseable {
+final class ConditionPoller implements AutoCloseable {
     private record Parked(Need.Until until, Runnable again) {}
 
-    private static final Logger LOG = LoggerFactory.getLogger(Conditions.class);
+    private static final Logger LOG = LoggerFactory.getLogger(ConditionPoller.class);
     private static final long IDLE_MILLIS = 250;
 
     /** Each multiple of this number of parked requests lengthens the polling interval by a millisecond. */
-    private static final int LOOKS_PER_MILLI = 1000;
+    private static final int PARKED_PER_MILLI = 1000;
 
     private final BlockingQueue<Parked> arrivals = new LinkedBlockingQueue<>();
     private final Runnable tick;
@@ -33,7 +33,7 @@ final class Conditions implements AutoCloseable {
     private volatile boolean closed;
 
     /** Starts the polling thread, which also calls {@code tick} at least four times per second. */
-    Conditions(Runnable tick) {
+    ConditionPoller(Runnable tick) {
         this.tick = tick;
         thread = new Thread(this::watch, "waits");
         thread.setDaemon(true);
@@ -52,14 +52,14 @@ final class Conditions implements AutoCloseable {
         ArrayDeque<Parked> waiting = new ArrayDeque<>();
         while (!closed) {
             try {
-                long millis = waiting.isEmpty() ? IDLE_MILLIS : 1 + waiting.size() / LOOKS_PER_MILLI;
+                long millis = waiting.isEmpty() ? IDLE_MILLIS : 1 + waiting.size() / PARKED_PER_MILLI;
                 Parked next = arrivals.poll(millis, TimeUnit.MILLISECONDS);
                 if (next != null) {
                     waiting.add(next);
                     arrivals.drainTo(waiting);
                 }
                 for (int left = waiting.size(); left > 0; left--) {
-                    look(waiting);
+                    pollFirst(waiting);
                 }
                 tick.run();
             } catch (InterruptedException e) {
@@ -71,7 +71,7 @@ final class Conditions implements AutoCloseable {
     }
 
     /** Polls the head of the queue, and either resumes it or moves it to the tail. */
-    private static void look(ArrayDeque<Parked> waiting) {
+    private static void pollFirst(ArrayDeque<Parked> waiting) {
         Parked first = waiting.element();
         boolean isOver = first.until().isOver();
         if (isOver) {

@@ -16,12 +16,12 @@ import io.cairn.server.stats.LatencyEvents;
  *
  * <p><i>Confined to the thread that runs the commands.</i>
  */
-final class CommandAccounts {
+final class CommandRecorder {
     private final Counters counters;
     private final CommandCounters commands;
     private long busyNanos;
 
-    CommandAccounts(Counters counters, CommandCounters commands) {
+    CommandRecorder(Counters counters, CommandCounters commands) {
         this.counters = counters;
         this.commands = commands;
     }
@@ -48,7 +48,7 @@ final class CommandAccounts {
         session.countCommand();
         commands.called(entry.index(), nanos, reply instanceof Reply.Error);
         if (counters.hotKeys.isOn() && !session.isScript()) { // a script's commands are attributed to the script's keys
-            HotKeysFeed.tell(counters.hotKeys, entry, args, reply, nanos);
+            HotKeysFeed.report(counters.hotKeys, entry, args, reply, nanos);
         }
         if (counters.latencyEvents.isOn()) {
             String event = entry.is(Flag.FAST) ? LatencyEvents.FAST_COMMAND : LatencyEvents.COMMAND;

@@ -22,12 +22,12 @@ import java.util.function.Supplier;
  *
  * <p><i>Immutable.</i>
  */
-public final class ProcessFigures {
+public final class ProcessInfo {
     private static final long KIB = 1024;
     private static final String STATUS = "/proc/self/status";
     private static final double TICKS_PER_SECOND = 100; // sysconf(_SC_CLK_TCK) on every Linux platform that has a JVM
 
-    private ProcessFigures() {}
+    private ProcessInfo() {}
 
     /**
      * The Memory section. {@code dataset} supplies the bytes of rows that are permanently in memory, and
@@ -40,7 +40,7 @@ public final class ProcessFigures {
             Supplier<String> policy,
             Scripts scripts,
             Consumer<InfoSection.Fields> collected,
-            MemoryShares shares) {
+            MemoryBudgetInfo shares) {
         long startup = kilobytesOf(STATUS, "VmRSS:") * KIB; // the data is not loaded yet
         return new InfoSection("Memory", true, fields -> {
             MemoryUsage heap = ManagementFactory.getMemoryMXBean().getHeapMemoryUsage();
@@ -125,9 +125,9 @@ public final class ProcessFigures {
     }
 
     /** CPU time of this process since startup. */
-    public static HotKeysCommands.ProcessorTime processorTime() {
+    public static HotKeysCommands.CpuTime cpuTime() {
         String[] times = statFields();
-        return new HotKeysCommands.ProcessorTime(millis(times, 13), millis(times, 14));
+        return new HotKeysCommands.CpuTime(millis(times, 13), millis(times, 14));
     }
 
     private static long millis(String[] times, int index) {

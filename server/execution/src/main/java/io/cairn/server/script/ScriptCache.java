@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p><i>Thread-safe.</i>
  */
-final class KnownScripts {
+final class ScriptCache {
     private static final int MAX_EVALUATED = 500;
     private static final int ENTRY_BYTES = 200;
     private static final int DIGESTED = 64;
@@ -53,7 +53,7 @@ final class KnownScripts {
         }
     }
 
-    KnownScripts(long maxLoadedBytes, long maxEvaluatedBytes) {
+    ScriptCache(long maxLoadedBytes, long maxEvaluatedBytes) {
         this.maxLoadedBytes = maxLoadedBytes;
         this.maxEvaluatedBytes = maxEvaluatedBytes;
     }
@@ -101,7 +101,7 @@ final class KnownScripts {
     }
 
     /** Keeps a script until it is evicted. One that exceeds the limit by itself counts as evicted at once. */
-    synchronized void keepForNow(Script script) {
+    synchronized void keepEvictable(Script script) {
         if (find(script.digest()) != null) {
             return; // another thread was faster
         }

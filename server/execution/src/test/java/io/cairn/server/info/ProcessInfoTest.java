@@ -8,7 +8,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
 
 /** Figures of this process. */
-class ProcessFiguresTest {
+class ProcessInfoTest {
     /** A counter that goes back is taken for one that began anew, and its rate for a very high one. */
     @Test
     void processorTimeOfEventLoopsNeverGoesBack() throws InterruptedException {
@@ -22,7 +22,7 @@ class ProcessFiguresTest {
                 "io-busy");
         loop.start();
         try {
-            Info info = new Info(List.of(ProcessFigures.cpu()));
+            Info info = new Info(List.of(ProcessInfo.cpu()));
             double last = 0;
             for (long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(1); System.nanoTime() < end; ) {
                 double now = Double.parseDouble(info.values().get("used_cpu_sys_main_thread"));

@@ -16,10 +16,10 @@ import io.netty.channel.epoll.EpollIoOps;
  *
  * <p><i>Confined to the event loop thread</i>, except for {@link #wakeup}.
  */
-final class LastingEpoll implements IoHandler {
+final class RegistrationKeepingEpoll implements IoHandler {
     private final IoHandler epoll;
 
-    LastingEpoll(IoHandler epoll) {
+    RegistrationKeepingEpoll(IoHandler epoll) {
         this.epoll = epoll;
     }
 

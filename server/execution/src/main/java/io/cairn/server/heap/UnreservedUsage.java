@@ -11,15 +11,15 @@ import java.util.Set;
  *
  * <p><i>Guarded by the budget.</i>
  */
-final class Holdings {
+final class UnreservedUsage {
     private record Candidate(HeapShare share, boolean goesFirst, long bytes) {}
 
     private final Set<HeapShare> holders = new HashSet<>();
     private long bytes; // in excess of the holders' reservations
-    private long mostBytes;
+    private long maxBytes;
 
-    void resize(long most) {
-        mostBytes = most;
+    void resize(long max) {
+        maxBytes = max;
     }
 
     long bytes() {
@@ -28,12 +28,12 @@ final class Holdings {
 
     /** Whether usage is above half of the limit. */
     boolean isTight() {
-        return bytes > mostBytes / 2;
+        return bytes > maxBytes / 2;
     }
 
     /** Whether a client holds enough memory to affect others. */
     boolean isMuch(HeapShare share) {
-        return excess(share) > mostBytes / 32;
+        return excess(share) > maxBytes / 32;
     }
 
     void add(HeapShare share) {
@@ -59,7 +59,7 @@ final class Holdings {
      * clients do not cause one sort each.
      */
     void dismissLargest() {
-        if (bytes <= mostBytes) {
+        if (bytes <= maxBytes) {
             return;
         }
         List<Candidate> order = holders.stream()
@@ -71,7 +71,7 @@ final class Holdings {
         for (Candidate next : order) {
             remove(next.share());
             next.share().dismiss();
-            if (bytes <= mostBytes - mostBytes / 16) {
+            if (bytes <= maxBytes - maxBytes / 16) {
                 return;
             }
         }

@@ -28,7 +28,7 @@ import java.util.stream.Collectors;
  *
  * <p><i>Thread-safe.</i>
  */
-public final class ServerFigures {
+public final class ServerInfo {
     private final Sessions sessions;
     private final Counters counters;
     private final Rates rates;
@@ -37,7 +37,7 @@ public final class ServerFigures {
     private final Supplier<Long> maxClients;
     private LoopTime lastLoopTime = new LoopTime(0, 0); // guarded by this
 
-    public ServerFigures(
+    public ServerInfo(
             Sessions sessions,
             Counters counters,
             Rates rates,
@@ -62,8 +62,8 @@ public final class ServerFigures {
                 fields -> more.accept(fields.add("connected_clients", ordinary())
                         .add("maxclients", maxClients.get())
                         .add("blocked_clients", count(Session::isBlocked))
-                        .add("client_recent_max_input_buffer", most(ClientConnection::requestBytes))
-                        .add("client_recent_max_output_buffer", most(ClientConnection::replyBytes))
+                        .add("client_recent_max_input_buffer", max(ClientConnection::requestBytes))
+                        .add("client_recent_max_output_buffer", max(ClientConnection::replyBytes))
                         .add("tracking_clients", tracked(tracking -> 1))
                         .add(
                                 "pubsub_clients",
@@ -114,15 +114,15 @@ public final class ServerFigures {
     }
 
     /** A sum over all clients that have tracking enabled. */
-    private long tracked(ToLongFunction<Tracking> figure) {
+    private long tracked(ToLongFunction<Tracking> metric) {
         return sessions.all().stream()
                 .map(Session::tracking)
                 .filter(Objects::nonNull)
-                .mapToLong(figure)
+                .mapToLong(metric)
                 .sum();
     }
 
-    private long most(ToLongFunction<ClientConnection> bytes) {
+    private long max(ToLongFunction<ClientConnection> bytes) {
         return sessions.all().stream()
                 .mapToLong(session -> bytes.applyAsLong(session.wire()))
                 .max()
@@ -140,7 +140,7 @@ public final class ServerFigures {
         return new InfoSection("Stats", true, fields -> {
             Rates.Rate rate = rates.rate();
             LoopTime loops = new LoopTime(
-                    counters.batches.sum(), ProcessFigures.threads("io-").micros());
+                    counters.batches.sum(), ProcessInfo.threads("io-").micros());
             fields.add("total_connections_received", counters.connectionsReceived.sum())
                     .add("total_commands_processed", counters.calls())
                     .add("instantaneous_ops_per_sec", Math.round(rate.commands()))
@@ -177,7 +177,7 @@ public final class ServerFigures {
                     .add("eventloop_duration_cmd_sum", counters.nanos() / 1000)
                     .total(
                             "expire_cycle_cpu_milliseconds",
-                            ProcessFigures.threads("janitor").micros() / 1000)
+                            ProcessInfo.threads("janitor").micros() / 1000)
                     .add("stream_command_errors", counters.streamErrors.sum());
             long noted = tracked(Tracking::count); // a key tracked by two clients counts twice
             fields.add("tracking_total_keys", noted)

@@ -11,7 +11,7 @@ import java.util.function.Supplier;
  *
  * <p><i>Thread-safe.</i>
  */
-public final class MemoryShares {
+public final class MemoryBudgetInfo {
     private static final String[] ROW_CACHES = {"row_cache", "element_cache", "index_cache"};
 
     private final MemoryBudget budget;
@@ -21,18 +21,18 @@ public final class MemoryShares {
      * Creates the report from a budget and the row store's statistics. Cache sizes that are configured explicitly take
      * precedence.
      */
-    public MemoryShares(MemoryBudget budget, Supplier<Map<String, Long>> rows) {
+    public MemoryBudgetInfo(MemoryBudget budget, Supplier<Map<String, Long>> rows) {
         this.budget = budget;
         this.rows = rows;
     }
 
     void add(InfoSection.Fields fields) {
-        Map<String, Long> figures = rows.get();
+        Map<String, Long> metrics = rows.get();
         long rowCache = 0;
-        long rowCacheMost = 0;
+        long rowCacheCapacity = 0;
         for (String cache : ROW_CACHES) {
-            rowCache += figures.getOrDefault(cache + "_bytes", 0L);
-            rowCacheMost += figures.getOrDefault(cache + "_capacity_bytes", 0L);
+            rowCache += metrics.getOrDefault(cache + "_bytes", 0L);
+            rowCacheCapacity += metrics.getOrDefault(cache + "_capacity_bytes", 0L);
         }
         fields.add("memory_budget", budget.bytes());
         share(
@@ -43,10 +43,10 @@ public final class MemoryShares {
         share(
                 fields,
                 "block_cache",
-                figures.getOrDefault("block_cache_capacity_bytes", 0L),
-                figures.getOrDefault("block_cache_bytes", 0L));
-        share(fields, "row_cache", rowCacheMost, rowCache);
-        share(fields, "write_buffer", budget.writeBufferBytes(), figures.getOrDefault("memtable_bytes", 0L));
+                metrics.getOrDefault("block_cache_capacity_bytes", 0L),
+                metrics.getOrDefault("block_cache_bytes", 0L));
+        share(fields, "row_cache", rowCacheCapacity, rowCache);
+        share(fields, "write_buffer", budget.writeBufferBytes(), metrics.getOrDefault("memtable_bytes", 0L));
         share(fields, "network", budget.networkBytes(), Math.max(0, PlatformDependent.usedDirectMemory()));
     }
 

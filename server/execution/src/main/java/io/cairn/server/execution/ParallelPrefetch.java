@@ -21,30 +21,30 @@ import org.jspecify.annotations.Nullable;
  *
  * <p><i>Thread-safe.</i>
  */
-final class SideBySide {
+final class ParallelPrefetch {
     /** Minimum number of reads: waking another thread costs about as much as reading a row. */
     static final int FEW = 4;
 
-    private static final int MOST = 4096;
+    private static final int MAX_READS = 4096;
 
     private final List<Runnable> reads;
     private final AtomicInteger next = new AtomicInteger();
 
-    private SideBySide(List<Runnable> reads) {
+    private ParallelPrefetch(List<Runnable> reads) {
         this.reads = reads;
     }
 
     /** Collects the rows that the commands will read and that are not in memory; returns null if there are too few. */
-    static @Nullable SideBySide of(EngineContext handle, int db, List<Request> requests) {
+    static @Nullable ParallelPrefetch of(EngineContext handle, int db, List<Request> requests) {
         RowReads reads = new RowReads(handle);
         try {
-            for (int i = 0; i < requests.size() && reads.all().size() < MOST; i++) {
+            for (int i = 0; i < requests.size() && reads.all().size() < MAX_READS; i++) {
                 add(reads, db, requests.get(i).entry(), requests.get(i).args());
             }
         } catch (StorageException | WouldBlockException e) {
             return null; // the command itself will report the error or reserve heap
         }
-        return reads.all().size() < FEW ? null : new SideBySide(reads.all());
+        return reads.all().size() < FEW ? null : new ParallelPrefetch(reads.all());
     }
 
     private static void add(RowReads reads, int db, CommandTable.Entry entry, byte[][] args) {
@@ -59,7 +59,7 @@ final class SideBySide {
         }
         List<byte[]> elements = new ArrayList<>();
         for (long at = named.first();
-                at < args.length && at <= named.last() && elements.size() < MOST;
+                at < args.length && at <= named.last() && elements.size() < MAX_READS;
                 at += named.step()) {
             elements.add(args[(int) at]);
         }
