@@ -36,16 +36,13 @@ class ArchitectureTest {
     /** The modules in their line, each with the libraries that it may use; it sees all modules before it. */
     private enum Module {
         WAL("net.jpountz.."),
-        ENGINE("org.rocksdb..", "com.github.benmanes.caffeine..", "net.jpountz..", "com.sun.management.."),
+        ENGINE("org.rocksdb..", "net.jpountz..", "com.sun.management.."),
         SNAPSHOT("net.jpountz.."),
         REPLICATION("net.jpountz.."),
         SERVER(
                 "io.netty..",
                 "ch.qos.logback..",
                 "net.jpountz..",
-                "com.github.benmanes.caffeine..",
-                "io.micrometer..",
-                "party.iroiro.luajava..",
                 "com.dynatrace.hash4j..",
                 "picocli..",
                 "org.bouncycastle..",
@@ -387,16 +384,10 @@ class ArchitectureTest {
                 .check(CLASSES);
     }
 
-    /** A package may hold the ports of those inside it and be their front door: such an arrow up is no cycle. */
+    /** A dependency on a parent package or on a subpackage counts like any other. */
     @Test
     void packagesHaveNoCycles() {
-        slices().matching("io.cairn.(**)")
-                .should()
-                .beFreeOfCycles()
-                .ignoreDependency(
-                        DescribedPredicate.alwaysTrue(),
-                        resideInAnyPackage(withPackagesInside().toArray(String[]::new)))
-                .check(CLASSES);
+        slices().matching("io.cairn.(**)").should().beFreeOfCycles().check(CLASSES);
     }
 
     @Test
@@ -415,14 +406,6 @@ class ArchitectureTest {
                         .filter(circle -> found.stream().noneMatch(other -> other.isWithin(circle)))
                         .toList(),
                 "no circles any more: take them out of the table");
-    }
-
-    private static Set<String> withPackagesInside() {
-        return CLASSES.stream()
-                .map(JavaClass::getPackageName)
-                .filter(name ->
-                        CLASSES.stream().anyMatch(type -> type.getPackageName().startsWith(name + ".")))
-                .collect(Collectors.toCollection(TreeSet::new));
     }
 
     @Test
