@@ -18,7 +18,7 @@
     </license>
   </licenses>
 
-  <!-- A straight line of dependencies: each module sees only those before it. -->
+  <!-- Each module depends only on modules that are listed before it. -->
   <modules>
     <module>wal</module>
     <module>engine</module>
@@ -57,12 +57,12 @@
     <rocksdb.version>11.8.1</rocksdb.version>
     <slf4j.version>2.0.20</slf4j.version>
 
-    <!-- quick compiles elsewhere, so that a class it let pass is looked at again by a build with all checks. -->
+    <!-- The quick profile compiles to another directory, so that a full build still checks every class. -->
     <cairn.classes>classes</cairn.classes>
 
     <!--
-      Checks of taste, and such that misjudge this code: byte arrays in records and reused buffers are its daily bread, and a
-      Netty write need not be waited for.
+      Disabled: checks of style, and checks with false positives here. This code deliberately uses byte arrays in
+      records, reuses buffers, and does not wait for Netty writes.
     -->
     <cairn.errorprone.off>-Xep:ArrayRecordComponent:OFF -Xep:AssignmentExpression:OFF -Xep:ByteBufferBackingArray:OFF -Xep:EnumOrdinal:OFF -Xep:FutureReturnValueIgnored:OFF -Xep:ImmutableEnumChecker:OFF -Xep:InlineMeSuggester:OFF -Xep:JavaLangClash:OFF -Xep:LabelledBreakTarget:OFF -Xep:MissingSummary:OFF -Xep:MixedMutabilityReturnType:OFF -Xep:OperatorPrecedence:OFF -Xep:PatternMatchingInstanceof:OFF -Xep:StringSplitter:OFF -Xep:UnnecessaryParentheses:OFF</cairn.errorprone.off>
 
@@ -75,11 +75,11 @@
     <cairn.test.jit>-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=128m -XX:+UseSerialGC</cairn.test.jit>
     <!-- Parallel JVMs for integration tests, which spend most of their time waiting for processes and timeouts. -->
     <cairn.test.forks>4</cairn.test.forks>
-    <!-- Who skips the tests skips both kinds. -->
+    <!-- Skipping the tests skips both unit and integration tests. -->
     <skipTests>false</skipTests>
     <skipITs>${skipTests}</skipITs>
 
-    <!-- A test that hangs fails by itself; a test JVM that hangs is ended. -->
+    <!-- A hanging test fails with a timeout, and a hanging test JVM is killed. -->
     <cairn.junit>
       junit.jupiter.execution.timeout.default=5 m
       junit.jupiter.execution.timeout.mode=disabled_on_debug
@@ -281,7 +281,7 @@
         <artifactId>chart.js</artifactId>
         <version>${chartjs.version}</version>
         <exclusions>
-          <!-- The bundle that reports carry has it inside. -->
+          <!-- The JavaScript bundle in reports already includes it. -->
           <exclusion>
             <groupId>*</groupId>
             <artifactId>*</artifactId>
@@ -386,7 +386,7 @@
                   <exclude>META-INF/maven/**</exclude>
                   <exclude>META-INF/versions/*/module-info.class</exclude>
                   <exclude>module-info.class</exclude>
-                  <!-- Natives of systems that the launcher does not serve; the jar is a third of the size without. -->
+                  <!-- Native libraries for unsupported platforms. Without them the jar is a third of the size. -->
                   <exclude>**/*.dll</exclude>
                   <exclude>**/*.dylib</exclude>
                   <exclude>**/*.jnilib</exclude>
@@ -491,7 +491,7 @@
           <execution>
             <id>default-testCompile</id>
             <configuration>
-              <!-- A null in a test is a failed test. -->
+              <!-- Not needed for tests, where an unexpected null fails the test. -->
                 <compilerArgs>
                   <arg>-Xlint:all,-processing,-serial,-classfile,-path${cairn.lint.jdk}</arg>
                   <arg>-Werror</arg>
@@ -553,7 +553,7 @@
                 <bundledSignature>jdk-reflection</bundledSignature>
               </bundledSignatures>
               <excludes>
-                <!-- What JMH generates to set the parameters of benchmarks. -->
+                <!-- Code that JMH generates to set benchmark parameters. -->
                 <exclude>**/jmh_generated/**</exclude>
               </excludes>
               <signatures>
@@ -579,7 +579,7 @@ java.util.concurrent.ForkJoinPool#commonPool()
               <bundledSignatures>
                 <bundledSignature>jdk-system-out</bundledSignature>
               </bundledSignatures>
-              <!-- Command line tools speak to their user; everything else logs. -->
+              <!-- Command line tools write to standard output; all other code logs. -->
               <excludes>
                 <exclude>**/Main.class</exclude>
                 <exclude>**/Main$*.class</exclude>
@@ -650,7 +650,7 @@ java.util.concurrent.ForkJoinPool#commonPool()
   </build>
 
   <profiles>
-    <!-- For the inner loop and for the launchers: compile, and nothing that only looks at the code. -->
+    <!-- For development and for the launchers: compiles without static analysis. -->
     <profile>
       <id>quick</id>
       <properties>
@@ -687,7 +687,7 @@ java.util.concurrent.ForkJoinPool#commonPool()
       </build>
     </profile>
 
-    <!-- What the launchers add to quick: no test is compiled; the test jars that modules share stay empty. -->
+    <!-- The launchers add this to quick: tests are not compiled, and the shared test jars stay empty. -->
     <profile>
       <id>jar</id>
       <build>
@@ -751,7 +751,7 @@ java.util.concurrent.ForkJoinPool#commonPool()
       </properties>
     </profile>
 
-    <!-- RocksDB is native code, Netty uses Unsafe: newer JDKs want that said, older ones do not know the words. -->
+    <!-- Newer JDKs need options for RocksDB's native code and Netty's use of Unsafe; older JDKs reject them. -->
     <profile>
       <id>jdk-lint</id>
       <activation>

@@ -12,7 +12,7 @@
 
   <artifactId>bench</artifactId>
   <name>Cairn :: bench</name>
-  <description>Micro-benchmarks, the benchmark runner, and the tests that look at every module.</description>
+  <description>Micro-benchmarks, the benchmark runner, and the tests that check all modules.</description>
 
   <dependencies>
     <dependency>
@@ -148,7 +148,7 @@
                   </excludes>
                 </filter>
               </filters>
-              <!-- Beside the module's own jar, not instead of it: bench depends on the plain one. -->
+              <!-- Keep the module's plain jar too, because bench depends on it. -->
               <outputFile>${project.build.directory}/cairn-bench.jar</outputFile>
               <transformers>
                 <transformer implementation="org.apache.maven.plugins.shade.resource.ManifestResourceTransformer">

@@ -1,14 +1,17 @@
-# Shared by the launchers in this folder; sourced, never run. Bash, because Debian's sh has no arrays. What every start comes to
-# starts no process without need: each takes a millisecond or two.
+# shellcheck shell=bash
+# shellcheck disable=SC2034 # The launchers use the variables that are set here.
 #
-# Defines: CAIRN_ROOT, SERVER_JAR, NATIVE, die, say, find_java, find_jdk, build_jar, java_flags, memory_budget, fit_memory, choose_collector,
-# utf8_locale, use_class_archive.
+# Functions shared by the launchers in this directory; source this file, do not run it. It needs Bash, because Debian's
+# sh has no arrays. Code that runs at every start avoids subprocesses, which cost 1 to 2 ms each.
+#
+# Defines: CAIRN_ROOT, SERVER_JAR, NATIVE, die, say, find_java, find_jdk, build_jar, java_flags, memory_budget,
+# fit_memory, choose_collector, utf8_locale, use_class_archive.
 
-# The folder that holds bin/, with symbolic links to the launcher followed.
+# The directory that contains bin/, after resolving symbolic links to the launcher.
 CAIRN_ROOT=$(readlink -f -- "$0") || exit 1
 CAIRN_ROOT=${CAIRN_ROOT%/*/*}
 
-# The server, and the folder of the native libraries that it needs: as the build leaves them, or as a package has them.
+# The server's jar and the directory of its native libraries, in the layout of a package or of the build.
 if [ -d "$CAIRN_ROOT/lib" ]; then
     SERVER_JAR=$CAIRN_ROOT/lib/cairn-server.jar
     NATIVE=$CAIRN_ROOT/lib/$HOSTTYPE
@@ -24,7 +27,8 @@ die() {
     exit 1
 }
 
-# java_major HOME: sets MAJOR to the major version of the Java in HOME, or fails. The release file saves starting a JVM.
+# java_major HOME: sets MAJOR to the major version of the Java in HOME, or fails. Reading the release file avoids
+# starting a JVM.
 java_major() {
     local version='' line
     if [ -r "$1/release" ]; then
@@ -42,8 +46,9 @@ java_major() {
     [ -n "$MAJOR" ]
 }
 
-# newest_home TOOL: sets NEWEST and NEWEST_HOME to major version and home of the newest Java >= 17 that has bin/TOOL, or fails.
-# CAIRN_JAVA_HOME, if set, is the only candidate; of equals the first wins, so that JAVA_HOME is preferred to what happens to be installed.
+# newest_home TOOL: sets NEWEST and NEWEST_HOME to the major version and home of the newest Java >= 17 that has
+# bin/TOOL, or fails. If CAIRN_JAVA_HOME is set, it is the only candidate. Among equal versions the first wins, so that
+# JAVA_HOME is preferred.
 newest_home() {
     local tool=$1 home on_path
     local -a homes
@@ -65,34 +70,34 @@ newest_home() {
     [ "$NEWEST" -gt 0 ]
 }
 
-# Sets JAVA and JAVA_MAJOR: to run, a JRE is enough.
+# Sets JAVA and JAVA_MAJOR for running; a JRE is enough.
 find_java() {
     newest_home java || die "no Java >= 17 found (JAVA_HOME, /usr/lib/jvm, PATH); on Debian: apt-get install openjdk-17-jre-headless"
     JAVA_MAJOR=$NEWEST
     JAVA=$NEWEST_HOME/bin/java
 }
 
-# Sets JDK and JDK_MAJOR: to build, a compiler is needed.
+# Sets JDK and JDK_MAJOR for building, which needs a compiler.
 find_jdk() {
     newest_home javac || return 1
     JDK_MAJOR=$NEWEST
     JDK=$NEWEST_HOME
 }
 
-# stale JAR: true if a source or a build file is newer than JAR. CAIRN_NO_BUILD=1 trusts the jar that is there.
+# stale JAR: true if a source or a build file is newer than JAR. CAIRN_NO_BUILD=1 skips the check.
 stale() {
     [ -n "${CAIRN_NO_BUILD:-}" ] && return 1
     [ -n "$(find "$CAIRN_ROOT"/{.,*,*/*}/pom.xml "$CAIRN_ROOT"/{*,*/*}/src/main -newer "$1" -print -quit 2>/dev/null)" ]
 }
 
-# being_built JAR: true while another launcher builds that jar, which exists before it is complete.
+# being_built JAR: true while another launcher is building the jar, which exists before it is complete.
 being_built() {
     local lock=${1%/*}/launch-build.lock
     [ -e "$lock" ] && [ -w "$lock" ] && ! flock -n "$lock" true
 }
 
-# build_jar MODULE JAR: makes CAIRN_ROOT/JAR, unless it is there and no source is newer. What another user owns, or what cannot be
-# written, is an installed copy and stays as it is.
+# build_jar MODULE JAR: builds CAIRN_ROOT/JAR unless it is up to date. A jar that is read-only or belongs to another
+# user is treated as an installed copy and is never rebuilt.
 build_jar() {
     local module=$1 jar=$CAIRN_ROOT/$2 log
     [ -f "$CAIRN_ROOT/lib/${jar##*/}" ] && return 0 # a package has no sources
@@ -107,14 +112,14 @@ build_jar() {
     mkdir -p -- "${jar%/*}" || die "cannot write to ${jar%/*}"
     log=${jar%/*}/launch-build.log
     (
-        # Launchers started together build once.
+        # Concurrent launchers build only once.
         flock 9
         if [ -f "$jar" ] && ! stale "$jar"; then
             exit 0
         fi
-        say "cairn: building $2 with Java $JDK_MAJOR, once; takes a minute or so ..."
-        # Maven writes into the file that is there, and a server that runs from it would end with the next class it needs. So that server
-        # keeps its file, and Maven gets a copy.
+        say "cairn: building $2 with Java $JDK_MAJOR; this takes about a minute ..."
+        # Maven overwrites the jar in place, which would crash a server that runs from it at the next class load.
+        # Replace the jar with a copy first, so that the running server keeps the old inode.
         if [ -f "$jar" ]; then
             cp -p -- "$jar" "$jar.copy" && mv -f -- "$jar.copy" "$jar" || exit 1
         fi
@@ -122,17 +127,17 @@ build_jar() {
             JAVA_HOME=$JDK mvn -B -q -DskipTests -Pquick,jar -pl "$module" -am package >"$log" 2>&1 </dev/null
     ) 9>"${jar%/*}/launch-build.lock" || {
         tail -n 40 -- "$log" >&2
-        die "building $2 failed; the whole output is in $log"
+        die "building $2 failed; the full output is in $log"
     }
-    [ -f "$jar" ] || die "the build ended well but left no $2; see $log"
-    # A build that found nothing to do leaves the jar older than what made us look.
+    [ -f "$jar" ] || die "the build succeeded but did not create $2; see $log"
+    # A build with nothing to do leaves the jar older than the file that triggered it.
     touch -- "$jar"
 }
 
-# Sets FLAGS: what the JVM of JAVA_MAJOR needs to run us without a warning, and OPENS: what it needs besides where it is not given a jar to run
-# (-jar), whose manifest says the same.
+# Sets FLAGS to the options that the JVM of JAVA_MAJOR needs to run Cairn without warnings. Sets OPENS to the additional
+# options for a start without -jar, where the manifest does not supply them.
 java_flags() {
-    # Netty allocates direct memory without cleaners when it may look into java.nio.
+    # With access to java.nio, Netty allocates direct memory without cleaners.
     OPENS=(
         --add-opens=java.base/java.nio=ALL-UNNAMED
         --add-opens=java.base/jdk.internal.misc=ALL-UNNAMED
@@ -141,18 +146,19 @@ java_flags() {
     FLAGS=(
         -Dio.netty.tryReflectionSetAccessible=true
         -Dfile.encoding=UTF-8
-        # Or the first client waits for the flight recorder to start, though nothing is recorded.
+        # Otherwise the first client waits for the flight recorder to initialize, although nothing is recorded.
         -Dio.netty.jfr.enabled=false
-        # Netty notes where one buffer in so many was taken, to find any that is not given back: with its usual 128 that costs 2 percent.
+        # Netty's leak detection samples one buffer in this many. The default of 128 costs 2 percent.
         -Dio.netty.leakDetection.samplingInterval=8192
-        # Without these libraries every start unpacks them into /tmp.
+        # Otherwise every start unpacks the native libraries into /tmp.
         "-Djava.library.path=$NATIVE"
-        # Nor do the JVM's counters go there, where a slow disk would hold up the server.
+        # Keep the JVM's performance counters out of /tmp too, where a slow disk would stall the server.
         -XX:+PerfDisableSharedMem
         -XX:+ExitOnOutOfMemoryError
-        # A small heap that is nearly full is collected again and again, and passes. Java would take that for its end.
+        # A small heap that is nearly full causes frequent collections but recovers. The JVM would treat that as fatal.
         -XX:-UseGCOverheadLimit
-        # Java compiles smaller pieces, in half the time. Until it has, everything is slow; a warm server gains or loses up to a tenth by it.
+        # Less inlining halves the JIT compilation time, and thus the warm-up. It changes peak throughput by up to 10
+        # percent in either direction.
         -XX:InlineSmallCode=500
         -XX:FreqInlineSize=100
     )
@@ -160,8 +166,8 @@ java_flags() {
     return 0
 }
 
-# memory_budget ARGS...: prints the mebibytes that the directive memory-budget allows, from the command line, the file that is its
-# first argument, or one that --include names, or nothing.
+# memory_budget ARGS...: prints the directive memory-budget in MiB, or nothing if it is not set. It is read from the
+# command line, the file that is the first argument, and files named by --include.
 memory_budget() {
     local value='' number unit
     if [ -n "${1:-}" ] && [[ "$1" != -* ]]; then
@@ -187,20 +193,20 @@ memory_budget() {
     esac
 }
 
-# budget_in FILE [OTHERWISE]: prints what the last line with memory-budget says.
+# budget_in FILE [DEFAULT]: prints the value of the last memory-budget line.
 budget_in() {
     local value=''
     [ -r "$1" ] && value=$(sed -n 's/^[[:space:]]*[mM][eE][mM][oO][rR][yY]-[bB][uU][dD][gG][eE][tT][[:space:]]\{1,\}"\{0,1\}\([0-9a-zA-Z]*\).*/\1/p' "$1" | tail -n 1)
     printf '%s' "${value:-${2:-}}"
 }
 
-# memory_limit: prints the mebibytes that this process may take: those of the machine, or the lowest limit of its control group and
-# the groups around it, of version 1 or 2.
+# memory_limit: prints the memory available to this process in MiB: that of the machine, or the lowest limit of its
+# cgroup (v1 or v2) and the cgroup's ancestors.
 memory_limit() {
-    local least line id names path file bytes root=/sys/fs/cgroup
-    read -r names least line </proc/meminfo # MemTotal: N kB
-    least=$((${least:-0} / 1024))
-    while IFS=: read -r id names path; do
+    local lowest names path file bytes root=/sys/fs/cgroup
+    read -r _ lowest _ </proc/meminfo # MemTotal: N kB
+    lowest=$((${lowest:-0} / 1024))
+    while IFS=: read -r _ names path; do
         case ",$names," in
             ,,) file=memory.max root=/sys/fs/cgroup ;;
             *,memory,*) file=memory.limit_in_bytes root=/sys/fs/cgroup/memory ;;
@@ -208,21 +214,22 @@ memory_limit() {
         esac
         while :; do
             if [ -r "$root$path/$file" ] && read -r bytes <"$root$path/$file" && [[ "$bytes" =~ ^[0-9]{1,18}$ ]]; then
-                [ $((bytes / 1048576)) -lt "$least" ] && least=$((bytes / 1048576))
+                [ $((bytes / 1048576)) -lt "$lowest" ] && lowest=$((bytes / 1048576))
             fi
             [ -z "${path%/}" ] && break
             path=${path%/*}
         done
     done </proc/self/cgroup
-    echo "$least"
+    echo "$lowest"
 }
 
-# memory_share: prints how many of LIMIT_MB this server may take where no memory-budget says it: three quarters. Where several servers
-# share the machine, each has an equal part of that if systemd starts them all, and never more than three quarters of what the budgets
-# of those that run leave; but an eighth of the machine in any case. A control group with a limit has its memory for itself.
+# memory_share: prints the default memory budget, which is 75 percent of LIMIT_MB. If systemd starts several servers on
+# the machine, they divide that equally. A server never takes more than 75 percent of what the budgets of running
+# servers leave, but gets at least an eighth of the machine. A cgroup with a limit is assumed not to be shared.
+# shellcheck disable=SC2017 # Rounding down by a few MB does not matter.
 memory_share() {
-    local line total_mb budget instances=1 others_mb=0 share rest
-    read -r line total_mb line </proc/meminfo # MemTotal: N kB
+    local total_mb budget instances=1 others_mb=0 share rest
+    read -r _ total_mb _ </proc/meminfo # MemTotal: N kB
     share=$((LIMIT_MB / 4 * 3))
     if [ "$LIMIT_MB" -eq $((${total_mb:-0} / 1024)) ]; then
         if [ -n "${NOTIFY_SOCKET:-}" ]; then
@@ -239,37 +246,40 @@ memory_share() {
     echo "$share"
 }
 
-# fit_memory MB: gives this process its share of the memory that there is, or MB of it if that is not empty. Adds to FLAGS what heap and
-# buffers may take, has the rest allocated sparingly, and sets LIMIT_MB to what there is (0: nobody knows) and SHARED_MB to what is shared out.
+# fit_memory MB: sizes the process for a budget of MB, or for the default budget if MB is empty. Adds the limits of the
+# heap and of direct memory to FLAGS and tunes malloc. Sets LIMIT_MB to the available memory (0 if unknown) and
+# SHARED_MB to the part of the budget that is divided up.
 fit_memory() {
     local budget_mb=$1 malloc tunables
     LIMIT_MB=$(memory_limit 2>/dev/null)
     LIMIT_MB=${LIMIT_MB:-0}
     if [ "$LIMIT_MB" -gt 0 ]; then
-        [ "$LIMIT_MB" -ge 256 ] || die "$LIMIT_MB MB of memory are too little: give the machine or its container 256 MB at least"
+        [ "$LIMIT_MB" -ge 256 ] || die "$LIMIT_MB MB of memory is not enough: the machine or container needs at least 256 MB"
         budget_mb=${budget_mb:-$(memory_share)}
         FLAGS+=("-Dcairn.budget.mb=$budget_mb") # for the next server's memory_share
     fi
-    # The heap gets 30 percent, buffers outside the heap 50, the write buffer up to 5, RocksDB the rest: MemoryBudget.java divides in the same way.
+    # The heap gets 30 percent, direct buffers 50, the write buffer up to 5, and RocksDB the rest. MemoryBudget.java
+    # uses the same shares.
     SHARED_MB=$((${budget_mb:-0} > 256 ? budget_mb - 128 : 128))
     if [[ "${CAIRN_JAVA_OPTS:-}" != *-Xmx* && "${CAIRN_JAVA_OPTS:-}" != *RAMPercentage* ]]; then
         FLAGS+=("-Xmx$((SHARED_MB * 30 / 100))m")
     fi
     FLAGS+=("-XX:MaxDirectMemorySize=$((SHARED_MB * 50 / 100 + (SHARED_MB < 3200 ? SHARED_MB / 20 : 160)))m")
 
-    # Memory outside the heap (write buffer, blocks, row cache): in huge pages where the system offers them on request, and not
-    # given back and fetched again for each flush. One arena for all threads, since only the first one grows by more than
-    # is asked for: any other calls the kernel for each block that RocksDB reads. docs/benchmarks.md has what it brings.
+    # Native memory (write buffer, blocks, row cache) uses huge pages where the system offers them on request, and is
+    # not returned to the system after each flush. All threads use one arena, because only the main arena grows by more
+    # than is requested: any other makes a system call for each block that RocksDB reads. docs/benchmarks.md has the
+    # measurements.
     malloc=(hugetlb=1 arena_max=1 top_pad=16777216 mmap_threshold=33554432 trim_threshold=268435456)
     printf -v tunables ':glibc.malloc.%s' "${malloc[@]}"
     export GLIBC_TUNABLES=${GLIBC_TUNABLES:-${tunables#:}}
 }
 
-# choose_collector: adds to FLAGS the collector of garbage, and what the young generation takes of SHARED_MB.
+# choose_collector: adds the garbage collector and the size of the young generation, a part of SHARED_MB, to FLAGS.
 #
-# Throughput counts: the parallel collector has the cheapest barriers (docs/benchmarks.md). Another may be asked for. Left
-# to itself it lets the young generation grow to a third of the heap, and each page of it has to be fetched from the system
-# first: gigabytes that serve nothing but fewer collections.
+# The parallel collector has the cheapest barriers and thus the best throughput (docs/benchmarks.md). CAIRN_JAVA_OPTS
+# can select another one. By default its young generation grows to a third of the heap, and each page must first be
+# faulted in: gigabytes of memory that only make collections less frequent.
 choose_collector() {
     local young_mb
     if [[ "${CAIRN_JAVA_OPTS:-}" != *-XX:+Use*GC* ]]; then
@@ -277,11 +287,13 @@ choose_collector() {
         young_mb=$((SHARED_MB / 10))
         if [[ "${CAIRN_JAVA_OPTS:-}" != *-Xm[nsx]* ]]; then
             FLAGS+=("-Xmn$((young_mb < 512 ? young_mb : 512))m")
-            # Its parts keep their places: where they move, each collection copies onto pages that were never touched. What lives through
-            # two collections stays. In a small one the part for survivors has to grow, or they fill the old generation.
+            # Fix the sizes of the spaces: when they move, each collection copies to untouched pages. Objects that
+            # survive two collections are promoted. A small young generation needs adaptive survivor spaces, or the
+            # survivors fill the old generation.
             if [ "$young_mb" -ge 256 ]; then
                 FLAGS+=(-XX:-UseAdaptiveSizePolicy -XX:MaxTenuringThreshold=2)
-                # The first collections copy onto new pages all the same: they take a third less with huge ones, for some 90 MB.
+                # The first collections still copy to new pages. Huge pages shorten them by a third, and cost about 90
+                # MB.
                 grep -qF -e '[madvise]' -e '[always]' /sys/kernel/mm/transparent_hugepage/enabled 2>/dev/null &&
                     FLAGS+=(-XX:+UseTransparentHugePages)
             fi
@@ -290,13 +302,14 @@ choose_collector() {
     return 0
 }
 
-# keep_private: what is written from now on others on this machine cannot read; the group can as far as the umask lets it.
+# keep_private: makes new files inaccessible to other users. The group's permissions follow the existing umask.
 keep_private() {
     umask "$(printf '%04o' $((0$(umask) | 7)))"
 }
 
-# hide_secrets ARGS...: whoever lists processes sees their arguments, but only their owner sees the environment. Words of options with secrets
-# go into CAIRN_SECRETS, each behind a line end and a unit separator. In SHOWN, which has all others, HIDDEN stands in their places.
+# hide_secrets ARGS...: any user can see the arguments of a process, but only its owner can see the environment. The
+# arguments of secret options are therefore moved to CAIRN_SECRETS, each prefixed with a newline and a unit separator.
+# SHOWN is set to the arguments, with HIDDEN in place of the secret ones.
 HIDDEN='(hidden)'
 hide_secrets() {
     local hides='' begins='' word
@@ -304,7 +317,7 @@ hide_secrets() {
     CAIRN_SECRETS=''
     for word in "$@"; do
         if [ -n "$begins" ]; then
-            begins='' # behind a name stands its value, whatever that begins with
+            begins='' # the argument after a name is its value, even if it starts with --
         elif [ "$word" = -- ]; then # what follows is for the server that cairn-backup starts
             hides=''
         elif [[ $word == --* ]]; then
@@ -325,8 +338,8 @@ hide_secrets() {
     return 0
 }
 
-# utf8_locale: Java reads arguments and names of files in the encoding of the locale. Containers mostly have none, and letters
-# beyond ASCII in folders and passwords would be lost.
+# utf8_locale: Java decodes arguments and file names in the encoding of the locale. Most containers have no locale, so
+# non-ASCII characters in paths and passwords would be lost.
 utf8_locale() {
     case "${LC_ALL:-${LC_CTYPE:-${LANG:-}}}" in
         *[Uu][Tt][Ff]8 | *[Uu][Tt][Ff]-8) ;;
@@ -334,16 +347,17 @@ utf8_locale() {
     esac
 }
 
-# use_class_archive MB: adds to FLAGS an archive of the server's classes as this Java keeps them in memory, which halves the
-# processor time of a start. It is made once a jar and Java, by a server that lives for a moment; whoever comes while
-# another makes it, cannot write, or may take less than 512 MB of memory (0: nobody knows) starts without. A Java that
-# finds the archive unfit goes on without it, in silence.
+# use_class_archive MB: adds a class data sharing (CDS) archive to FLAGS, which halves the CPU time of a start. A short
+# training run creates it once per jar and Java version. The server starts without it if another launcher is creating
+# it, if the directory is read-only, or if MB is below 512 (0 means unknown). The JVM silently ignores an unusable
+# archive.
 #
-# From Java 25 on the classes in it are linked, but only if no option opens modules: hence OPENS. Its method profiles are left out:
-# what is compiled by them is slower in the long run.
+# From Java 25 on, the archived classes are also linked, but only if no option opens modules; that is why OPENS is
+# separate. The archive's method profiles are disabled, because code that is compiled from them is slower in the long
+# run.
 use_class_archive() {
-    local jar=$SERVER_JAR folder=${CACHE_DIRECTORY:-${SERVER_JAR%/*}}
-    local archive=$folder/classes-java$JAVA_MAJOR
+    local jar=$SERVER_JAR directory=${CACHE_DIRECTORY:-${SERVER_JAR%/*}}
+    local archive=$directory/classes-java$JAVA_MAJOR
     [ -n "${CAIRN_NO_ARCHIVE:-}" ] && return 0
     if [ "$JAVA_MAJOR" -ge 25 ]; then
         archive=$archive.aot
@@ -352,11 +366,11 @@ use_class_archive() {
         archive=$archive.jsa
         ARCHIVE=("-XX:SharedArchiveFile=$archive" -Xshare:auto)
     fi
-    # Packages bring files that are older than their arrival.
+    # Files from a package have a modification time before their installation, so compare the ctime too.
     if [ ! -f "$archive" ] || [ "$jar" -nt "$archive" ] ||
         { [ -n "${CACHE_DIRECTORY:-}" ] && [ -n "$(find -L "$jar" "$JAVA" -newercm "$archive")" ]; }; then
-        [ -w "$folder" ] || return 0
-        # The kernel would end one of the two processes that make it, and the other would go on beside the server.
+        [ -w "$directory" ] || return 0
+        # With less memory, the OOM killer would stop one of the two training processes and leave the other running.
         [ "$1" -ge 512 ] || [ "$1" -eq 0 ] || return 0
         (
             flock -n 8 || exit 0
@@ -370,18 +384,18 @@ use_class_archive() {
     return 0
 }
 
-# make_class_archive JAR ARCHIVE: an empty ARCHIVE says that it was tried in vain.
+# make_class_archive JAR ARCHIVE: an empty ARCHIVE records a failed attempt.
 make_class_archive() {
-    local jar=$1 archive=$2 dir making=-XX:ArchiveClassesAtExit
-    [ "$JAVA_MAJOR" -ge 25 ] && making=-XX:AOTCacheOutput
+    local jar=$1 archive=$2 dir output_option=-XX:ArchiveClassesAtExit
+    [ "$JAVA_MAJOR" -ge 25 ] && output_option=-XX:AOTCacheOutput
     rm -f -- "$archive"
     : >"$archive"
     dir=$(mktemp -d "$archive.XXXXXX") || return 0
-    # Rehearsal is a server that sends itself a handful of commands and ends. The collector is the server's: archived objects suit one kind.
-    timeout --foreground -k 5 60 "$JAVA" "${FLAGS[@]}" -XX:+UseParallelGC "$making=$archive.tmp" -cp "$jar" \
-        io.cairn.server.Rehearsal "$dir" </dev/null >/dev/null 2>&1 8>&-
+    # The training run uses the server's collector, because archived objects work with only one kind.
+    timeout --foreground -k 5 60 "$JAVA" "${FLAGS[@]}" -XX:+UseParallelGC "$output_option=$archive.tmp" -cp "$jar" \
+        io.cairn.server.CdsTrainingRun "$dir" </dev/null >/dev/null 2>&1 8>&-
     if [ -s "$archive.tmp" ]; then
-        # Half an archive ends Java 17 with SIGBUS: it gets its name once it is whole on disk.
+        # A truncated archive crashes Java 17 with SIGBUS, so rename it only when it is completely on disk.
         sync -- "$archive.tmp" 2>/dev/null
         touch -- "$archive.tmp" && mv -f -- "$archive.tmp" "$archive"
     fi

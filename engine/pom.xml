@@ -12,7 +12,7 @@
 
   <artifactId>engine</artifactId>
   <name>Cairn :: engine</name>
-  <description>A keyspace of typed values over ordered rows, and the pipeline that ties rows to log positions.</description>
+  <description>A keyspace of typed values over ordered rows, and the pipeline that ties rows to WAL offsets.</description>
 
   <dependencies>
     <dependency>
@@ -42,7 +42,10 @@
 
   <build>
     <plugins>
-      <!-- RocksDB's library on disk, once: otherwise every JVM unpacks 17 MB into /tmp, and leaves them there when killed. -->
+      <!--
+        Unpack RocksDB's native library once. Otherwise every JVM unpacks 17 MB into /tmp, and leaves it there if it is
+        killed.
+      -->
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-dependency-plugin</artifactId>

@@ -1,4 +1,4 @@
-# The server in an image of Debian's, with a health check. Built beside cairn-@VERSION@.tar.gz:
+# The server in a Debian image, with a health check. Build it in the directory of cairn-@VERSION@.tar.gz:
 #
 #     docker build --tag cairn .
 #     docker run --publish 127.0.0.1:6379:6379 --volume cairn:/data cairn
@@ -10,7 +10,7 @@ RUN apt-get update \
     && useradd --system --uid 6379 --home-dir /data --create-home cairn
 
 ADD cairn-@VERSION@.tar.gz /opt/
-# Who reaches the port is decided by who publishes it: to 127.0.0.1, or with requirepass.
+# Access is controlled by how the port is published: publish it on 127.0.0.1, or set requirepass.
 RUN ln -s /opt/cairn-@VERSION@/bin/cairn-* /usr/bin/ \
     && mkdir /etc/cairn && echo 'protected-mode no' >/etc/cairn/cairn.conf
 
@@ -18,7 +18,7 @@ USER 6379:6379
 WORKDIR /data
 VOLUME /data
 EXPOSE 6379
-# Any answer will do: a server that loads its data, or wants a password, is well.
+# Any reply counts as healthy, including LOADING and NOAUTH.
 HEALTHCHECK --interval=10s --timeout=5s --start-period=1m \
     CMD ["bash", "-c", "exec 3<>/dev/tcp/127.0.0.1/6379 && printf 'PING\\r\\n' >&3 && read -r -t 4 <&3"]
 ENTRYPOINT ["cairn-server"]

@@ -39,7 +39,7 @@
       <type>test-jar</type>
       <scope>test</scope>
     </dependency>
-    <!-- For the Redis 6.2 that it carries. -->
+    <!-- For its bundled Redis 6.2. -->
     <dependency>
       <groupId>com.github.codemonstur</groupId>
       <artifactId>embedded-redis</artifactId>

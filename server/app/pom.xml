@@ -99,7 +99,7 @@
                 </excludes>
               </artifactSet>
               <filters>
-                <!-- Of the library one file is served; others are for who builds with it. -->
+                <!-- Only one file of the library is served; the others are for bundlers. -->
                 <filter>
                   <artifact>org.webjars.npm:*</artifact>
                   <includes>
@@ -119,7 +119,10 @@
                     <exclude>META-INF/services/java.security.Provider</exclude>
                   </excludes>
                 </filter>
-                <!-- One jar is no module; jdeps, which looks what the image needs of Java, would take it for one. -->
+                <!--
+                  The shaded jar is not a module, but jdeps, which lists the JDK modules for the image, would treat it
+                  as one.
+                -->
                 <filter>
                   <artifact>*:*</artifact>
                   <excludes>
@@ -128,7 +131,7 @@
                   </excludes>
                 </filter>
               </filters>
-              <!-- Beside the module's own jar, not instead of it: bench depends on the plain one. -->
+              <!-- Keep the module's plain jar too, because bench depends on it. -->
               <outputFile>${project.basedir}/../target/cairn-server.jar</outputFile>
               <transformers>
                 <transformer implementation="org.apache.maven.plugins.shade.resource.ManifestResourceTransformer">

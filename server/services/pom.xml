@@ -63,7 +63,7 @@
       <groupId>com.dynatrace.hash4j</groupId>
       <artifactId>hash4j</artifactId>
     </dependency>
-    <!-- Draws on the status page, which opens without a network. -->
+    <!-- Draws the charts of the status page, which must work without internet access. -->
     <dependency>
       <groupId>org.webjars.npm</groupId>
       <artifactId>chart.js</artifactId>

@@ -27,7 +27,7 @@
       <groupId>org.slf4j</groupId>
       <artifactId>slf4j-api</artifactId>
     </dependency>
-    <!-- TLS as OpenSSL does it (BoringSSL, linked in); elsewhere that of the JDK is used. -->
+    <!-- Statically linked BoringSSL. On other platforms the JDK's TLS is used. -->
     <dependency>
       <groupId>io.netty</groupId>
       <artifactId>netty-tcnative-classes</artifactId>

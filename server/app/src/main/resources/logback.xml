@@ -1,5 +1,5 @@
 <configuration>
-  <!-- A line a change of state: wall clock, level, thread, class, message. Main adds the file of the logfile directive. -->
+  <!-- Each line has the time, level, thread, class and message. Logging switches to a file if logfile is set. -->
   <statusListener class="ch.qos.logback.core.status.NopStatusListener"/>
   <appender name="CONSOLE" class="ch.qos.logback.core.ConsoleAppender">
     <encoder>

@@ -25,7 +25,7 @@ final class ConfigurationPage {
                 ##     bin/cairn-server my.conf [--directive value ...]
                 ##
                 ## Names and values are those of redis.conf wherever Redis has the directive. Memory sizes take units:
-                ## 1k is 1000 bytes, 1kb is 1024, likewise m, mb, g, gb. CONFIG SET changes what is not marked "at start
+                ## 1k is 1000 bytes, 1kb is 1024, likewise m, mb, g, gb. CONFIG SET changes any directive not marked "at start
                 ## only"; CONFIG REWRITE keeps the changes.
                 """);
         sections.forEach((name, members) -> {

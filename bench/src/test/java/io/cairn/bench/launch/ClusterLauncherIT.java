@@ -28,7 +28,7 @@ class ClusterLauncherIT {
     private static final Path ROOT =
             Path.of(Objects.requireNonNull(System.getProperty("cairn.root"), "the build sets cairn.root"));
     private static final long PATIENCE_MINUTES = 5;
-    private static final Pattern PORT = Pattern.compile("serves; try: redis-cli -c -p (\\d+)");
+    private static final Pattern PORT = Pattern.compile("is ready; try: redis-cli -c -p (\\d+)");
 
     @TempDir
     Path folder;
@@ -85,7 +85,7 @@ class ClusterLauncherIT {
             String info = client.text("CLUSTER", "INFO");
             assertTrue(info.contains("cluster_known_nodes:6") && info.contains("cluster_size:3"), info);
         }
-        assertRefused("runs already", "--dir", "data");
+        assertRefused("is already running", "--dir", "data");
         long pid = Long.parseLong(Files.readString(folder.resolve("data/" + serves.group(1) + "/pid"))
                 .strip());
         ProcessHandle node = ProcessHandle.of(pid).orElseThrow();
@@ -96,7 +96,7 @@ class ClusterLauncherIT {
         assertTrue(launcher.waitFor(PATIENCE_MINUTES, TimeUnit.MINUTES), "the launcher ends with its nodes");
         assertEquals(1, launcher.exitValue(), Files.readString(output));
         assertTrue(Files.readString(output).contains("1 of 6 nodes exited abnormally"), Files.readString(output));
-        assertRefused("no cluster runs", "stop", "--dir", "data");
+        assertRefused("no cluster is running", "stop", "--dir", "data");
     }
 
     @Test
@@ -105,7 +105,7 @@ class ClusterLauncherIT {
             int port = FreePort.find();
             other.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), port));
             other.configureBlocking(false);
-            assertRefused("another program has one of the ports", "--dir", "data", "--port", Integer.toString(port));
+            assertRefused("is in use; choose another --port", "--dir", "data", "--port", Integer.toString(port));
             assertNull(other.accept(), "nobody has called it");
         }
     }
@@ -114,8 +114,8 @@ class ClusterLauncherIT {
     void refusesWhatItDoesNotUnderstand() throws Exception {
         assertRefused("unknown argument", "begin");
         assertRefused("--port needs a value", "--port");
-        assertRefused("--port is a number", "--port", "none");
-        assertRefused("--port is a number", "--port", "65000");
+        assertRefused("--port must be a number", "--port", "none");
+        assertRefused("--port must be a number", "--port", "65000");
         Files.createDirectories(folder.resolve("data/letters"));
         assertRefused("is not empty", "--dir", "data");
     }

@@ -20,9 +20,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Where the server listens, from the directives {@code bind}, {@code port}, {@code tls-port} and {@code unixsocket}.
+ * Opens the listening sockets for the directives {@code bind}, {@code port}, {@code tls-port} and {@code unixsocket}.
  *
- * <p>What is new counts at once, for clients that connect from then on.
+ * <p>A change takes effect immediately for new connections.
  */
 final class Addresses {
     private static final Logger LOG = LoggerFactory.getLogger(Addresses.class);
@@ -30,37 +30,38 @@ final class Addresses {
 
     private final Configuration configuration;
     private final Network network;
-    private String present = "";
-    private String presentSecure = "";
+    private String current = "";
+    private String currentSecure = "";
 
     Addresses(Configuration configuration, Network network) {
         this.configuration = configuration;
         this.network = network;
     }
 
-    /** Listens everywhere, and from then on wherever the configuration says. */
+    /** Opens all listening sockets, and reopens them whenever the configuration changes. */
     synchronized void listen() throws IOException {
         if (hasSocketFile()) {
             listen(configuration.path(Directives.UNIXSOCKET));
         }
         bind();
         bindSecure();
-        configuration.follow(Directives.BIND, value -> move());
-        configuration.follow(Directives.PORT, value -> move());
-        configuration.follow(TlsDirectives.PORT, value -> move());
+        configuration.follow(Directives.BIND, value -> rebind());
+        configuration.follow(Directives.PORT, value -> rebind());
+        configuration.follow(TlsDirectives.PORT, value -> rebind());
     }
 
-    private synchronized void move() {
+    private synchronized void rebind() {
         try {
-            if (!wanted(Directives.PORT).equals(present)) {
-                network.closeTcpListeners(false); // first: the old ones may be among the new ones
-                present = "";
+            if (!wanted(Directives.PORT).equals(current)) {
+                // Close first, because the new addresses may include the old ones.
+                network.closeTcpListeners(false);
+                current = "";
                 bind();
                 log(Directives.PORT);
             }
-            if (!wanted(TlsDirectives.PORT).equals(presentSecure)) {
+            if (!wanted(TlsDirectives.PORT).equals(currentSecure)) {
                 network.closeTcpListeners(true);
-                presentSecure = "";
+                currentSecure = "";
                 bindSecure();
                 log(TlsDirectives.PORT);
             }
@@ -71,7 +72,7 @@ final class Addresses {
 
     private void log(Directive port) {
         LOG.info(
-                "listens elsewhere bind={} {}={}",
+                "listening on new addresses bind={} {}={}",
                 configuration.text(Directives.BIND),
                 port.name(),
                 configuration.text(port));
@@ -85,13 +86,15 @@ final class Addresses {
         return !configuration.text(Directives.UNIXSOCKET).isEmpty();
     }
 
-    /** Listens at the TCP port, which the system chooses if port is 0 and clients could come no other way. */
+    /**
+     * Listens on the TCP port. The system chooses one if {@code port} is 0 and clients have no other way to connect.
+     */
     private void bind() throws IOException {
         int port = (int) configuration.number(Directives.PORT);
         if (port > 0 || !hasSocketFile() && configuration.number(TlsDirectives.PORT) == 0) {
             configuration.note(Directives.PORT, Integer.toString(bind(port, false)));
         }
-        present = wanted(Directives.PORT);
+        current = wanted(Directives.PORT);
     }
 
     private void bindSecure() throws IOException {
@@ -99,12 +102,12 @@ final class Addresses {
         if (port > 0) {
             bind(port, true);
         }
-        presentSecure = wanted(TlsDirectives.PORT);
+        currentSecure = wanted(TlsDirectives.PORT);
     }
 
     private int bind(int port, boolean isSecure) throws IOException {
         int bound = 0;
-        for (String word : words()) {
+        for (String word : addresses()) {
             boolean optional = word.startsWith("-");
             String name = optional ? word.substring(1) : word;
             try {
@@ -115,23 +118,26 @@ final class Addresses {
                 if (!optional) {
                     throw e;
                 }
-                LOG.debug("address left out address={} reason={}", name, e.toString());
+                LOG.debug("skipped an optional address address={} reason={}", name, e.toString());
             }
         }
         if (bound == 0) {
-            throw new IOException("no address of '" + configuration.text(Directives.BIND) + "' can be listened on");
+            throw new IOException("cannot listen on any address of '" + configuration.text(Directives.BIND) + "'");
         }
         return bound;
     }
 
-    /** The words of bind; a socket for all IPv4 addresses here takes IPv6 too, another for these would meet it. */
-    private List<String> words() {
-        List<String> words =
+    /**
+     * The addresses of {@code bind}. The IPv4 wildcard socket also accepts IPv6, so a second wildcard would conflict
+     * with it.
+     */
+    private List<String> addresses() {
+        List<String> addresses =
                 new ArrayList<>(List.of(configuration.text(Directives.BIND).split(" ")));
-        if (words.contains("*")) {
-            words.removeIf(word -> word.equals("::*") || word.equals("-::*"));
+        if (addresses.contains("*")) {
+            addresses.removeIf(word -> word.equals("::*") || word.equals("-::*"));
         }
-        return words;
+        return addresses;
     }
 
     private static InetAddress[] resolve(String name) throws UnknownHostException {

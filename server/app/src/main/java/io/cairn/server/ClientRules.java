@@ -26,7 +26,10 @@ import io.cairn.server.session.Sessions;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** What the configuration says about clients. */
+/**
+ * Applies the configuration and the server's state to clients: connection limits, protected mode, ACL checks and the
+ * reasons for refusing a command.
+ */
 final class ClientRules implements Clients, Policy {
     private static final String PROTECTED =
             "DENIED Cairn is running in protected mode because protected mode is enabled"
@@ -133,7 +136,8 @@ final class ClientRules implements Clients, Policy {
         return switch (kind) {
             case NORMAL -> normalLimit;
             case PUBSUB -> subscriberLimit;
-            case REPLICA, MASTER, SLOT_SOURCE -> OutputLimit.NONE; // replicas read the log, the others next to nothing
+            // Replicas read from the WAL, and the others receive almost nothing.
+            case REPLICA, MASTER, SLOT_SOURCE -> OutputLimit.NONE;
         };
     }
 
@@ -177,7 +181,7 @@ final class ClientRules implements Clients, Policy {
         return denial;
     }
 
-    /** Why a client that waited may not have what came, or null if it may. */
+    /** The ACL error for a blocked client that is about to be served, or null if it still has permission. */
     @Nullable
     String refusesWoken(Session session, CommandTable.@Nullable Entry entry, byte[][] args) {
         Denial denial = entry == null ? null : denies(session, entry, args);
@@ -206,7 +210,7 @@ final class ClientRules implements Clients, Policy {
         return allows(Directives.ENABLE_DEBUG, session);
     }
 
-    /** Whether a directive that says yes, no or local says yes to the client. */
+    /** Whether a directive with the values yes, no and local allows the client. */
     boolean allows(Directive who, Session session) {
         return switch (configuration.text(who)) {
             case "yes" -> true;

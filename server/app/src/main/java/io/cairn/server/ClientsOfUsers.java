@@ -7,8 +7,8 @@ import io.cairn.server.session.Session;
 import io.cairn.server.session.Sessions;
 
 /**
- * Ends clients that lose what they have, as Redis does: all of a user that is gone, replicas too, and subscribers who may not hear one of their
- * channels any more. Others go on with the rights that are left.
+ * Disconnects clients after an ACL change, as Redis does: all clients of a deleted user, including replicas, and
+ * subscribers that have lost access to one of their channels. Other clients continue with the new permissions.
  *
  * <p><i>Thread-safe.</i>
  */

@@ -10,57 +10,57 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * How the files and sockets that the system lets this process have open are shared out. Clients get what is left: where the server itself finds
- * none, it can write neither log nor rows.
+ * Divides the file descriptor limit of the process. Clients get the remainder, because a server that runs out of
+ * descriptors can write neither the WAL nor SST files.
  *
  * <p><i>Immutable.</i>
  *
- * @param limit what the system allows ({@code ulimit -n})
- * @param ofRows for files of rows: those in use, and those of a snapshot
- * @param ofNodes for the other nodes of a cluster
- * @param ofClients the rest
+ * @param limit the limit of the process ({@code ulimit -n})
+ * @param forStorage for the SST files of the current data and of a snapshot
+ * @param forNodes for the other nodes of a cluster
+ * @param forClients the remainder
  */
-record Descriptors(long limit, long ofRows, int ofNodes, long ofClients) {
+record Descriptors(long limit, long forStorage, int forNodes, long forClients) {
     private static final Logger LOG = LoggerFactory.getLogger(Descriptors.class);
 
-    /** For the log, event loops, replicas' readers, links to other servers, files that are written now and then. */
-    private static final int OWN = 64;
+    /** Reserved for the WAL, event loops, the WAL readers of replicas, links to other servers and occasional files. */
+    private static final int RESERVED = 64;
 
     private static final int NODES_PART = 8;
-    private static final int NODES_MOST = 1024;
+    private static final int MAX_FOR_NODES = 1024;
 
     static Descriptors of(long limit, boolean isNode) {
         long rows = 2L * RocksOptions.openFiles(limit);
-        int nodes = isNode ? (int) Math.min(NODES_MOST, limit / NODES_PART) : 0;
-        return new Descriptors(limit, rows, nodes, limit - OWN - rows - nodes);
+        int nodes = isNode ? (int) Math.min(MAX_FOR_NODES, limit / NODES_PART) : 0;
+        return new Descriptors(limit, rows, nodes, limit - RESERVED - rows - nodes);
     }
 
-    /** Connections of the bus of which nothing is known. */
-    int strangersMost() {
-        return Math.max(1, ofNodes / 4);
+    /** The maximum number of cluster bus connections from unidentified peers. */
+    int maxUnidentifiedLinks() {
+        return Math.max(1, forNodes / 4);
     }
 
-    /** Those of this process, by which {@code maxclients} is lowered where it is too high. */
+    /** Divides the limit of this process, and lowers {@code maxclients} if it is too high. */
     static Descriptors share(Configuration configuration) throws IOException {
         Descriptors shares = of(RocksOptions.descriptors(), configuration.isYes(ClusterDirectives.ENABLED));
-        long most = shares.ofClients();
-        if (most < 1) {
-            throw new IOException("this process may have " + shares.limit() + " files open, and needs "
-                    + (shares.limit() - most + 1) + " at least: raise that (ulimit -n)");
+        long max = shares.forClients();
+        if (max < 1) {
+            throw new IOException("the limit on open files is " + shares.limit() + ", but at least "
+                    + (shares.limit() - max + 1) + " are needed: raise it with ulimit -n");
         }
         long wanted = configuration.number(Directives.MAXCLIENTS);
-        if (wanted > most) {
+        if (wanted > max) {
             LOG.warn(
-                    "maxclients is lowered, since this process may have {} files open: raise that for more clients (ulimit -n) wanted={} maxclients={}",
+                    "maxclients is lowered because the limit on open files is {}; raise it with ulimit -n wanted={} maxclients={}",
                     shares.limit(),
                     wanted,
-                    most);
-            configuration.note(Directives.MAXCLIENTS, Long.toString(most));
+                    max);
+            configuration.note(Directives.MAXCLIENTS, Long.toString(max));
         }
         configuration.follow(Directives.MAXCLIENTS, value -> {
-            if (Long.parseLong(value) > most) {
+            if (Long.parseLong(value) > max) {
                 throw new ConfigException(
-                        "The operating system is not able to handle the specified number of clients, try with " + most);
+                        "The operating system is not able to handle the specified number of clients, try with " + max);
             }
         });
         return shares;

@@ -8,7 +8,7 @@ import io.cairn.wal.SyncPolicy;
 import io.cairn.wal.Wal;
 import org.jspecify.annotations.Nullable;
 
-/** Holds replies until the log is durable, under {@code appendfsync always}. */
+/** Delays replies until the WAL is durable, under {@code appendfsync always}. */
 final class LogDurability implements Durability {
     private final Engine engine;
     private volatile @Nullable Network network;
@@ -18,15 +18,15 @@ final class LogDurability implements Durability {
         this.engine = engine;
     }
 
-    /** Says what to tell when the log becomes durable; before the first request. */
-    void tell(Network network) {
+    /** Sets the network to notify when the WAL becomes durable. Call it before the first request. */
+    void attach(Network network) {
         this.network = network;
     }
 
     @Override
     public boolean isReached(long durablePosition) {
         Wal wal = engine.wal();
-        // A position beyond the log's end is of a log that a full resynchronization has replaced.
+        // A position beyond the end belongs to a WAL that a full resync has replaced.
         return wal == null
                 || wal.policy() != SyncPolicy.ALWAYS
                 || wal.durable() >= durablePosition
@@ -50,13 +50,13 @@ final class LogDurability implements Durability {
     }
 
     private synchronized void watch(Wal wal) {
-        Network told = network;
-        if (watched != wal && told != null) {
+        Network listener = network;
+        if (watched != wal && listener != null) {
             watched = wal;
-            wal.onDurable(position -> told.durable());
-            wal.onFailure(failure -> told.undurable());
+            wal.onDurable(position -> listener.durable());
+            wal.onFailure(failure -> listener.undurable());
             if (wal.failure() != null) {
-                told.undurable(); // it failed before anybody listened
+                listener.undurable(); // it failed before the listener was registered
             }
         }
     }

@@ -12,36 +12,37 @@ import java.nio.file.StandardOpenOption;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Logs where and as much as the configuration says. */
+/** Applies {@code logfile} and {@code loglevel} to the server log. */
 final class Logging {
     private static final String PATTERN = "%d{yyyy-MM-dd HH:mm:ss.SSS} %-5level %thread %logger{0} %msg%n";
 
     private Logging() {}
 
-    /** Returns what has the log go on in the file of that name, if the present one has been moved away. */
+    /** Configures logging. Returns an action that reopens the log file if it has been moved. */
     static Runnable follow(Configuration configuration) throws IOException {
         Runnable reopen = () -> {};
         if (!(LoggerFactory.getILoggerFactory() instanceof LoggerContext context)) {
-            return reopen; // embedded in something that logs in its own way
+            return reopen; // embedded in an application with another logging backend
         }
         ch.qos.logback.classic.Logger root = context.getLogger(Logger.ROOT_LOGGER_NAME);
         if (!configuration.text(Directives.LOGFILE).isEmpty()) {
             ServerLogFile appender = appender(context, configuration.path(Directives.LOGFILE));
             root.detachAndStopAllAppenders();
             root.addAppender(appender);
-            reopen = appender::lookNow;
+            reopen = appender::checkNow;
         }
         configuration.follow(Directives.LOGLEVEL, value -> root.setLevel(level(value)));
         return reopen;
     }
 
     static ServerLogFile appender(LoggerContext context, Path file) throws IOException {
-        Path folder = file.getParent();
-        if (folder != null) {
-            Files.createDirectories(folder);
+        Path directory = file.getParent();
+        if (directory != null) {
+            Files.createDirectories(directory);
         }
+        // Fail here, because the appender would silently log nothing.
         Files.newOutputStream(file, StandardOpenOption.CREATE, StandardOpenOption.APPEND)
-                .close(); // the appender would say nothing, and log nothing
+                .close();
         PatternLayoutEncoder encoder = new PatternLayoutEncoder();
         encoder.setContext(context);
         encoder.setPattern(PATTERN);

@@ -21,9 +21,9 @@ import org.slf4j.LoggerFactory;
 /**
  * The command line entry point of the server.
  *
- * <p>The exit status is 0 only after a clean shutdown that SHUTDOWN, SIGTERM or SIGINT requested. It is 1 if startup or shutdown
- * fails, if SIGINT arrives during shutdown, and if a thread dies that clients depend on. SIGHUP reopens the log file and does not stop
- * the server, because it is also sent when a terminal closes.
+ * <p>The exit status is 0 only after a clean shutdown that SHUTDOWN, SIGTERM or SIGINT requested. It is 1 if startup or
+ * shutdown fails, if SIGINT arrives during shutdown, and if a thread dies that clients depend on. SIGHUP reopens the
+ * log file and does not stop the server, because it is also sent when a terminal closes.
  *
  * <p><i>Confined to the main thread.</i>
  */
@@ -42,7 +42,10 @@ public final class Main {
 
             The directives are those of redis.conf, and some more: see conf/cairn.conf.""";
 
-    /** Stands for an argument that the launcher has hidden from lists of processes, and what begins each of those in the environment. */
+    /**
+     * The placeholder for an argument that the launcher hid from process listings. The hidden values are in the
+     * environment, each prefixed with {@link #SECRET}.
+     */
     private static final String HIDDEN = "(hidden)";
 
     private static final String SECRET = "\n\u001F";
@@ -53,7 +56,7 @@ public final class Main {
     public static void main(String[] given) {
         String[] args = withSecrets(given, System.getenv("CAIRN_SECRETS"));
         if (System.getProperty("io.netty.noUnsafe") == null) {
-            // From Java 25 on it is true by itself, and scripts cannot be bounded well then.
+            // The default is true from Java 25 on, and then the limits of scripts cannot be enforced reliably.
             System.setProperty("io.netty.noUnsafe", "false");
         }
         if (args.length == 1 && (args[0].equals("--version") || args[0].equals("-v"))) {
@@ -67,7 +70,7 @@ public final class Main {
         Configuration configuration = new Configuration();
         try {
             ConfigFile.load(configuration, args);
-            if (Supervision.leaves(configuration, args)) {
+            if (Supervision.daemonize(configuration, args)) {
                 return;
             }
         } catch (ConfigException | IOException e) {
@@ -79,28 +82,28 @@ public final class Main {
         } catch (IOException | ConfigException | StorageException | InvalidPathException e) {
             Logger log = LoggerFactory.getLogger(Main.class);
             log.error("Cairn could not start: {}", reason(e));
-            log.debug("where that was found", e);
-            tellWhoStarts(configuration, e);
+            log.debug("stack trace of the startup failure", e);
+            reportOnStderr(configuration, e);
             System.exit(1);
         } catch (RuntimeException e) {
             LoggerFactory.getLogger(Main.class).error("Cairn could not start", e);
-            tellWhoStarts(configuration, e);
+            reportOnStderr(configuration, e);
             System.exit(1);
         }
     }
 
-    /** Says it on the terminal, or in systemd's journal, too, where the log goes to a file. */
-    private static void tellWhoStarts(Configuration configuration, Exception e) {
+    /** If the log goes to a file, also reports the failure on standard error, for the terminal or systemd's journal. */
+    private static void reportOnStderr(Configuration configuration, Exception e) {
         if (!configuration.text(Directives.LOGFILE).isEmpty()) {
             System.err.println("Cairn could not start: " + reason(e));
         }
     }
 
-    /** The arguments with {@code secrets} in their places. */
+    /** Replaces the placeholders in the arguments with the values in {@code secrets}. */
     static String[] withSecrets(String[] given, @Nullable String secrets) {
         String[] args = given.clone();
         String[] hidden = secrets == null ? new String[0] : secrets.split(SECRET, -1);
-        int next = 1; // behind the first beginning
+        int next = 1; // element 0 is the empty text before the first prefix
         for (int i = 0; i < args.length && next < hidden.length; i++) {
             if (args[i].equals(HIDDEN)) {
                 args[i] = hidden[next++];
@@ -109,45 +112,48 @@ public final class Main {
         return args;
     }
 
-    /** Why it could not start, and what to do, in one line. */
+    /** Formats the cause of a failure and its remedy as one line. */
     public static String reason(Exception e) {
         if (e instanceof AccessDeniedException denied) {
             return "permission denied for " + denied.getFile() + ": let user " + System.getProperty("user.name")
-                    + " read and write it, or choose another place";
+                    + " read and write it, or choose another path";
         }
         if (e instanceof FileAlreadyExistsException file) {
-            return file.getFile() + " is no folder: choose another place";
+            return file.getFile() + " is not a directory: choose another path";
         }
         if (e instanceof InvalidPathException path) {
             return "the name '" + path.getInput()
                     + "' cannot be written in the encoding of the locale: set LC_ALL=C.UTF-8";
         }
         if (e instanceof NoSuchFileException missing) {
-            return missing.getFile() + " is missing: create it, or choose another place";
+            return missing.getFile() + " is missing: create it, or choose another path";
         }
         String message = String.valueOf(e.getMessage());
-        return message.endsWith("No space left on device") ? message + ": make room on the disk of the data" : message;
+        return message.endsWith("No space left on device") ? message + ": free up space on the disk of the data directory" : message;
     }
 
-    /** Without the thread clients might wait for ever; what was acknowledged is there after a restart. */
-    private static void ended(Thread thread, Throwable cause) {
+    /**
+     * Halts the process, because clients might wait forever for the dead thread. Acknowledged writes survive the
+     * restart.
+     */
+    private static void onUncaughtException(Thread thread, Throwable cause) {
         try {
             LoggerFactory.getLogger(Main.class)
-                    .error("a thread failed, Cairn ends with it thread={}", thread.getName(), cause);
+                    .error("exiting because a thread failed thread={}", thread.getName(), cause);
         } finally {
             Runtime.getRuntime().halt(1);
         }
     }
 
-    /** Starts a server that ends the process when it ends. */
+    /** Starts a server whose shutdown exits the process. */
     static Server start(Configuration configuration) throws IOException {
         Runnable reopen = Logging.follow(configuration);
         Logger log = LoggerFactory.getLogger(Main.class);
         configuration.warnings().forEach(log::warn);
-        Thread.setDefaultUncaughtExceptionHandler(Main::ended);
+        Thread.setDefaultUncaughtExceptionHandler(Main::onUncaughtException);
         Signals.on("HUP", reopen);
         log.info(
-                "Cairn starts version={} pid={} java={} engine={} dir={}",
+                "starting Cairn version={} pid={} java={} engine={} dir={}",
                 Version.text(),
                 ProcessHandle.current().pid(),
                 Runtime.version(),
@@ -157,14 +163,14 @@ public final class Main {
         Path pidFile = configuration.text(Directives.PIDFILE).isEmpty()
                 ? null
                 : writePid(configuration.path(Directives.PIDFILE));
-        Runtime.getRuntime().addShutdownHook(new Thread(() -> end(server, pidFile), "shutdown"));
-        AtomicBoolean isEnding = new AtomicBoolean();
-        Signals.on("TERM", () -> endAtSignal(server, isEnding));
+        Runtime.getRuntime().addShutdownHook(new Thread(() -> shutDown(server, pidFile), "shutdown"));
+        AtomicBoolean isShuttingDown = new AtomicBoolean();
+        Signals.on("TERM", () -> onSignal(server, isShuttingDown));
         Signals.on("INT", () -> {
-            if (isEnding.get()) {
-                Runtime.getRuntime().halt(1); // an operator who insists does not wait
+            if (isShuttingDown.get()) {
+                Runtime.getRuntime().halt(1); // a second SIGINT exits immediately
             }
-            endAtSignal(server, isEnding);
+            onSignal(server, isShuttingDown);
         });
         log.info(
                 "ready to accept connections port={} offset={}",
@@ -175,24 +181,27 @@ public final class Main {
         return server;
     }
 
-    /** The JVM ends for good once it has begun to, and SHUTDOWN ABORT must be able to prevent that: so replicas are waited for before. */
-    private static void endAtSignal(Server server, AtomicBoolean isEnding) {
-        isEnding.set(true);
+    /**
+     * Waits for the replicas before calling {@link System#exit}, because SHUTDOWN ABORT cannot cancel the shutdown of
+     * the JVM.
+     */
+    private static void onSignal(Server server, AtomicBoolean isShuttingDown) {
+        isShuttingDown.set(true);
         if (server.awaitReplicas()) {
             System.exit(0);
         }
-        isEnding.set(false);
-        LoggerFactory.getLogger(Main.class).info("SHUTDOWN ABORT: the server goes on");
+        isShuttingDown.set(false);
+        LoggerFactory.getLogger(Main.class).info("SHUTDOWN ABORT: shutdown cancelled");
     }
 
-    /** Ends the process from a thread of its own: the one that asked may be one that the end waits for. */
+    /** Exits from a new thread, because the shutdown may wait for the calling thread. */
     private static void exit() {
         new Thread(() -> System.exit(0), "exit").start();
     }
 
     /** The shutdown hook. Unless it fails, the process keeps the exit status that was passed to {@link System#exit}. */
-    private static void end(Server server, @Nullable Path pidFile) {
-        Signals.on("INT", () -> Runtime.getRuntime().halt(1)); // the same after SHUTDOWN
+    private static void shutDown(Server server, @Nullable Path pidFile) {
+        Signals.on("INT", () -> Runtime.getRuntime().halt(1)); // also after SHUTDOWN
         try {
             server.awaitReplicas();
             server.close();
@@ -203,21 +212,21 @@ public final class Main {
                 Runtime.getRuntime().halt(1);
             }
         } catch (IOException | RuntimeException e) {
-            LoggerFactory.getLogger(Main.class).error("Cairn did not end cleanly", e);
+            LoggerFactory.getLogger(Main.class).error("Cairn did not shut down cleanly", e);
             Runtime.getRuntime().halt(1);
         }
     }
 
-    /** Writes the process id; a server without that file serves, too. */
+    /** Writes the pidfile. A failure is only logged, because the server works without it. */
     private static @Nullable Path writePid(Path path) {
         try {
-            Path folder = path.getParent();
-            if (folder != null) {
-                Files.createDirectories(folder);
+            Path directory = path.getParent();
+            if (directory != null) {
+                Files.createDirectories(directory);
             }
             return Files.writeString(path, ProcessHandle.current().pid() + "\n", StandardCharsets.US_ASCII);
         } catch (IOException e) {
-            LoggerFactory.getLogger(Main.class).warn("no pidfile: {}", reason(e));
+            LoggerFactory.getLogger(Main.class).warn("could not write the pidfile: {}", reason(e));
             return null;
         }
     }

@@ -7,7 +7,7 @@ import io.cairn.server.net.Transport;
 import java.io.IOException;
 
 /**
- * What the directives say of the sockets of clients.
+ * Translates the directives for client sockets into the options of the network layer.
  *
  * <p><i>Immutable.</i>
  */
@@ -15,7 +15,7 @@ record NetworkSettings(Configuration configuration) {
     private static final int MAX_DEFAULT_LOOPS = 4;
     private static final int MAX_LOOPS = 64;
 
-    /** How it talks to the kernel. */
+    /** The I/O multiplexing API. */
     Transport transport() throws IOException {
         Transport transport = Transport.of(configuration.text(Directives.IO_TRANSPORT));
         Throwable reason = transport.unavailability();
@@ -28,7 +28,7 @@ record NetworkSettings(Configuration configuration) {
         return transport;
     }
 
-    /** How many threads there are for sockets. */
+    /** The number of event loops. */
     int loops() {
         int configured = (int) configuration.number(Directives.IO_THREADS);
         return configured > 0
@@ -36,7 +36,7 @@ record NetworkSettings(Configuration configuration) {
                 : Math.min(MAX_DEFAULT_LOOPS, Runtime.getRuntime().availableProcessors());
     }
 
-    /** What its sockets are set to. */
+    /** The socket options. */
     NetworkOptions options() {
         return new NetworkOptions(
                 (int) configuration.number(Directives.TCP_BACKLOG),

@@ -67,17 +67,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A running server: the parts, put together.
+ * A running server. It assembles the components and owns their life cycle.
  *
- * <p>Life cycle: {@link #start} listens and recovers the data; while that lasts, clients are told so ({@link Loading}). {@link #close} ends
- * connections, then makes everything durable.
+ * <p>{@link #start} listens and then recovers the data; during recovery, clients get a LOADING error ({@link Loading}).
+ * {@link #close} closes the connections and then makes all data durable.
  *
  * <p><i>Thread-safe.</i>
  */
 public final class Server implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Server.class);
 
-    /** A client that connects while a start is not longer than that waits, and is answered as if it had come later. */
+    /** Connections wait in the backlog for this long during startup, so that a fast start sends no LOADING errors. */
     private static final long QUIET_START_MILLIS = 500;
 
     private final Configuration configuration;
@@ -132,7 +132,7 @@ public final class Server implements AutoCloseable {
                         broker,
                         pause,
                         heapBudget,
-                        descriptors.strangersMost(),
+                        descriptors.maxUnidentifiedLinks(),
                         tls)
                 : null;
         replication = new ReplicationService(
@@ -240,9 +240,9 @@ public final class Server implements AutoCloseable {
                 sessions,
                 rules,
                 heapBudget);
-        NetworkSettings ofNetwork = new NetworkSettings(configuration);
-        network = new Network(services, ofNetwork.transport(), ofNetwork.loops(), ofNetwork.options(), tls);
-        durability.tell(network);
+        NetworkSettings networkSettings = new NetworkSettings(configuration);
+        network = new Network(services, networkSettings.transport(), networkSettings.loops(), networkSettings.options(), tls);
+        durability.attach(network);
         try {
             new Addresses(configuration, network).listen();
             monitoring.listen();
@@ -263,13 +263,13 @@ public final class Server implements AutoCloseable {
         return start(configuration, shutdown, StepObserver.NONE, null);
     }
 
-    /** The same, with an observer of the steps in which durable data changes. */
+    /** Starts a server with an observer of the steps that change durable data. */
     public static Server start(Configuration configuration, ServerCommands.Shutdown shutdown, StepObserver steps)
             throws IOException {
         return start(configuration, shutdown, steps, null);
     }
 
-    /** The same; {@code cluster} stands in for the side that speaks to other nodes. */
+    /** Starts a server in which {@code cluster}, if not null, replaces the cluster bus. */
     public static Server start(
             Configuration configuration,
             ServerCommands.Shutdown shutdown,
@@ -302,7 +302,7 @@ public final class Server implements AutoCloseable {
         }
     }
 
-    /** Brings the data back, and lets everybody in. */
+    /** Recovers the data, starts the background services and then accepts clients. */
     private void load(EngineSettings settings, DumpFile dump, Succession succession) throws IOException {
         if (cluster != null) {
             cluster.start();
@@ -310,12 +310,12 @@ public final class Server implements AutoCloseable {
         engine.recover(dump);
         settings.followLog(engine);
         dump.deleteUnfinished();
-        CommandExecutor ofFiles = FileCommands.executor(
+        CommandExecutor fileExecutor = FileCommands.executor(
                 engine.handle(), functions -> ReplicatedCommands.replayed(broker, functions, new Succession()));
-        new FirstStart(configuration, dump, loading, ofFiles).load(engine);
+        new FirstStart(configuration, dump, loading, fileExecutor).load(engine);
         ReplicationService.takeRole(engine, configuration);
         executor.showTo(new AppliedCommands(table(), counters, replication::primaryAddress));
-        backups.start(); // before old log may be deleted
+        backups.start(); // before old WAL segments can be deleted
         engine.janitor().period(counters.activity::periodMillis);
         counters.activity.whenNoted(engine.janitor()::wake);
         engine.start();
@@ -358,7 +358,7 @@ public final class Server implements AutoCloseable {
         engine.handle().wantedEvents(classes.wanted());
     }
 
-    /** The commands by the names that clients and scripts know; what is logged keeps their own. */
+    /** Applies {@code rename-command} for clients and scripts. The WAL keeps the original names. */
     private CommandTable named(CommandTable commands) throws IOException {
         try {
             return commands.renamed(configuration.renamedCommands());
@@ -371,12 +371,12 @@ public final class Server implements AutoCloseable {
         return Objects.requireNonNull(table.get(), "the table is set before the server listens");
     }
 
-    /** Has ready what the first script needs, which would wait for it. */
+    /** Warms up scripting, so that the first script does not have to wait for it. */
     void prepareScripts() {
         scripts.prepare();
     }
 
-    /** The port it listens on: that without TLS if there is one. */
+    /** The listening port: the plaintext port if there is one, otherwise the TLS port. */
     public int port() {
         return Addresses.port(configuration);
     }
@@ -390,12 +390,12 @@ public final class Server implements AutoCloseable {
         return replication.replication();
     }
 
-    /** What this node does in a cluster; null if it is in none. */
+    /** The cluster state and operations of this node; null if cluster mode is disabled. */
     public @Nullable ClusterControl cluster() {
         return cluster == null ? null : cluster.control();
     }
 
-    /** The data. */
+    /** The storage engine. */
     public Engine engine() {
         return engine;
     }
@@ -408,9 +408,9 @@ public final class Server implements AutoCloseable {
         closed = true;
         savePoints.close();
         shutdownSequence.beforeClose();
-        engine.handle().preempt(this::endWork);
+        engine.handle().preempt(this::stopServices);
         engine.close();
-        LOG.info("server ended offset={}", engine.offset());
+        LOG.info("server stopped offset={}", engine.offset());
     }
 
     /** Whether {@link #close} had to save an RDB file and could not. */
@@ -423,8 +423,8 @@ public final class Server implements AutoCloseable {
         return shutdownSequence.awaitReplicas();
     }
 
-    /** Ends everything that uses the engine. */
-    private void endWork() {
+    /** Stops everything that uses the engine. */
+    private void stopServices() {
         if (moves != null) {
             moves.close();
         }
@@ -438,7 +438,7 @@ public final class Server implements AutoCloseable {
         replication.close();
         migrate.close();
         network.close();
-        scripts.awaitEnd(); // or its thread would be waited for without end
+        scripts.awaitEnd(); // otherwise closing the scheduler could wait forever for a script's thread
         scheduler.close();
     }
 }

@@ -9,53 +9,54 @@ import java.nio.file.attribute.BasicFileAttributes;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The file that is logged to, by its name: where that has been moved away or deleted, lines go to a new one. It is looked for before a
- * line, once a second at most. A file that is copied and then emptied grows from its beginning again.
+ * Appends to the server's log file and supports log rotation. If the file has been moved or deleted, a new one is
+ * created; this is checked before writing a line, at most once per second. A file that was copied and truncated is
+ * written from its beginning again.
  *
  * <p><i>Thread-safe.</i>
  */
 final class ServerLogFile extends FileAppender<ILoggingEvent> {
-    private static final long LOOK_MILLIS = 1000;
+    private static final long CHECK_INTERVAL_MILLIS = 1000;
 
-    private volatile long lookAtMillis;
-    private volatile @Nullable Object opened; // which file it is
+    private volatile long nextCheckMillis;
+    private volatile @Nullable Object opened; // the file key of the open file
 
-    /** Has the file looked for before the next line. */
-    void lookNow() {
-        lookAtMillis = 0;
+    /** Forces the check before the next line. */
+    void checkNow() {
+        nextCheckMillis = 0;
     }
 
     @Override
     public void openFile(String name) throws IOException {
         super.openFile(name);
-        opened = present();
+        opened = fileKey();
     }
 
     @Override
     protected void subAppend(ILoggingEvent event) {
         long now = event.getTimeStamp();
-        if (now >= lookAtMillis || now < lookAtMillis - LOOK_MILLIS) {
-            lookAtMillis = now + LOOK_MILLIS;
-            follow();
+        if (now >= nextCheckMillis || now < nextCheckMillis - CHECK_INTERVAL_MILLIS) {
+            nextCheckMillis = now + CHECK_INTERVAL_MILLIS;
+            reopenIfMoved();
         }
         super.subAppend(event);
     }
 
-    private void follow() {
+    private void reopenIfMoved() {
         streamWriteLock.lock();
         try {
-            Object present = present();
-            if (present == null || !present.equals(opened)) {
+            Object fileKey = fileKey();
+            if (fileKey == null || !fileKey.equals(opened)) {
                 openFile(getFile());
             }
         } catch (IOException e) {
-            addError("the log goes on in the file that was moved away", e); // and this is tried again
+            addError("could not reopen the log file; still writing to the moved file", e); // retried at the next check
         } finally {
             streamWriteLock.unlock();
         }
     }
 
-    private @Nullable Object present() {
+    private @Nullable Object fileKey() {
         try {
             return Files.readAttributes(Path.of(getFile()), BasicFileAttributes.class)
                     .fileKey();

@@ -15,7 +15,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
 
-/** The sections of INFO about the node itself and its log. */
+/** The Server and Persistence sections of INFO. */
 final class ServerSection {
     private static final long LRU_CLOCK_MAX = (1 << 24) - 1;
 
@@ -75,7 +75,7 @@ final class ServerSection {
         });
     }
 
-    /** Where clients connect, a line for each kind; a unix socket only if there is no port. */
+    /** One line for each kind of listener. */
     private List<String> listeners() {
         String bind = ",bind=" + configuration.text(Directives.BIND).strip().replaceAll("\\s+", ",bind=") + ",port=";
         List<String> lines = new ArrayList<>();
@@ -91,7 +91,7 @@ final class ServerSection {
         return lines;
     }
 
-    /** The section Persistence: {@code saves} adds what is known of dump files. */
+    /** The Persistence section. {@code saves} adds the fields about RDB files. */
     InfoSection persistence(Loading loading, Consumer<InfoSection.Fields> saves) {
         return new InfoSection("Persistence", true, fields -> {
             loading.state(fields);
@@ -100,7 +100,7 @@ final class ServerSection {
             Wal wal = engine.wal();
             String error = engine.handle().refusal();
             fields.add("wal_enabled", wal == null ? 0 : 1)
-                    .add("aof_enabled", wal == null ? 0 : 1) // the log is what an append-only file is there
+                    .add("aof_enabled", wal == null ? 0 : 1) // The WAL takes the place of the append-only file.
                     .add("aof_last_write_status", error != null ? "err" : "ok")
                     .add("aof_last_rewrite_time_sec", -1)
                     .add("aof_current_rewrite_time_sec", -1)
@@ -115,7 +115,7 @@ final class ServerSection {
                 fields.add("aof_current_size", wal.end() - wal.start())
                         .add(
                                 "aof_base_size",
-                                Math.max(0, wal.floor() - wal.start())) // a restart runs what is behind it
+                                Math.max(0, wal.floor() - wal.start())) // a restart replays the WAL after this
                         .add("aof_pending_bio_fsync", wal.durable() < wal.end() ? 1 : 0)
                         .absent("aof_pending_rewrite aof_buffer_length aof_delayed_fsync");
                 fields.add("wal_start", wal.start())

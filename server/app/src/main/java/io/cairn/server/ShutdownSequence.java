@@ -44,7 +44,7 @@ final class ShutdownSequence {
                     parts.pause().end();
                     throw e;
                 }
-                LOG.warn("the server ends without the dump file that was asked for reason={}", e.reply());
+                LOG.warn("shutting down although the final RDB save failed reason={}", e.reply());
             }
         }
         isSaveDecided = true;
@@ -92,7 +92,7 @@ final class ShutdownSequence {
             try {
                 saveLast();
             } catch (CommandException e) {
-                LOG.error("the server ends without a new dump file reason={}", e.reply());
+                LOG.error("shutting down although the final RDB save failed reason={}", e.reply());
                 finalSaveFailed = true;
             }
         }

@@ -5,10 +5,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Signals of the operating system, by their names without SIG.
+ * Installs handlers for operating system signals, which are named without the SIG prefix.
  *
- * <p>The JVM's interface to them ({@code sun.misc.Signal}) is no part of Java's, and the compiler refuses it: so it is looked up
- * by name. Where it is missing, or the JVM keeps a signal to itself, the signal does what it does in every JVM.
+ * <p>{@code sun.misc.Signal} is not a standard API and the compiler rejects it, so it is called by reflection. If it is
+ * missing or the JVM reserves a signal, the signal keeps its default behaviour.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -17,20 +17,20 @@ final class Signals {
 
     private Signals() {}
 
-    /** Runs {@code action}, on a thread of its own, whenever the signal comes, in the place of what it did before. */
+    /** Replaces the handler of a signal with {@code action}, which runs on its own thread. */
     static void on(String name, Runnable action) {
         try {
             Class<?> signal = Class.forName("sun.misc.Signal");
             Class<?> handler = Class.forName("sun.misc.SignalHandler");
-            Object taker = Proxy.newProxyInstance(
+            Object proxyHandler = Proxy.newProxyInstance(
                     Signals.class.getClassLoader(), new Class<?>[] {handler}, (proxy, method, args) -> {
                         action.run();
                         return null;
                     });
             signal.getMethod("handle", signal, handler)
-                    .invoke(null, signal.getConstructor(String.class).newInstance(name), taker);
+                    .invoke(null, signal.getConstructor(String.class).newInstance(name), proxyHandler);
         } catch (ReflectiveOperationException e) {
-            LOG.warn("signal keeps its usual effect signal={} reason={}", name, e.toString());
+            LOG.warn("could not install a signal handler signal={} reason={}", name, e.toString());
         }
     }
 }

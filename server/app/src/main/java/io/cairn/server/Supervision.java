@@ -25,7 +25,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * How the process stands to the one that started it: {@code daemonize} and {@code supervised}.
+ * Implements the directives {@code daemonize} and {@code supervised}.
  *
  * <p><i>Confined to the main thread.</i>
  */
@@ -37,13 +37,14 @@ final class Supervision {
     private Supervision() {}
 
     /**
-     * Goes on in the background if the configuration says so: a JVM cannot fork, so the same command is started once more, in a
-     * session of its own.
+     * Moves the server to the background if {@code daemonize} is set. A JVM cannot fork, so the same command is started
+     * again in a new session.
      *
-     * @return whether this process has nothing more to do
+     * @return whether this process should exit
      */
-    static boolean leaves(Configuration configuration, String... args) throws IOException {
-        boolean isSupervised = notifySocket(configuration) != null; // as in Redis, it stays where it is looked after
+    static boolean daemonize(Configuration configuration, String... args) throws IOException {
+        // As in Redis, a supervised server stays in the foreground.
+        boolean isSupervised = notifySocket(configuration) != null;
         if (!configuration.isYes(Directives.DAEMONIZE) || isSupervised || System.getenv(IN_BACKGROUND) != null) {
             return false;
         }
@@ -66,7 +67,10 @@ final class Supervision {
         return true;
     }
 
-    /** Notifies systemd that the server is ready. A failure is only logged: the socket may be inherited and no longer exist. */
+    /**
+     * Notifies systemd that the server is ready. A failure is only logged: the socket may be inherited and no longer
+     * exist.
+     */
     static void ready(Configuration configuration) {
         String socket = notifySocket(configuration);
         if (socket == null) {
@@ -74,7 +78,7 @@ final class Supervision {
         }
         if (!Epoll.isAvailable()) {
             LOG.warn(
-                    "systemd is not told that the server is ready: no native sockets here",
+                    "could not notify systemd that the server is ready: the native transport is unavailable",
                     Epoll.unavailabilityCause());
             return;
         }

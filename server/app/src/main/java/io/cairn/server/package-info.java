@@ -1,8 +1,9 @@
 /**
- * The server's outermost layer: {@link io.cairn.server.Main} begins the process, {@link io.cairn.server.Server} puts the parts
- * together, {@link io.cairn.server.replay.ReplicatedCommands} names the families of commands.
+ * The outermost layer of the server. {@link io.cairn.server.Main} is the entry point of the process,
+ * {@link io.cairn.server.Server} assembles the components, and {@link io.cairn.server.CommandList} declares the
+ * commands.
  *
- * <p>Only {@code bench} may import from this module.
+ * <p>Only {@code bench} and the integration tests may import from this module.
  */
 @NullMarked
 package io.cairn.server;

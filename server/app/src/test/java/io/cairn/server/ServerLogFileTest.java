@@ -63,7 +63,7 @@ class ServerLogFileTest {
         assertEquals(List.of("three"), lines(file));
         Files.delete(file);
         Files.createFile(file); // as "create" in the rule has it
-        log.lookNow();
+        log.checkNow();
         line("four");
         assertEquals(List.of("four"), lines(file));
     }
@@ -84,10 +84,10 @@ class ServerLogFileTest {
         line("one");
         Files.move(file, moved);
         Files.createDirectory(file);
-        log.lookNow();
+        log.checkNow();
         line("two");
         Files.delete(file);
-        log.lookNow();
+        log.checkNow();
         line("three");
         assertEquals(List.of("one", "two"), lines(moved));
         assertEquals(List.of("three"), lines(file));

@@ -310,9 +310,9 @@ final class ProcessIT {
 
     /** What the launcher calls for an archive of classes. */
     @Test
-    void rehearsesWithoutBeingAsked() throws Exception {
+    void completesTheTrainingRunUnattended() throws Exception {
         Path data = Files.createDirectories(directory.resolve("data"));
-        Process process = startMain("io.cairn.server.Rehearsal", data.toString());
+        Process process = startMain("io.cairn.server.CdsTrainingRun", data.toString());
         assertEquals(0, end(process), output());
         assertTrue(output().contains("ready to accept connections"), output());
     }
@@ -401,7 +401,7 @@ final class ProcessIT {
         Path file = Files.createFile(directory.resolve("file"));
         Process process = start("--dir", file.toString(), "--port", "0", "--bind", "127.0.0.1");
         assertEquals(1, end(process));
-        assertTrue(output().contains(file + " is no folder") && !output().contains("\tat "), output());
+        assertTrue(output().contains(file + " is not a directory") && !output().contains("\tat "), output());
     }
 
     @Test

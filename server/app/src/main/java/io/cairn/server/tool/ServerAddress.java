@@ -50,7 +50,7 @@ public final class ServerAddress {
             names = "--cacert",
             paramLabel = "FILE",
             description = "CA certificates to verify the server with. Default: Java's trust store")
-    private String authorities = "";
+    private String caFile = "";
 
     @Option(names = "--cert", paramLabel = "FILE", description = "The client certificate")
     private String certificate = "";
@@ -73,11 +73,11 @@ public final class ServerAddress {
     /** Connects to another server with the same credentials and certificate. */
     public ServerSession connect(String otherHost, int otherPort) throws IOException {
         List<String> login = login();
-        if (!isSecure && !(authorities + certificate + key).isEmpty()) {
+        if (!isSecure && !(caFile + certificate + key).isEmpty()) {
             throw new IllegalArgumentException("--cacert, --cert and --key go with --tls");
         }
         if (isSecure && tls == null) {
-            tls = ClientTls.context(authorities, certificate, key);
+            tls = ClientTls.context(caFile, certificate, key);
         }
         return ServerSession.open(otherHost, otherPort, tls, login);
     }

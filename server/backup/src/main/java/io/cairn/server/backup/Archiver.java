@@ -64,7 +64,7 @@ final class Archiver {
 
     private final Engine engine;
     private final Destination destination;
-    private final Path folder;
+    private final Path workDir;
     private final Supplier<Settings> settings;
     private final Thread thread = new Thread(this::run, "archiver");
     private final Semaphore wakeUp = new Semaphore(0);
@@ -88,11 +88,11 @@ final class Archiver {
     private long flushDone;
     private long flushFailed;
 
-    /** @param folder the directory for its own files */
-    Archiver(Engine engine, Destination destination, Path folder, Supplier<Settings> settings) {
+    /** @param workDir the directory for its own files */
+    Archiver(Engine engine, Destination destination, Path workDir, Supplier<Settings> settings) {
         this.engine = engine;
         this.destination = destination;
-        this.folder = folder;
+        this.workDir = workDir;
         this.settings = settings;
         thread.setDaemon(true);
     }
@@ -118,11 +118,11 @@ final class Archiver {
     }
 
     private Path progressFile() {
-        return folder.resolve("progress");
+        return workDir.resolve("progress");
     }
 
     private Path rest() {
-        return folder.resolve("rest");
+        return workDir.resolve("rest");
     }
 
     // ---- called by other threads
@@ -282,7 +282,7 @@ final class Archiver {
             return;
         }
         try {
-            Path making = folder.resolve("rest.new");
+            Path making = workDir.resolve("rest.new");
             delete(making);
             wal.copyTo(FsDirectory.open(making), wal.end(), wal.streamDbAt(wal.end()), wal.identity());
             Files.move(making, rest());
@@ -413,7 +413,7 @@ final class Archiver {
 
     /** Sends the part whose transfer failed or was interrupted. */
     private void resend() throws IOException {
-        Path left = folder.resolve("part");
+        Path left = workDir.resolve("part");
         Progress known = progress;
         if (Files.exists(left) && known != null && !isReleased) {
             LogPart part = intact(left);
@@ -449,9 +449,9 @@ final class Archiver {
     }
 
     private Progress send(Wal wal, Progress known, long to) throws IOException {
-        LogPart part = LogPart.write(folder.resolve("part.new"), wal, known.history(), known.end(), to);
-        Path staged = Files.move(part.file(), folder.resolve("part"));
-        Progress.sync(folder); // a different part for the same offset after a power loss would fork the history
+        LogPart part = LogPart.write(workDir.resolve("part.new"), wal, known.history(), known.end(), to);
+        Path staged = Files.move(part.file(), workDir.resolve("part"));
+        Progress.sync(workDir); // a different part for the same offset after a power loss would fork the history
         return put(part.at(staged, part.checksum()), known);
     }
 

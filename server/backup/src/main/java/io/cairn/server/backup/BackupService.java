@@ -55,12 +55,12 @@ public final class BackupService implements AutoCloseable {
     /** How long an unresponsive archive, such as a network file system, can delay a shutdown. */
     private static final long MAX_SHUTDOWN_MILLIS = 5000;
 
-    private static final String FOLDER = "archive";
+    private static final String WORK_DIR = "archive";
 
     private final Configuration configuration;
     private final Engine engine;
     private final String version;
-    private final Path folder;
+    private final Path workDir;
     private final @Nullable Destination destination;
     private final @Nullable Archiver archiver;
     private final Semaphore idle = new Semaphore(1); // held while a base backup is in progress
@@ -84,9 +84,9 @@ public final class BackupService implements AutoCloseable {
         this.configuration = configuration;
         this.engine = engine;
         this.version = version;
-        this.folder = engine.options().directory().resolve(FOLDER);
+        this.workDir = engine.options().directory().resolve(WORK_DIR);
         this.destination = destination();
-        this.archiver = destination == null ? null : new Archiver(engine, destination, folder, this::settings);
+        this.archiver = destination == null ? null : new Archiver(engine, destination, workDir, this::settings);
     }
 
     private Archiver.Settings settings() {
@@ -113,17 +113,17 @@ public final class BackupService implements AutoCloseable {
             return new CommandDestination(
                     command,
                     engine.options().directory(),
-                    folder,
+                    workDir,
                     () -> configuration.number(BackupDirectives.ARCHIVE_COMMAND_TIMEOUT));
         }
-        return new FolderDestination(configuration.path(BackupDirectives.ARCHIVE_DIR));
+        return new DirectoryDestination(configuration.path(BackupDirectives.ARCHIVE_DIR));
     }
 
     /** Starts archiving. Call this after the data is loaded. */
     public void start() throws IOException {
         Archiver running = archiver;
         if (running != null) {
-            Files.createDirectories(folder);
+            Files.createDirectories(workDir);
             engine.handle().onReplacement(this::replaced);
             running.start();
             watch.start();
@@ -207,8 +207,8 @@ public final class BackupService implements AutoCloseable {
         long started = System.nanoTime();
         Path elsewhere = named == null || isArchive(named) ? null : named;
         try {
-            Files.createDirectories(folder);
-            CheckpointCopy copy = new CheckpointCopy(engine, folder, version, () -> !closed);
+            Files.createDirectories(workDir);
+            CheckpointCopy copy = new CheckpointCopy(engine, workDir, version, () -> !closed);
             Manifest base = elsewhere == null ? takeIntoArchive(copy) : takeStandalone(copy, elsewhere);
             if (elsewhere == null || archiver == null) { // a standalone backup must not hide a failing archive
                 last = base;
@@ -253,14 +253,14 @@ public final class BackupService implements AutoCloseable {
             throw new IOException("directory " + directory + " holds this server's archive or a copy of it, where a"
                     + " standalone base backup would hide later WAL: take the base backup without naming a directory");
         }
-        Destination target = new FolderDestination(directory);
+        Destination target = new DirectoryDestination(directory);
         return copy.take(
                 target, checkpoint -> new Manifest.Lineage("", null, "", Archiver.sequenceAfter(target.sequence())));
     }
 
     private void prune() {
         int keep = configuration.count(BackupDirectives.BACKUP_KEEP);
-        if (keep > 0 && destination instanceof FolderDestination) {
+        if (keep > 0 && destination instanceof DirectoryDestination) {
             try {
                 Pruning pruned = Pruning.run(
                         Archive.open(configuration.path(BackupDirectives.ARCHIVE_DIR)),
@@ -297,18 +297,18 @@ public final class BackupService implements AutoCloseable {
         if (call.count() != 1 && (call.count() != 3 || !call.is(1, "to"))) {
             throw CommandException.syntax();
         }
-        Path folder = call.count() == 1 ? null : Path.of(new String(call.arg(2), StandardCharsets.UTF_8));
-        if (folder != null && !folder.isAbsolute()) {
+        Path archiveDir = call.count() == 1 ? null : Path.of(new String(call.arg(2), StandardCharsets.UTF_8));
+        if (archiveDir != null && !archiveDir.isAbsolute()) {
             throw new CommandException("ERR the directory must be an absolute path");
         }
-        if (folder == null && destination == null) {
+        if (archiveDir == null && destination == null) {
             throw new CommandException("ERR there is no archive: set archive-dir, or name a directory");
         }
         call.batch().commit(); // releases its locks before waiting
         if (!idle.tryAcquire()) {
             throw new CommandException("ERR a base backup is already in progress");
         }
-        return Reply.bulk(await(startBase(() -> take(folder))).name());
+        return Reply.bulk(await(startBase(() -> take(archiveDir))).name());
     }
 
     /** BACKUP FLUSH: replies with the offset up to which the archive can be restored. */
@@ -351,7 +351,7 @@ public final class BackupService implements AutoCloseable {
 
     /** Whether a directory is {@code archive-dir}. */
     private boolean isArchive(Path named) throws IOException {
-        return destination instanceof FolderDestination
+        return destination instanceof DirectoryDestination
                 && Files.exists(named)
                 && Files.exists(configuration.path(BackupDirectives.ARCHIVE_DIR))
                 && Files.isSameFile(named, configuration.path(BackupDirectives.ARCHIVE_DIR));

@@ -30,19 +30,19 @@ final class CheckpointCopy {
     }
 
     private final Engine engine;
-    private final Path folder;
+    private final Path workDir;
     private final String version;
     private final Destination.Wanted wanted;
     private long stepBytes;
     private long stepNanos = System.nanoTime();
 
     /**
-     * @param folder a directory for temporary files
+     * @param workDir a directory for temporary files
      * @param version the Cairn version
      */
-    CheckpointCopy(Engine engine, Path folder, String version, Destination.Wanted wanted) {
+    CheckpointCopy(Engine engine, Path workDir, String version, Destination.Wanted wanted) {
         this.engine = engine;
-        this.folder = folder;
+        this.workDir = workDir;
         this.version = version;
         this.wanted = wanted;
     }
@@ -61,7 +61,7 @@ final class CheckpointCopy {
             try {
                 Manifest base =
                         Manifest.of(checkpoint, now, recordMillis, lineage, version, copy(checkpoint, destination));
-                Path manifest = folder.resolve("manifest");
+                Path manifest = workDir.resolve("manifest");
                 Progress.write(manifest, base.text());
                 destination.put(manifest, Archive.manifestName(base), wanted);
                 destination.taken(base);

@@ -61,7 +61,7 @@ final class RecordTimes {
     }
 
     /** The start of the first record after an offset that was written after a time, or -1. */
-    long behind(long position, long time) {
+    long after(long position, long time) {
         long begin = position;
         for (int i = 0; i < ends.length; i++) {
             if (ends[i] > position) { // earlier records can have later timestamps if the clock was set back

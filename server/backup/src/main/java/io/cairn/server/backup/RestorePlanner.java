@@ -264,7 +264,7 @@ final class RestorePlanner {
         for (LogPart part : parts) {
             if (part.to() > offset && part.lastMillis() > millis) {
                 part.check();
-                long position = part.times().behind(Math.max(part.from(), offset), millis);
+                long position = part.times().after(Math.max(part.from(), offset), millis);
                 if (position >= 0) {
                     return position;
                 }

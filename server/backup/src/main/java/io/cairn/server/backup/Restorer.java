@@ -134,11 +134,11 @@ public final class Restorer {
         return new Result(restore.finish(), offset, plan.momentMillis(), expired);
     }
 
-    private void copy(Manifest base, Path folder) throws IOException {
+    private void copy(Manifest base, Path targetDir) throws IOException {
         for (Manifest.RowFile file : base.files()) {
             Path source = archive.rows(file);
             try (FileOutputStream out =
-                    new FileOutputStream(folder.resolve(file.name()).toFile())) {
+                    new FileOutputStream(targetDir.resolve(file.name()).toFile())) {
                 String sum = Sums.copy(source, out, Sums.Pace.FAST);
                 if (!sum.equals(file.sum())) {
                     throw DamagedBackupException.checksumMismatch(source);

@@ -113,7 +113,7 @@ final class ArchiveTest {
 
     @Test
     void aFileThatCannotBePutTakesNoRoom() throws IOException {
-        FolderDestination destination = new FolderDestination(archive.root());
+        DirectoryDestination destination = new DirectoryDestination(archive.root());
         assertThrows(IOException.class, () -> destination.put(folder, Archive.rowsName(Sums.of("rows")), () -> true));
         assertEquals(List.of(), archive.unfinishedRowFiles());
     }

@@ -140,7 +140,7 @@ final class TimelinesTest {
         assertEquals(latest, plan(Target.LATEST).base());
         long future = System.currentTimeMillis() + HOUR;
         sample.standalone(future);
-        assertEquals(future + 1, Archiver.sequenceAfter(new FolderDestination(sample.archive.root()).sequence()));
+        assertEquals(future + 1, Archiver.sequenceAfter(new DirectoryDestination(sample.archive.root()).sequence()));
     }
 
     @Test

@@ -1,14 +1,14 @@
 package io.cairn.server.config;
 
 /**
- * A directive, or its value, that cannot be accepted; the message says why, in Redis's words where it has any.
+ * An invalid directive or value. The message gives the reason, in the wording of Redis where Redis has the same error.
  *
  * <p><i>Immutable.</i>
  */
 public final class ConfigException extends RuntimeException {
     private static final long serialVersionUID = 1;
 
-    /** Why it cannot be accepted. */
+    /** Creates an exception with the reason for the rejection. */
     public ConfigException(String message) {
         super(message, null, false, false);
     }

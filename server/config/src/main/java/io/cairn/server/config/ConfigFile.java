@@ -25,14 +25,14 @@ import org.slf4j.LoggerFactory;
  *   args  := path? '-'? ( '--name' word* )* '-'?       '--name word' may be one argument
  * </pre>
  *
- * <p>The file is read first, then the standard input, if there is a {@code -}, then the options in their order: what comes last counts,
- * and save points add up.
+ * <p>The file is read first, then standard input if there is a {@code -}, then the options in order. The last value
+ * wins, except that save points accumulate.
  *
- * <p>Files are read as people save them: with a byte order mark, in UTF-16, with whatever line ends and in whatever letter case.
- * A value in another encoding is refused with its line, since nobody can tell what it means.
+ * <p>A file may have a byte order mark, be in UTF-16, and use any line endings and letter case. A value in another
+ * encoding is rejected with its line number, because its meaning is ambiguous.
  *
- * <p>Rewriting keeps comments, order and lines it does not understand, changes the lines whose value changed, and adds
- * what is new at the end; the file is replaced atomically.
+ * <p>Rewriting preserves comments, order and unknown lines, updates the lines whose value has changed, and appends new
+ * directives. The file is replaced atomically.
  *
  * <p><i>Confined to the calling thread.</i>
  */
@@ -48,9 +48,9 @@ public final class ConfigFile {
     }
 
     /**
-     * Fills a configuration from the command line's arguments, the first of which may be a file.
+     * Loads a configuration from the command line arguments, the first of which may be a file.
      *
-     * @throws ConfigException with one line that names place, cause and remedy
+     * @throws ConfigException with a one-line message that gives the location, the cause and the remedy
      */
     public static void load(Configuration into, String... args) {
         ConfigFile reader = new ConfigFile(into);
@@ -70,14 +70,17 @@ public final class ConfigFile {
         reader.options(List.of(args).subList(isFirst ? from + 1 : from, isLast ? to - 1 : to));
     }
 
-    /** Reads each option as the line that it stands for. Behind a name without a value comes a value, whatever it begins with. */
+    /**
+     * Reads each option as a configuration line. The argument after a bare name is its value, even if it starts with
+     * {@code --}.
+     */
     private void options(List<String> args) {
         int at = 0;
         while (at < args.size()) {
             String option = args.get(at++);
             List<String> words = option.startsWith("--") ? split(option.substring(2)) : null;
             if (words == null || words.isEmpty()) {
-                throw bad("the command line", option, "An option begins with --");
+                throw bad("the command line", option, "An option must start with --");
             }
             boolean mayBeAlone = Directives.SAVE.equals(into.find(words.get(0)));
             boolean needsValue = words.size() == 1 && !mayBeAlone;
@@ -139,8 +142,9 @@ public final class ConfigFile {
     }
 
     /**
-     * Reads the files that a pattern names, in the order of their names; a file that is named must be there. It is looked for beside the
-     * file that names it, then where Redis looks: in {@code dir}, as far as that has been read.
+     * Reads the files that match a pattern, sorted by name. A file that is named without wildcards must exist. A path
+     * is resolved relative to the including file first, and then as in Redis: relative to the current value of
+     * {@code dir}.
      */
     private void include(Path beside, String pattern, int depth) {
         Path inDir = Path.of(into.text(Directives.DIR)).resolve(pattern);
@@ -149,7 +153,7 @@ public final class ConfigFile {
             files = matching(inDir.toAbsolutePath().normalize());
         }
         if (files.isEmpty() && !isPattern(pattern)) {
-            files = List.of(beside.resolve(pattern).toAbsolutePath().normalize()); // and say that it is missing
+            files = List.of(beside.resolve(pattern).toAbsolutePath().normalize()); // reading it reports the error
         }
         files.forEach(file -> read(file, () -> Files.readAllBytes(file), depth));
     }
@@ -159,25 +163,25 @@ public final class ConfigFile {
     }
 
     private static List<Path> matching(Path path) {
-        Path folder = path.getParent();
+        Path directory = path.getParent();
         String name = String.valueOf(path.getFileName());
         if (Files.exists(path)) {
             return List.of(path);
         }
-        if (folder == null || !isPattern(name) || !Files.exists(folder)) {
+        if (directory == null || !isPattern(name) || !Files.exists(directory)) {
             return List.of();
         }
         List<Path> files = new ArrayList<>();
-        try (DirectoryStream<Path> matching = Files.newDirectoryStream(folder, name)) {
+        try (DirectoryStream<Path> matching = Files.newDirectoryStream(directory, name)) {
             matching.forEach(files::add);
         } catch (IOException e) {
-            throw new ConfigException("can't read folder '" + folder + "': " + ConfigText.reason(e));
+            throw new ConfigException("can't read directory '" + directory + "': " + ConfigText.reason(e));
         }
         Collections.sort(files);
         return files;
     }
 
-    /** A line that sets a directive, or one of the few that do something else. */
+    /** Applies a line that sets a directive, or one of the few special lines such as {@code user}. */
     private void line(List<String> words, String where, String line) {
         try {
             switch (words.get(0).toLowerCase(Locale.ROOT)) {
@@ -195,7 +199,7 @@ public final class ConfigFile {
                     into.add(new UserLine(texts.get(1), texts.subList(2, texts.size()), where));
                 }
                 case "sentinel" ->
-                    throw new ConfigException("Cairn is no Sentinel: start redis-sentinel with this file");
+                    throw new ConfigException("Cairn cannot run as a Sentinel: start redis-sentinel with this file");
                 case "loadmodule", "loadmodule-ex" ->
                     into.warn("modules are not supported, their commands are missing: " + line);
                 default -> directive(words);
@@ -205,7 +209,7 @@ public final class ConfigFile {
         }
     }
 
-    /** Words as texts of bytes: where decoding has lost some, the line still has them. */
+    /** The arguments as byte strings. If decoding has lost bytes, they are recovered from the line. */
     private static List<String> texts(List<String> words, String line) {
         boolean isWhole = words.stream().noneMatch(word -> word.indexOf('\uFFFD') >= 0);
         byte[] bytes = line.getBytes(StandardCharsets.UTF_8);
@@ -222,11 +226,11 @@ public final class ConfigFile {
     private void directive(List<String> words) {
         Directive directive = into.find(words.get(0));
         if (directive == null) {
-            throw new ConfigException("Neither Cairn nor Redis has this directive: take the line out,"
-                    + " unless the whole file is that of another program");
+            throw new ConfigException("Neither Cairn nor Redis has this directive: remove the line,"
+                    + " or check that this is the right configuration file");
         }
         if (words.size() < 2 && directive.kind() != Directive.Kind.SAVE_POINTS) {
-            throw new ConfigException("A value is missing behind the name");
+            throw new ConfigException("A value is missing after the name");
         }
         into.load(directive, words.subList(1, words.size()), seen.add(directive));
     }
@@ -236,7 +240,8 @@ public final class ConfigFile {
         Directive directive = into.find(name.startsWith("--") ? name.substring(2) : name);
         boolean secret = directive != null ? directive.secret() : name.equalsIgnoreCase("user");
         String shown = secret ? name + " (redacted)" : line;
-        boolean hasComment = line.matches(".*\\s#.*") && !name.equalsIgnoreCase("user"); // whose hashes begin so
+        // A user's password hashes start with #.
+        boolean hasComment = line.matches(".*\\s#.*") && !name.equalsIgnoreCase("user");
         String hint = hasComment ? " (a comment needs a line of its own)" : "";
         return new ConfigException(where + ", '" + shown + "': " + reason + hint);
     }
@@ -255,9 +260,9 @@ public final class ConfigFile {
     }
 
     /**
-     * Writes the present values to the file they were read from.
+     * Writes the current values to the file that the configuration was read from.
      *
-     * @throws ConfigException if that cannot be done: it says why
+     * @throws ConfigException with the reason, if that fails
      */
     public static void rewrite(Configuration configuration) {
         Path path = configuration.file();
@@ -270,7 +275,7 @@ public final class ConfigFile {
             PrivateFile.replace(path, text.getBytes(StandardCharsets.UTF_8));
         } catch (IOException e) {
             LOG.warn(
-                    "configuration not rewritten, file and folder must be writable file={} reason={}",
+                    "could not rewrite the configuration; the file and its directory must be writable file={} reason={}",
                     path,
                     e.toString());
             throw new ConfigException("Rewriting config file: " + ConfigText.reason(e));
@@ -284,7 +289,7 @@ public final class ConfigFile {
         for (String line : old) {
             signed |= line.equals(SIGNATURE);
             if (isUser(line)) {
-                continue; // lines behind say what is true now
+                continue; // the current users are appended below
             }
             Directive directive = directive(configuration, line);
             if (directive == null) {
@@ -296,7 +301,7 @@ public final class ConfigFile {
         List<String> added = new ArrayList<>();
         for (Directive directive : Configuration.directives()) {
             boolean isSaving = directive.equals(Directives.SAVE)
-                    && !configuration.savePoints().isEmpty(); // which the default does not
+                    && !configuration.savePoints().isEmpty(); // the default value does not enable saving
             boolean isDefault = configuration.text(directive).equals(directive.defaultValue()) && !isSaving;
             if (!isDefault && written.add(directive)) {
                 add(added, configuration, directive);
@@ -319,7 +324,7 @@ public final class ConfigFile {
         String value = configuration.text(directive);
         boolean isOfCluster = directive.equals(Directives.REPLICAOF) && configuration.isYes(ClusterDirectives.ENABLED);
         if (isOfCluster || value.isEmpty() && directive.defaultValue().isEmpty()) {
-            return; // nodes.conf has it, or it is back at "none": the line goes
+            return; // the value is in nodes.conf or is unset, so drop the line
         }
         for (String words : directive.lines(value)) {
             lines.add(directive.name() + " " + words);

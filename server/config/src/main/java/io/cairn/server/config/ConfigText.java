@@ -14,14 +14,14 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lines of a configuration file, however it was saved.
+ * Splits a configuration file into lines and decodes them, whatever its encoding and line endings.
  *
  * <p><i>Immutable.</i>
  */
 public final class ConfigText {
     private ConfigText() {}
 
-    /** The lines of a file in UTF-8, or in whatever a byte order mark says; ended by LF, CR or both. */
+    /** The lines of a file that is in UTF-8 or has a byte order mark. A line ends with LF, CR or CRLF. */
     public static List<byte[]> lines(byte[] file) {
         byte[] text = file;
         if (startsWith(file, 0xEF, 0xBB, 0xBF)) {
@@ -57,7 +57,10 @@ public final class ConfigText {
         return new String(file, 2, file.length - 2, from).getBytes(StandardCharsets.UTF_8);
     }
 
-    /** What a line says: nothing if it is empty or a comment, in whatever encoding; null if it is not in UTF-8. */
+    /**
+     * Decodes a line. Returns an empty string for a blank line or a comment in any encoding, and null for invalid
+     * UTF-8.
+     */
     static @Nullable String decode(byte[] line) {
         String ascii = new String(line, StandardCharsets.ISO_8859_1).strip();
         if (ascii.isEmpty() || ascii.startsWith("#")) {
@@ -69,13 +72,13 @@ public final class ConfigText {
                     .decode(ByteBuffer.wrap(line))
                     .toString()
                     .strip();
-            return hasQuotes(text) ? text : text.replace('\u00A0', ' '); // a blank that word processors make
+            return hasQuotes(text) ? text : text.replace('\u00A0', ' '); // no-break space, from word processors
         } catch (CharacterCodingException e) {
             return null;
         }
     }
 
-    /** The same lines with their comments: one in another encoding than the file's is taken for Latin-1. */
+    /** Decodes all lines, including comments. A line that is not valid UTF-8 is read as Latin-1. */
     static List<String> texts(byte[] file) {
         List<String> texts = new ArrayList<>();
         for (byte[] line : lines(file)) {
@@ -83,21 +86,21 @@ public final class ConfigText {
             boolean isUtf8 = Arrays.equals(text.getBytes(StandardCharsets.UTF_8), line);
             texts.add(isUtf8 ? text : new String(line, StandardCharsets.ISO_8859_1));
         }
-        texts.remove(texts.size() - 1); // behind the last line's end
+        texts.remove(texts.size() - 1); // the empty text after the last line ending
         return texts;
     }
 
-    /** Whether some of a line stands in quotes, so that it means what it says. */
+    /** Whether the line contains quotes, in which case its characters are taken literally. */
     static boolean hasQuotes(String line) {
         return line.indexOf('"') >= 0 || line.indexOf('\'') >= 0;
     }
 
-    /** Whether a word begins with a quote that only people take for one. */
+    /** Whether an argument starts with a typographic quote, which the parser does not treat as a quote. */
     public static boolean hasTypographicQuote(String word) {
         return !word.isEmpty() && "\u201C\u201D\u201E\u2018\u2019\u201A\u00AB".indexOf(word.charAt(0)) >= 0;
     }
 
-    /** Why a file could not be read or written, in the system's words. */
+    /** The reason for an I/O error, in the wording of the operating system. */
     public static String reason(IOException e) {
         if (e instanceof NoSuchFileException) {
             return "No such file or directory";

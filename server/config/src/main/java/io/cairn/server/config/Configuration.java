@@ -23,19 +23,19 @@ import org.slf4j.LoggerFactory;
 /**
  * The values of all directives.
  *
- * <p>Life cycle: filled from file and command line by {@link ConfigFile}, then changed by {@link #set}, which is all or
- * nothing: every value is checked and every listener asked before it counts.
+ * <p>Life cycle: {@link ConfigFile} loads them from the file and the command line. Later changes go through
+ * {@link #set}, which is atomic: it takes effect only if every value is valid and every listener accepts it.
  *
  * <p><i>Thread-safe.</i>
  */
 public final class Configuration {
-    /** Told that a directive is about to have a new value. */
+    /** Is notified when a directive is set. */
     @FunctionalInterface
     public interface Listener {
         /**
-         * Acts on the new value.
+         * Applies the new value.
          *
-         * @throws ConfigException to refuse it; what this {@link Configuration#set} changed before is set back
+         * @throws ConfigException to reject it, which rolls back all changes of this {@link Configuration#set}
          */
         void changed(String value);
     }
@@ -53,7 +53,7 @@ public final class Configuration {
     private volatile List<SavePoint> savePoints = List.of();
     private volatile @Nullable Path file;
 
-    /** All directives at their defaults. */
+    /** Creates a configuration with the default values. */
     public Configuration() {
         for (Directive directive : directives()) {
             byName.put(directive.name(), directive);
@@ -62,7 +62,7 @@ public final class Configuration {
         }
     }
 
-    /** All directives, those without effect behind the others. */
+    /** All directives, with the ignored directives of Redis last. */
     static List<Directive> directives() {
         List<Directive> all = new ArrayList<>(Directives.ALL);
         all.addAll(RedisDirectives.ALL);
@@ -75,7 +75,7 @@ public final class Configuration {
         EventClasses events = EventClasses.parse(text(Directives.NOTIFY_EVENTS));
         if (events.has(Event.OVERWRITTEN) || events.has(Event.TYPE_CHANGED)) {
             lines.add(
-                    "notify-keyspace-events o and c have no effect: overwritten values are told by the command's own event");
+                    "notify-keyspace-events o and c have no effect: an overwrite is reported only by the command's own event");
         }
         if (text(Directives.SHUTDOWN_ON_SIGTERM).matches(".*\\b(now|safe)\\b.*")) {
             lines.add("shutdown-on-sigterm now and safe have no effect: shutdown-timeout always applies");
@@ -96,20 +96,22 @@ public final class Configuration {
         warnings.add(line);
     }
 
-    /** Commands that clients call by another name, by their own; an empty one: clients cannot call it. */
+    /** Maps the original names of renamed commands to their new names. An empty name disables the command. */
     public Map<String, String> renamedCommands() {
         return Collections.unmodifiableMap(renamedCommands);
     }
 
-    /** Adds to {@link #renamedCommands()}; before the server runs. */
+    /** Adds to {@link #renamedCommands()}. Call it only before the server starts. */
     void rename(String command, String name) {
         renamedCommands.put(command.toLowerCase(Locale.ROOT), name.toLowerCase(Locale.ROOT));
     }
 
-    /** After so many seconds the dump file is written if there were so many changes. */
+    /** The RDB file is saved after {@code seconds} if there have been at least {@code changes} changes. */
     public record SavePoint(long seconds, long changes) {}
 
-    /** What {@code save} asks for; nothing where nobody has set it, though its default names some. */
+    /**
+     * The save points. The list is empty unless {@code save} was set explicitly, although its default value has some.
+     */
     public List<SavePoint> savePoints() {
         return savePoints;
     }
@@ -124,17 +126,17 @@ public final class Configuration {
                 .toList();
     }
 
-    /** The file it was read from, or null. */
+    /** The file that the configuration was read from, or null. */
     public @Nullable Path file() {
         return file;
     }
 
-    /** Says which file it was read from. */
+    /** Records the file that the configuration was read from. */
     void file(Path path) {
         file = path;
     }
 
-    /** The directive of a name or alias in whatever case, or null. */
+    /** Finds a directive by name or alias, ignoring case; null if there is none. */
     public @Nullable Directive find(String name) {
         return byName.get(name.toLowerCase(Locale.ROOT));
     }
@@ -144,7 +146,7 @@ public final class Configuration {
         return Collections.unmodifiableSet(byName.keySet());
     }
 
-    /** The value, as CONFIG GET replies it. */
+    /** The value as CONFIG GET returns it. */
     public String shown(Directive directive) {
         String value = text(directive);
         return directive.equals(Directives.DIR)
@@ -152,7 +154,7 @@ public final class Configuration {
                 : directive.shown(value);
     }
 
-    /** The value. */
+    /** The value as a string. */
     public String text(Directive directive) {
         String value = values.get(directive.name());
         if (value == null) {
@@ -161,7 +163,7 @@ public final class Configuration {
         return value;
     }
 
-    /** The file that a directive names; as in Redis, one without a folder is in {@code dir}. */
+    /** The path that a directive names. As in Redis, a relative path is resolved against {@code dir}. */
     public Path path(Directive directive) {
         return Path.of(text(Directives.DIR)).toAbsolutePath().normalize().resolve(text(directive));
     }
@@ -181,15 +183,15 @@ public final class Configuration {
         return (int) Math.min(number(directive), Integer.MAX_VALUE);
     }
 
-    /** The value of a memory size that may be a percentage, of {@code whole} bytes. */
-    public long share(Directive directive, long whole) {
+    /** The value of a memory size, which may be given as a percentage of {@code total} bytes. */
+    public long share(Directive directive, long total) {
         String value = text(directive);
         return value.endsWith("%")
-                ? whole / 100 * Long.parseLong(value.substring(0, value.length() - 1))
+                ? total / 100 * Long.parseLong(value.substring(0, value.length() - 1))
                 : Long.parseLong(value);
     }
 
-    /** Calls {@code listener} with each new value; and now, with the present one. */
+    /** Calls {@code listener} now with the current value, and later with each new value. */
     public void follow(Directive directive, Listener listener) {
         listener.changed(text(directive));
         listeners
@@ -197,7 +199,7 @@ public final class Configuration {
                 .add(listener);
     }
 
-    /** Sets a directive as a line of the file does; before the server runs. */
+    /** Sets a directive from a line of the file. Call it only before the server starts. */
     void load(Directive directive, List<String> words, boolean first) {
         String current = first && directive.accumulates() ? initial(directive) : text(directive);
         values.put(directive.name(), directive.parse(words, current));
@@ -206,28 +208,28 @@ public final class Configuration {
         }
     }
 
-    /** Lines of the configuration that make users. */
+    /** The lines of the configuration that define users. */
     public List<UserLine> userLines() {
         return Collections.unmodifiableList(userLines);
     }
 
-    /** Adds to {@link #userLines()}; before the server runs. */
+    /** Adds to {@link #userLines()}. Call it only before the server starts. */
     void add(UserLine user) {
         userLines.add(user);
     }
 
     /**
-     * Says who has the users from now on.
+     * Connects the configuration to the ACL users.
      *
-     * @param present names and rules, as lines of the file say them
-     * @param newPassword told of each value that {@code requirepass} is set to
+     * @param current supplies the names and rules of the users, in the syntax of the file
+     * @param newPassword receives each new value of {@code requirepass}
      */
-    public void users(Supplier<List<String>> present, Consumer<String> newPassword) {
-        users = present;
+    public void users(Supplier<List<String>> current, Consumer<String> newPassword) {
+        users = current;
         password = newPassword;
     }
 
-    /** What the lines of the file have to say of users. */
+    /** The current users, in the syntax of the file. */
     List<String> users() {
         return users.get();
     }
@@ -236,19 +238,22 @@ public final class Configuration {
         return directive.kind() == Directive.Kind.SAVE_POINTS ? "" : directive.defaultValue();
     }
 
-    /** Sets a directive to a value that the server itself found (a new primary, a chosen port). */
+    /**
+     * Records a value that the server determined itself, such as a new primary or a chosen port. Listeners are not
+     * called.
+     */
     public void note(Directive directive, String value) {
         values.put(directive.name(), value);
     }
 
-    /** A change that {@link #set} was asked for, with the name as the client wrote it. */
+    /** A change for {@link #set}, with the name as the client wrote it. */
     public record Change(String name, String value) {}
 
     /**
-     * Changes directives, all or none.
+     * Changes directives atomically.
      *
      * @return the {@link #warnings()} that the change has added
-     * @throws ConfigException the error of CONFIG SET, without its code
+     * @throws ConfigException the error of CONFIG SET, without its prefix
      */
     public synchronized List<String> set(List<Change> changes) {
         Map<Directive, String> next = new LinkedHashMap<>();
@@ -280,17 +285,18 @@ public final class Configuration {
     private void apply(Map<Directive, String> next) {
         Map<Directive, String> before = new LinkedHashMap<>();
         next.forEach((directive, value) -> before.put(directive, text(directive)));
-        next.forEach((directive, value) -> values.put(directive.name(), value)); // some mean something only together
+        // Store all values first, because some are valid only in combination.
+        next.forEach((directive, value) -> values.put(directive.name(), value));
         List<Directive> done = new ArrayList<>();
         for (Map.Entry<Directive, String> change : next.entrySet()) {
             Directive directive = change.getKey();
             done.add(directive);
             try {
-                tell(directive, change.getValue());
+                notifyListeners(directive, change.getValue());
             } catch (ConfigException e) {
                 before.forEach((undone, old) -> values.put(undone.name(), old));
                 Collections.reverse(done);
-                done.forEach(undone -> tellAgain(undone, String.valueOf(before.get(undone))));
+                done.forEach(undone -> restore(undone, String.valueOf(before.get(undone))));
                 throw failed(directive.name(), String.valueOf(e.getMessage()));
             }
         }
@@ -302,16 +308,18 @@ public final class Configuration {
         }
     }
 
-    /** Goes back to a former value, which may be refused by now: a file that it names may be gone. */
-    private void tellAgain(Directive directive, String value) {
+    /**
+     * Restores the previous value. A listener may now reject it, for example if it names a file that no longer exists.
+     */
+    private void restore(Directive directive, String value) {
         try {
-            tell(directive, value);
+            notifyListeners(directive, value);
         } catch (ConfigException e) {
-            LOG.warn("a value that was in force could not be taken up again directive={}", directive.name(), e);
+            LOG.warn("could not restore the previous value of a directive directive={}", directive.name(), e);
         }
     }
 
-    private void tell(Directive directive, String value) {
+    private void notifyListeners(Directive directive, String value) {
         for (Listener listener : listeners.getOrDefault(directive.name(), List.of())) {
             listener.changed(value);
         }

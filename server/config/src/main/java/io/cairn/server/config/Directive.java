@@ -9,16 +9,17 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The declaration of one directive: its name, what values it takes, whether they may change while the server runs, what
- * it means. Parsing, CONFIG and {@code conf/cairn.conf} follow from it.
+ * The declaration of a directive: its name, its valid values, whether it can be changed at run time, and its
+ * description. Parsing, CONFIG and {@code conf/cairn.conf} are derived from it.
  *
- * <p>A value is kept as CONFIG GET replies it: {@code yes}/{@code no}, decimal numbers, bytes for memory sizes.
+ * <p>A value is stored as CONFIG GET returns it: {@code yes} or {@code no}, decimal numbers, and bytes for memory
+ * sizes.
  *
  * <p><i>Immutable.</i>
  *
- * @param aliases older names that mean the same
- * @param secret whether its value is to be shown only to clients that ask for it
- * @param effect what became of a directive of Redis that means little here: empty for those in full force
+ * @param aliases other names of the directive
+ * @param secret whether the value is shown only to clients that ask for it by name
+ * @param effect how the directive behaves differently from Redis; empty if it is fully supported
  */
 public record Directive(
         String name,
@@ -33,45 +34,45 @@ public record Directive(
         String section,
         String doc,
         String effect) {
-    /** What values a directive takes. */
+    /** The type of a directive's value. */
     public enum Kind {
         YES_NO,
         INTEGER,
         /** Bytes, with units: {@code 100mb} is 1024-based, {@code 100m} 1000-based. */
         MEMORY,
-        /** The same, or a percentage. */
+        /** A memory size or a percentage. */
         MEMORY_SHARE,
-        /** One word, perhaps empty. */
+        /** One argument, which may be empty. */
         TEXT,
-        /** What a host is called, perhaps empty. */
+        /** A host name, which may be empty. */
         HOSTNAME,
-        /** Where other nodes find this one, perhaps empty: what their messages and {@code nodes.conf} can hold. */
+        /** A node's address, which may be empty. It must fit into cluster bus messages and {@code nodes.conf}. */
         NODE_ADDRESS,
-        /** The name of a file in {@code dir}: clients must not choose the folder. */
+        /** The name of a file in {@code dir}. Clients must not be able to choose the directory. */
         FILE_NAME,
         CHOICE,
-        /** One or more of them. */
+        /** One or more of the choices. */
         CHOICES,
-        /** Any number of words. */
+        /** Any number of arguments. */
         WORDS,
         /** As many integers as the default has. */
         NUMBERS,
-        /** Any number of them, from 0 to 100, with six decimals at most. */
+        /** Any number of percentiles from 0 to 100, rounded to six decimals. */
         PERCENTILES,
         /** {@code host port}; {@code no one} for none. */
         PRIMARY,
-        /** {@code seconds changes} pairs; further lines add, an empty string clears. */
+        /** {@code seconds changes} pairs. Further lines add pairs, and an empty string clears them. */
         SAVE_POINTS,
         /** Letters of {@link EventClasses}, normalised. */
         EVENTS,
-        /** {@code class hard soft seconds}; a line or word group changes one class. */
+        /** {@code class hard soft seconds}. Each group of four arguments changes one class. */
         OUTPUT_LIMITS,
-        /** Words of a directive that has no effect; if there are {@code choices}, only these. */
+        /** The arguments of an ignored directive. If there are {@code choices}, only those are accepted. */
         FOREIGN
     }
 
-    private static final int HOSTNAME_MOST = 255;
-    private static final int ADDRESS_MOST = 45;
+    private static final int MAX_HOSTNAME_LENGTH = 255;
+    private static final int MAX_ADDRESS_LENGTH = 45;
     private static final int MAX_PORT = 65_535;
     private static final Pattern OWN_FILE =
             Pattern.compile("CURRENT|LOCK|KNOWN-FILES|cut-off|checkpoints|(gen|temp)-.*");
@@ -80,7 +81,7 @@ public record Directive(
     private static final List<String> CLIENT_CLASSES = List.of("normal", "slave", "pubsub");
 
     /**
-     * A part of the documentation: declares its directives, in their order.
+     * A section of the documentation, which declares its directives in order.
      *
      * <p><i>Confined to the thread that loads the class with the declarations.</i>
      */
@@ -92,9 +93,9 @@ public record Directive(
             this.name = name;
         }
 
-        /** Starts a declaration, which {@link Builder#doc} ends. */
-        Builder directive(Kind kind, String called, String defaultValue) {
-            return new Builder(this, kind, called, defaultValue);
+        /** Starts a declaration, which {@link Builder#doc} completes. */
+        Builder directive(Kind kind, String directiveName, String defaultValue) {
+            return new Builder(this, kind, directiveName, defaultValue);
         }
 
         List<Directive> directives() {
@@ -103,12 +104,12 @@ public record Directive(
     }
 
     /**
-     * The value that words stand for.
+     * Parses arguments into a value.
      *
-     * @param current the value so far, for directives that add to it
+     * @param current the previous value, for directives that accumulate
      */
     String parse(List<String> words, String current) {
-        // What decoding leaves of other bytes: as a password it would let nobody in.
+        // U+FFFD is what decoding leaves of invalid bytes. No client could log in with such a password.
         if (words.stream().anyMatch(word -> word.indexOf('\uFFFD') >= 0)) {
             throw new ConfigException("the value is not in UTF-8");
         }
@@ -201,7 +202,7 @@ public record Directive(
         return value;
     }
 
-    /** A value as CONFIG GET replies it. */
+    /** Formats a value as CONFIG GET returns it. */
     String shown(String value) {
         return kind == Kind.EVENTS ? EventClasses.parse(value).shown() : value;
     }
@@ -224,13 +225,13 @@ public record Directive(
                     throw new ConfigException(name + " can't be a path, just a filename");
                 }
                 if (OWN_FILE.matcher(word).matches()) {
-                    throw new ConfigException(name + " can't be " + word + ", which is a file of the server's own");
+                    throw new ConfigException(name + " can't be " + word + ", which is reserved for the server's own files");
                 }
                 yield word;
             }
             case HOSTNAME -> {
-                if (word.length() > HOSTNAME_MOST) {
-                    throw new ConfigException("Hostnames must be less than " + (HOSTNAME_MOST + 1) + " characters");
+                if (word.length() > MAX_HOSTNAME_LENGTH) {
+                    throw new ConfigException("Hostnames must be less than " + (MAX_HOSTNAME_LENGTH + 1) + " characters");
                 }
                 if (!word.matches("[0-9A-Za-z.-]*")) {
                     throw new ConfigException("Hostnames may only contain alphanumeric characters, hyphens or dots");
@@ -238,7 +239,7 @@ public record Directive(
                 yield word;
             }
             case NODE_ADDRESS -> {
-                if (word.length() > ADDRESS_MOST) {
+                if (word.length() > MAX_ADDRESS_LENGTH) {
                     throw new ConfigException(name + " is too long");
                 }
                 if (!word.matches("[0-9A-Za-z.:%_-]*")) {
@@ -289,7 +290,7 @@ public record Directive(
         }
     }
 
-    /** Bytes of a memory size, {@code 1gb}. */
+    /** Parses a memory size such as {@code 1gb} into bytes. */
     static long bytes(String word) {
         int digits = 0;
         while (digits < word.length() && Character.isDigit(word.charAt(digits))) {
@@ -356,7 +357,7 @@ public record Directive(
                 merged.set(at + 2, Long.toString(bytes(flat.get(i + 2))));
                 long seconds = integer(flat.get(i + 3));
                 if (seconds < 0) {
-                    throw new ConfigException("no time");
+                    throw new ConfigException("negative duration");
                 }
                 merged.set(at + 3, Long.toString(seconds));
             } catch (ConfigException e) {
@@ -383,7 +384,7 @@ public record Directive(
         return kind == Kind.SAVE_POINTS || kind == Kind.OUTPUT_LIMITS;
     }
 
-    /** The value in words of the file, one element a line. */
+    /** Formats a value as the arguments of configuration lines, one element per line. */
     List<String> lines(String value) {
         if (kind == Kind.SAVE_POINTS || kind == Kind.OUTPUT_LIMITS) {
             List<String> flat = flat(List.of(value));
@@ -421,7 +422,7 @@ public record Directive(
         return Long.toString(bytes);
     }
 
-    /** Whether a word means itself without quotes. */
+    /** Whether an argument can be written without quotes. */
     private static boolean isPlain(String word) {
         return !word.isEmpty() && word.chars().allMatch(c -> c > ' ' && c < 0x7F && c != '"' && c != '\'');
     }
@@ -444,7 +445,7 @@ public record Directive(
         return text.append('"').toString();
     }
 
-    /** Collects a declaration. */
+    /** Builds a declaration. */
     static final class Builder {
         private final Section section;
         private final Kind kind;
@@ -496,16 +497,16 @@ public record Directive(
             return this;
         }
 
-        /** Says what the directive means, for every reader, and declares it. */
+        /** Sets the description and declares the directive. */
         Directive doc(String text) {
-            Directive made = new Directive(
+            Directive directive = new Directive(
                     name, aliases, kind, defaultValue, min, max, choices, mutable, secret, section.name, text, effect);
-            section.directives.add(made);
-            return made;
+            section.directives.add(directive);
+            return directive;
         }
     }
 
-    /** The value range in words, for documentation; null if anything goes. */
+    /** Describes the valid values for the documentation; null if there is no such description. */
     public @Nullable String range() {
         return switch (kind) {
             case YES_NO -> "yes, no";

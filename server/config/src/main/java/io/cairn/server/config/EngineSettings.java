@@ -20,27 +20,27 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What the configuration says to the engine: at its start, and while it runs.
+ * Translates the configuration into the engine's options at startup, and applies changes at run time.
  *
  * <p><i>Thread-safe.</i>
  */
 public final class EngineSettings {
-    private static final long CACHE_BYTES_LEAST = 8L << 20;
+    private static final long MIN_CACHE_BYTES = 8L << 20;
     private static final long MAX_SAMPLES = 64;
 
     private static final Logger LOG = LoggerFactory.getLogger(EngineSettings.class);
 
-    /** Stands for 64 kb: what is below means the same, as in Redis. */
-    private static final int LIST_BYTES_MOST = -5;
+    /** Means 64 kb. As in Redis, lower values mean the same. */
+    private static final int MIN_LIST_SIZE = -5;
 
     private final Configuration configuration;
 
-    /** Of this configuration, as it is at each use. */
+    /** Creates a view of the configuration, which is read again at each use. */
     public EngineSettings(Configuration configuration) {
         this.configuration = configuration;
     }
 
-    /** What an engine is opened with. */
+    /** The options for opening an engine. */
     public EngineOptions options() {
         WalOptions wal = WalOptions.defaults()
                 .withSegmentBytes(number(Directives.WAL_SEGMENT_BYTES))
@@ -65,7 +65,7 @@ public final class EngineSettings {
         return configuration.text(Directives.ENGINE).equals("memory");
     }
 
-    /** How the memory of the process is divided, where nothing else is configured. */
+    /** How the memory of the process is divided by default. */
     public MemoryBudget budget() {
         try {
             return MemoryBudget.of(number(Directives.MEMORY_BUDGET));
@@ -80,12 +80,12 @@ public final class EngineSettings {
         return new RocksOptions(
                 orElse(
                         Directives.ROCKS_BLOCK_CACHE,
-                        caches == 0 ? machine.blockCacheBytes() : Math.max(CACHE_BYTES_LEAST, caches / 4 * 3)),
+                        caches == 0 ? machine.blockCacheBytes() : Math.max(MIN_CACHE_BYTES, caches / 4 * 3)),
                 Math.min(
                         RocksOptions.maxRowCacheBytes(),
                         orElse(
                                 Directives.ROCKS_ROW_CACHE,
-                                caches == 0 ? machine.rowCacheBytes() : Math.max(CACHE_BYTES_LEAST, caches / 4))),
+                                caches == 0 ? machine.rowCacheBytes() : Math.max(MIN_CACHE_BYTES, caches / 4))),
                 orElse(Directives.ROCKS_MEMTABLE, machine.writeBufferBytes()),
                 (int) orElse(Directives.ROCKS_JOBS, machine.backgroundJobs()),
                 number(Directives.ROCKS_RATE),
@@ -101,7 +101,7 @@ public final class EngineSettings {
         return configuration.number(directive);
     }
 
-    /** A size of which 0 means the machine's default. */
+    /** The value of a size directive, or the given default if it is 0. */
     private long orElse(Directive directive, long otherwise) {
         long configured = number(directive);
         return configured == 0 ? otherwise : configured;
@@ -115,7 +115,7 @@ public final class EngineSettings {
         return SyncPolicy.valueOf(name.toUpperCase(Locale.ROOT));
     }
 
-    /** Makes changes of the configuration count. */
+    /** Applies the directives to the engine, now and whenever they change. */
     public void follow(Engine engine) {
         EngineContext handle = engine.handle();
         configuration.follow(Directives.LAZY_EXPIRE, value -> handle.lazyExpire(value.equals("yes")));
@@ -132,10 +132,10 @@ public final class EngineSettings {
         }
         long sizedFor = number(Directives.MAXMEMORY);
         configuration.follow(Directives.MAXMEMORY, value -> {
-            // RocksDB's Java interface cannot resize its cache of blocks.
+            // RocksDB's Java API cannot resize the block cache.
             if (Long.parseLong(value) != sizedFor && !isInMemory()) {
                 LOG.warn(
-                        "maxmemory sizes caches when the server starts: restart it maxmemory={} in_use={}",
+                        "restart the server to resize the caches to the new maxmemory maxmemory={} in_use={}",
                         value,
                         sizedFor);
             }
@@ -158,7 +158,7 @@ public final class EngineSettings {
         configuration.follow(Directives.MIN_FREE, value -> engine.janitor().minFreeBytes(Long.parseLong(value)));
     }
 
-    /** Makes changes count for the log; it is open now. */
+    /** Applies the directives of the WAL, now and whenever they change. The WAL must be open. */
     public void followLog(Engine engine) {
         configuration.follow(Directives.APPENDFSYNC, value -> sync(engine, policy(value)));
         configuration.follow(Directives.WAL_RETENTION_BYTES, value -> retain(engine));
@@ -196,7 +196,7 @@ public final class EngineSettings {
                 configuration.count(Directives.SET_INTSET),
                 configuration.count(Directives.ZSET_ENTRIES),
                 configuration.count(Directives.ZSET_VALUE),
-                Math.max(LIST_BYTES_MOST, configuration.count(Directives.LIST_SIZE)),
+                Math.max(MIN_LIST_SIZE, configuration.count(Directives.LIST_SIZE)),
                 number(Directives.HLL_SPARSE),
                 number(Directives.MAX_BULK),
                 configuration.count(Directives.STREAM_NODE_ENTRIES),
@@ -210,7 +210,7 @@ public final class EngineSettings {
             try {
                 wal.policy(policy);
             } catch (IOException e) {
-                throw new ConfigException("the log could not take on the policy: " + e.getMessage());
+                throw new ConfigException("could not apply the sync policy to the WAL: " + e.getMessage());
             }
         }
     }

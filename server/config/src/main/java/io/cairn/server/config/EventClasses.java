@@ -5,18 +5,18 @@ import java.util.EnumSet;
 import java.util.Set;
 
 /**
- * Which key events are published, and how: the value of {@code notify-keyspace-events}.
+ * The value of {@code notify-keyspace-events}: which events are published, and on which channels.
  *
  * <p><i>Immutable.</i>
  *
- * @param classes wanted classes of events, as {@link Event#bit bits}
- * @param byKey {@code K}: on {@code __keyspace@db__:key}
- * @param byEvent {@code E}: on {@code __keyevent@db__:event}
+ * @param classes the enabled event classes, as {@link Event#bit bits}
+ * @param byKey {@code K}: publish on {@code __keyspace@db__:key}
+ * @param byEvent {@code E}: publish on {@code __keyevent@db__:event}
  */
 public record EventClasses(int classes, boolean byKey, boolean byEvent) {
     private static final String LETTERS = "Ag$lshzxeKEtmdn";
 
-    /** Behind {@code A} they stand for themselves, and CONFIG GET does not show them there. */
+    /** The classes that {@code A} does not include, and that CONFIG GET nevertheless omits when it shows {@code A}. */
     private static final Set<Event> HIDDEN = EnumSet.of(Event.NEW, Event.OVERWRITTEN, Event.TYPE_CHANGED);
 
     private static final int ALL = bits(EnumSet.complementOf(EnumSet.of(Event.KEY_MISS))) & ~bits(HIDDEN);
@@ -26,9 +26,9 @@ public record EventClasses(int classes, boolean byKey, boolean byEvent) {
     }
 
     /**
-     * The classes that letters stand for.
+     * Parses the letters of the directive.
      *
-     * @throws ConfigException if one of them stands for nothing
+     * @throws ConfigException if a letter is unknown
      */
     public static EventClasses parse(String letters) {
         int classes = 0;
@@ -55,7 +55,7 @@ public record EventClasses(int classes, boolean byKey, boolean byEvent) {
         return new EventClasses(classes, byKey, byEvent);
     }
 
-    /** The letters that stand for them: {@code A} for all that it stands for, then the others. */
+    /** The normalized letters: {@code A} if all of its classes are enabled, followed by the others. */
     public String letters() {
         StringBuilder letters = new StringBuilder(shown());
         if (hasAll()) {
@@ -64,7 +64,7 @@ public record EventClasses(int classes, boolean byKey, boolean byEvent) {
         return letters.toString();
     }
 
-    /** Whether a class is wanted. */
+    /** Whether a class is enabled. */
     boolean has(Event kind) {
         return (classes & kind.bit()) != 0;
     }
@@ -73,7 +73,7 @@ public record EventClasses(int classes, boolean byKey, boolean byEvent) {
         return (classes & ALL) == ALL;
     }
 
-    /** The letters as CONFIG GET shows them: {@code A} hides some. */
+    /** The letters as CONFIG GET shows them, which omits {@link #HIDDEN} after {@code A}. */
     String shown() {
         StringBuilder letters = new StringBuilder();
         if (hasAll()) {
@@ -97,7 +97,7 @@ public record EventClasses(int classes, boolean byKey, boolean byEvent) {
         return letters.toString();
     }
 
-    /** The classes that batches must tell of: none if nobody could hear them. */
+    /** The classes that batches must report; none if neither kind of channel is enabled. */
     public int wanted() {
         return byKey || byEvent ? classes : 0;
     }

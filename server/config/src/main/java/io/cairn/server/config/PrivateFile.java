@@ -19,7 +19,8 @@ import java.util.HashSet;
 import java.util.Set;
 
 /**
- * Replaces files that may hold secrets: at no moment can others read what they could not read before. A new file is its owner's alone.
+ * Replaces files that may contain secrets, without ever widening their permissions. A new file is accessible only to
+ * its owner.
  *
  * <p><i>Confined to the calling thread.</i>
  */
@@ -29,7 +30,7 @@ public final class PrivateFile {
 
     private PrivateFile() {}
 
-    /** Puts a text in the place of a file, all or nothing, on disk when this returns; one after another, since all write beside the file. */
+    /** Replaces a file atomically and durably. Calls are serialized because they use the same temporary file name. */
     public static synchronized void replace(Path path, byte[] text) throws IOException {
         Path temporary = path.resolveSibling(path.getFileName() + ".tmp");
         if (Files.isDirectory(temporary, LinkOption.NOFOLLOW_LINKS)) {
@@ -48,7 +49,7 @@ public final class PrivateFile {
                     channel.write(rest);
                 }
                 if (old != null && Files.exists(path)) {
-                    shareAlike(old.readAttributes(), temporary);
+                    copyPermissions(old.readAttributes(), temporary);
                 }
                 channel.force(true);
             }
@@ -57,16 +58,16 @@ public final class PrivateFile {
             Files.deleteIfExists(temporary);
             throw e;
         }
-        Path folder = path.toAbsolutePath().getParent();
-        if (folder != null) {
-            try (FileChannel channel = FileChannel.open(folder, StandardOpenOption.READ)) {
+        Path directory = path.toAbsolutePath().getParent();
+        if (directory != null) {
+            try (FileChannel channel = FileChannel.open(directory, StandardOpenOption.READ)) {
                 channel.force(true);
             }
         }
     }
 
-    /** Gives a file the group and the mode of another one; where it cannot have the group, no group may read it. */
-    private static void shareAlike(PosixFileAttributes old, Path file) throws IOException {
+    /** Copies the group and the mode of the old file. If the group cannot be set, the group permissions are removed. */
+    private static void copyPermissions(PosixFileAttributes old, Path file) throws IOException {
         PosixFileAttributeView view = Files.getFileAttributeView(file, PosixFileAttributeView.class);
         Set<PosixFilePermission> permissions = new HashSet<>(old.permissions());
         if (!view.readAttributes().group().equals(old.group())) {

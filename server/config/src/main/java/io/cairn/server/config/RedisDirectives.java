@@ -14,8 +14,9 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Directives of Redis and Valkey that Cairn has no use for. They are accepted and shown, so that a {@code redis.conf} and tools
- * that set them can be used; {@code redis-directives.txt} lists them and says its own format.
+ * The directives of Redis and Valkey that Cairn ignores. They are accepted and shown, so that an existing
+ * {@code redis.conf} and tools that set them keep working. {@code redis-directives.txt} lists them and documents its
+ * format.
  *
  * <p><i>Immutable.</i>
  */
@@ -24,7 +25,7 @@ public final class RedisDirectives {
     private static final Pattern RANGE = Pattern.compile("(?:bytes |numbers )?(-?\\d+) (?:to (\\d+)|or more)");
     private static final Pattern CHOICES = Pattern.compile("(?:only|one of|some of) (.*)");
 
-    /** All of them. */
+    /** All ignored directives. */
     public static final List<Directive> ALL = read();
 
     private RedisDirectives() {}
@@ -55,14 +56,14 @@ public final class RedisDirectives {
         }
         Matcher range = RANGE.matcher(values);
         if (range.matches()) {
-            String most = range.group(2);
-            builder.range(Long.parseLong(range.group(1)), most == null ? Long.MAX_VALUE : Long.parseLong(most));
+            String max = range.group(2);
+            builder.range(Long.parseLong(range.group(1)), max == null ? Long.MAX_VALUE : Long.parseLong(max));
         }
         Matcher choices = CHOICES.matcher(values);
         if (choices.matches()) {
             builder.choices(unquoted(choices.group(1)).split(", ", -1));
         }
-        return builder.doc("Of Redis.");
+        return builder.doc("A directive of Redis.");
     }
 
     private static Kind kind(String values) {

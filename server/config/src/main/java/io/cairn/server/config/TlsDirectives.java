@@ -72,7 +72,7 @@ public final class TlsDirectives {
             .doc("Parameters for finite-field Diffie-Hellman.");
     public static final Directive SESSIONS = SECTION.directive(Kind.YES_NO, "tls-session-caching", "yes")
             .doc("Whether clients may resume a session, which saves most of a handshake.");
-    public static final Directive SESSIONS_MOST = SECTION.directive(Kind.INTEGER, "tls-session-cache-size", "20480")
+    public static final Directive MAX_SESSIONS = SECTION.directive(Kind.INTEGER, "tls-session-cache-size", "20480")
             .range(0, MAX_INT)
             .doc("Maximum number of cached sessions; 0 for no limit.");
     public static final Directive SESSION_SECONDS = SECTION.directive(Kind.INTEGER, "tls-session-cache-timeout", "300")
@@ -82,7 +82,7 @@ public final class TlsDirectives {
             .range(0, MAX_INT)
             .doc("Interval in seconds at which changed TLS files are reloaded; 0 disables it.");
 
-    /** All of them, in the order of the documentation. */
+    /** All TLS directives, in the order of the documentation. */
     public static List<Directive> all() {
         return SECTION.directives();
     }

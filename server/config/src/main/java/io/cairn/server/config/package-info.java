@@ -1,9 +1,9 @@
 /**
- * Configuration: {@link io.cairn.server.config.Directives} declares every directive once, {@link
- * io.cairn.server.config.Configuration} holds their values, {@link io.cairn.server.config.ConfigFile} reads and rewrites
- * the file.
+ * The server's configuration. {@link io.cairn.server.config.Directives} declares each directive,
+ * {@link io.cairn.server.config.Configuration} holds the values, and {@link io.cairn.server.config.ConfigFile} reads
+ * and rewrites the configuration file.
  *
- * <p>Depends on nothing of the server but the splitting of lines; code that needs a value reads it or is told of its change.
+ * <p>This package does not depend on the components that it configures: they read a value or subscribe to its changes.
  */
 @NullMarked
 package io.cairn.server.config;

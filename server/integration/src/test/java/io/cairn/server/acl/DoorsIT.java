@@ -35,7 +35,7 @@ final class DoorsIT {
                 RawClient client = ours.connect()) {
             for (String name : List.of("CURRENT", "LOCK", "KNOWN-FILES", "gen-000001", "temp-1.rdb")) {
                 String reply = client.call("CONFIG", "SET", "dbfilename", name);
-                assertTrue(reply.contains("a file of the server's own"), reply);
+                assertTrue(reply.contains("reserved for the server's own files"), reply);
             }
             Path notes = Files.writeString(ours.directory().resolve("notes.txt"), "mine");
             client.call("CONFIG", "SET", "dbfilename", "notes.txt");

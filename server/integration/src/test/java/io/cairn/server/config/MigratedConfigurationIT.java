@@ -105,7 +105,7 @@ final class MigratedConfigurationIT {
         Process process = start("bind 127.0.0.1\nport " + port + "\npidfile /proc/none/pid\n");
         try (RawClient wire = connect(process, port)) {
             assertEquals("+PONG\r\n", wire.call("PING"));
-            assertTrue(output().contains("no pidfile"), output());
+            assertTrue(output().contains("could not write the pidfile"), output());
         } finally {
             process.destroy();
             process.waitFor(Await.PATIENCE_MILLIS, TimeUnit.MILLISECONDS);

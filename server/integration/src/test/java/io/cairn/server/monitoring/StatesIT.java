@@ -50,7 +50,7 @@ final class StatesIT {
         try (RunningServer server = RunningServer.start();
                 RespClient client = new RespClient(server.port())) {
             StringBuilder told = new StringBuilder();
-            for (String section : Monitoring.OF_READINESS) {
+            for (String section : Monitoring.READINESS_SECTIONS) {
                 told.append(client.text("INFO", section));
             }
             for (String field : List.of("loading", "writes_refused_reason", "role", "eventloop_silent_millis")) {

@@ -22,7 +22,7 @@ import java.util.Objects;
 public final class JavaCommand {
     private static final String JAVA =
             Path.of(System.getProperty("java.home"), "bin", "java").toString();
-    private static final String TRAINING_RUN = "io.cairn.server.Rehearsal";
+    private static final String TRAINING_RUN = "io.cairn.server.CdsTrainingRun";
 
     /** An archive covers only the jars at the front of the class path, so the directories come last. */
     private static final List<String> CLASS_PATH = Arrays.stream(

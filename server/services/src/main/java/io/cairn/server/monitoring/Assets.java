@@ -5,7 +5,7 @@ import java.io.InputStream;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** The files that the status page needs. They come with the server, so the page needs no other network. */
+/** The static files of the status page. They are bundled with the server, so the page needs no internet access. */
 final class Assets {
     private static final String SCRIPT = "text/javascript; charset=utf-8";
 

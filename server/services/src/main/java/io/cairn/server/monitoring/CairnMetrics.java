@@ -11,7 +11,7 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Adds what Redis does not have, and so its exporter neither.
+ * Adds the metrics that Redis and its Prometheus exporter do not have.
  *
  * <p><i>Confined to the calling thread.</i>
  */
@@ -25,18 +25,18 @@ final class CairnMetrics {
     private static final Set<String> PARTIAL = Set.of("same_id", "previous_id");
     private static final Set<String> LATER = Set.of("behind", "too_slow");
     private static final String RESYNC = "psync_";
-    private static final long LONGEST_MICROS = 1L << 26; // a minute
+    private static final long MAX_BUCKET_MICROS = 1L << 26; // about one minute
 
-    private final Figures figures;
+    private final InfoSnapshot snapshot;
     private final Exposition page;
 
-    CairnMetrics(Figures figures, Exposition page) {
-        this.figures = figures;
+    CairnMetrics(InfoSnapshot snapshot, Exposition page) {
+        this.snapshot = snapshot;
         this.page = page;
     }
 
     void add(Health health, LatencyHistogram latencies, double commandSeconds) {
-        add("cairn_ready", health.reasonsAgainstReading().isEmpty() ? 1 : 0);
+        add("cairn_ready", health.notReadyReasons().isEmpty() ? 1 : 0);
         Set<String> reported = new HashSet<>();
         for (Health.Problem problem : health.problems()) {
             if (reported.add(problem.code())) { // several replicas can have the same problem
@@ -49,14 +49,15 @@ final class CairnMetrics {
                         problem.severity().code());
             }
         }
-        String refused = figures.text("writes_refused_reason");
+        String refused = snapshot.text("writes_refused_reason");
         if (refused.isEmpty()) {
             add("cairn_writes_refused", 0, "reason", "");
         } else {
             add("cairn_writes_refused", 1, "reason", refused);
         }
-        for (Refusal refusal : Refusal.values()) { // all of them, or the first time would be no increase
-            add("cairn_refused_total", figures.number("refused_" + refusal.code()), "reason", refusal.code());
+        // Export zero counters too, or Prometheus would not see the first increase.
+        for (Refusal refusal : Refusal.values()) {
+            add("cairn_refused_total", snapshot.number("refused_" + refusal.code()), "reason", refusal.code());
         }
         durations(latencies, commandSeconds);
         replication();
@@ -69,10 +70,10 @@ final class CairnMetrics {
         page.add(Metrics.named(name), value, labels);
     }
 
-    /** The limits are the same each time, so that rates can be told of each. */
+    /** Adds the latency histogram. The bucket bounds are fixed, so that rates can be computed per bucket. */
     private void durations(LatencyHistogram latencies, double seconds) {
         Metric histogram = Metrics.named("cairn_command_duration_seconds");
-        for (long micros = 4; micros <= LONGEST_MICROS; micros *= 4) {
+        for (long micros = 4; micros <= MAX_BUCKET_MICROS; micros *= 4) {
             page.add(histogram, "_bucket", latencies.callsWithin(micros * 1000), "le", seconds(micros));
         }
         page.add(histogram, "_bucket", latencies.calls(), "le", "+Inf");
@@ -85,26 +86,26 @@ final class CairnMetrics {
     }
 
     private void replication() {
-        if (figures.number("wal_enabled") == 1) {
-            long absence = figures.number("repl_absence_seconds");
+        if (snapshot.number("wal_enabled") == 1) {
+            long absence = snapshot.number("repl_absence_seconds");
             add("cairn_replica_absence_seconds", absence < 0 ? Double.POSITIVE_INFINITY : absence);
         }
-        for (Map<String, String> replica : figures.replicas()) {
+        for (Map<String, String> replica : snapshot.replicas()) {
             String address = replica.get("ip") + ":" + replica.get("port");
             add("cairn_replica_lag_bytes", number(replica.get("lag_bytes")), "replica", address);
             add("cairn_replica_lag_seconds", number(replica.get("lag_millis")) / 1000, "replica", address);
         }
-        figures.fields().forEach((field, value) -> {
+        snapshot.fields().forEach((field, value) -> {
             String reason = field.startsWith(RESYNC) ? field.substring(RESYNC.length()) : "";
             if (!reason.isEmpty() && !reason.equals("last_refused")) {
                 String decision = PARTIAL.contains(reason) ? "partial" : LATER.contains(reason) ? "later" : "full";
                 add("cairn_resynchronizations_total", number(value), "decision", decision, "reason", reason);
             }
         });
-        if (!figures.text("master_host").isEmpty()) {
+        if (!snapshot.text("master_host").isEmpty()) {
             String name = "cairn_link_full_resynchronizations_total";
-            add(name, figures.number("link_full_requested"), "reason", "requested");
-            add(name, figures.number("link_full_refused"), "reason", "refused");
+            add(name, snapshot.number("link_full_requested"), "reason", "requested");
+            add(name, snapshot.number("link_full_refused"), "reason", "refused");
         }
     }
 
@@ -113,27 +114,27 @@ final class CairnMetrics {
     }
 
     private void caches() {
-        if (figures.number("rows_durable") == 0) {
-            return; // all rows are in memory
+        if (snapshot.number("rows_durable") == 0) {
+            return; // the memory engine has no caches
         }
         CACHES.forEach((cache, prefix) -> {
-            add("cairn_cache_bytes", figures.number(prefix + "bytes"), "cache", cache);
-            add("cairn_cache_capacity_bytes", figures.number(prefix + "capacity_bytes"), "cache", cache);
-            add("cairn_cache_hits_total", figures.number(prefix + "hits"), "cache", cache);
-            add("cairn_cache_misses_total", figures.number(prefix + "misses"), "cache", cache);
-            if (figures.fields().containsKey(prefix + "evictions")) {
-                add("cairn_cache_evictions_total", figures.number(prefix + "evictions"), "cache", cache);
+            add("cairn_cache_bytes", snapshot.number(prefix + "bytes"), "cache", cache);
+            add("cairn_cache_capacity_bytes", snapshot.number(prefix + "capacity_bytes"), "cache", cache);
+            add("cairn_cache_hits_total", snapshot.number(prefix + "hits"), "cache", cache);
+            add("cairn_cache_misses_total", snapshot.number(prefix + "misses"), "cache", cache);
+            if (snapshot.fields().containsKey(prefix + "evictions")) {
+                add("cairn_cache_evictions_total", snapshot.number(prefix + "evictions"), "cache", cache);
             }
         });
     }
 
     private void waiting() {
-        add("cairn_clients_waiting", figures.number("clients_waiting_for_thread"), "for", "disk");
-        add("cairn_clients_waiting", figures.number("clients_waiting_for_heap"), "for", "heap");
-        add("cairn_clients_waiting", figures.number("blocked_clients"), "for", "clients");
+        add("cairn_clients_waiting", snapshot.number("clients_waiting_for_thread"), "for", "disk");
+        add("cairn_clients_waiting", snapshot.number("clients_waiting_for_heap"), "for", "heap");
+        add("cairn_clients_waiting", snapshot.number("blocked_clients"), "for", "clients");
         for (String part : new String[] {"heap", "row_cache", "block_cache", "write_buffer", "network"}) {
-            add("cairn_memory_used_bytes", figures.number("memory_" + part + "_used"), "part", part);
-            add("cairn_memory_target_bytes", figures.number("memory_" + part + "_target"), "part", part);
+            add("cairn_memory_used_bytes", snapshot.number("memory_" + part + "_used"), "part", part);
+            add("cairn_memory_target_bytes", snapshot.number("memory_" + part + "_target"), "part", part);
         }
     }
 

@@ -6,11 +6,11 @@ import java.util.Map;
 import java.util.StringJoiner;
 
 /**
- * Prometheus's text format, version 0.0.4: samples stand together by metric, whatever the order in which they come.
+ * Writes the Prometheus text format, version 0.0.4. Samples are grouped by metric, in whatever order they are added.
  *
- * <p>No series appears twice, because Prometheus would drop the repeated sample or the whole scrape. Label values that come from outside
- * can be equal, such as the addresses of two replicas behind NAT: from the second on, such samples get the label {@code duplicate}
- * with their number.
+ * <p>No series appears twice, because Prometheus would drop the repeated sample or the whole scrape. Label values that
+ * come from outside can be equal, such as the addresses of two replicas behind NAT: from the second on, such samples
+ * get the label {@code duplicate} with their number.
  *
  * <p><i>Confined to the calling thread.</i>
  */
@@ -20,12 +20,12 @@ final class Exposition {
     private final Map<Metric, StringBuilder> families = new LinkedHashMap<>();
     private final Map<String, Integer> occurrences = new HashMap<>();
 
-    /** Adds a sample; {@code labels} are names and values by turns. */
+    /** Adds a sample; {@code labels} alternates names and values. */
     void add(Metric metric, Number value, String... labels) {
         add(metric, "", value, labels);
     }
 
-    /** Adds a sample whose name ends in {@code suffix}: sum and count of a summary. */
+    /** Adds a sample whose name ends in {@code suffix}, such as the sum or count of a summary. */
     void add(Metric metric, String suffix, Number value, String... labels) {
         StringJoiner pairs = new StringJoiner(",", "{", "}").setEmptyValue("");
         for (int i = 0; i < labels.length; i += 2) {
@@ -55,8 +55,8 @@ final class Exposition {
         return value.replace("\\", "\\\\").replace("\"", "\\\"").replace("\n", "\\n");
     }
 
-    private static String number(Number told) {
-        double value = told.doubleValue();
+    private static String number(Number sample) {
+        double value = sample.doubleValue();
         if (Double.isInfinite(value)) {
             return value > 0 ? "+Inf" : "-Inf";
         }

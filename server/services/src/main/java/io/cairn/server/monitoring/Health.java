@@ -7,18 +7,18 @@ import java.util.Locale;
 import java.util.Set;
 
 /**
- * What is wrong with the server by its figures, and what to do about it. The page shows it, the metric {@code cairn_problem} names it, and an
- * alarm follows.
+ * The problems that the INFO fields indicate, and their remedies. They are shown on the status page and exported as the
+ * metric {@code cairn_problem}, which triggers an alert.
  *
  * <p><i>Immutable.</i>
  */
 record Health(List<Problem> problems) {
     private static final int LAG_SECONDS = 60;
-    private static final double MOST_CLIENTS = 0.9;
+    private static final double CLIENTS_WARNING_RATIO = 0.9;
     private static final long MIB = 1 << 20;
-    private static final int OLD_SECONDS = 10;
+    private static final int STALE_SECONDS = 10;
 
-    /** With these problems data is missing or old, or nothing can be written any more. */
+    /** The problems that make the server not ready: data is missing or stale, or storage has failed. */
     private static final Set<String> UNREADY = Set.of(
             "loading",
             "storage_failure",
@@ -31,86 +31,86 @@ record Health(List<Problem> problems) {
             "diverged",
             "stands_still");
 
-    /** How bad it is. */
+    /** The severity of a problem. */
     enum Severity {
         /** Clients get errors, or data is at risk. */
         CRITICAL,
-        /** It will be so, or something is slower than it could be. */
+        /** Errors are imminent, or performance is degraded. */
         WARNING;
 
         String code() {
             return name().toLowerCase(Locale.ROOT);
         }
 
-        /** As people read it. */
+        /** The label for display. */
         String word() {
             return this == CRITICAL ? "Critical" : "Warning";
         }
     }
 
     /**
-     * One thing that is wrong.
+     * A detected problem.
      *
-     * @param code for alarms: words with underscores; the code of a refusal if that is the problem
-     * @param what is wrong, in a sentence
-     * @param todo what an operator does
+     * @param code the identifier for alerts, in snake case; the reason code if writes are refused
+     * @param description the problem, in one sentence
+     * @param remedy what the operator should do
      */
-    record Problem(Severity severity, String code, String what, String todo) {}
+    record Problem(Severity severity, String code, String description, String remedy) {}
 
-    /** How bad it is, in a word. */
+    /** The overall status as one word. */
     String word() {
         return problems.isEmpty() ? "OK" : problems.get(0).severity().word();
     }
 
-    /** Why clients would not get right data from this server, by the problems' codes; none if it is ready. */
-    List<String> reasonsAgainstReading() {
+    /** The codes of the problems that make the server not ready; empty if it is ready. */
+    List<String> notReadyReasons() {
         return problems.stream().map(Problem::code).filter(UNREADY::contains).toList();
     }
 
-    /** The worst problem, or that there is none, in a sentence. */
+    /** A summary that names the most severe problem, if there is one. */
     String sentence() {
         if (problems.isEmpty()) {
             return "No problems detected.";
         }
         int more = problems.size() - 1;
-        return problems.get(0).what()
+        return problems.get(0).description()
                 + (more == 0 ? "" : more == 1 ? " There is 1 more problem." : " There are " + more + " more problems.");
     }
 
-    static Health of(Figures figures) {
+    static Health of(InfoSnapshot snapshot) {
         List<Problem> found = new ArrayList<>();
-        refusals(figures, found);
-        asReplica(figures, found);
-        asPrimary(figures, found);
-        resources(figures, found);
-        backups(figures, found);
+        refusals(snapshot, found);
+        asReplica(snapshot, found);
+        asPrimary(snapshot, found);
+        resources(snapshot, found);
+        backups(snapshot, found);
         found.sort(Comparator.comparing(Problem::severity));
         return new Health(List.copyOf(found));
     }
 
-    private static void critical(List<Problem> found, String code, String what, String todo) {
-        found.add(new Problem(Severity.CRITICAL, code, what, todo));
+    private static void critical(List<Problem> found, String code, String description, String remedy) {
+        found.add(new Problem(Severity.CRITICAL, code, description, remedy));
     }
 
-    private static void warning(List<Problem> found, String code, String what, String todo) {
-        found.add(new Problem(Severity.WARNING, code, what, todo));
+    private static void warning(List<Problem> found, String code, String description, String remedy) {
+        found.add(new Problem(Severity.WARNING, code, description, remedy));
     }
 
-    private static void refusals(Figures figures, List<Problem> found) {
-        if (figures.number("loading") == 1) {
+    private static void refusals(InfoSnapshot snapshot, List<Problem> found) {
+        if (snapshot.number("loading") == 1) {
             warning(
                     found,
                     "loading",
-                    "The server is loading its data (" + figures.text("loading_loaded_perc") + " % done).",
+                    "The server is loading its data (" + snapshot.text("loading_loaded_perc") + " % done).",
                     "Wait. Commands that need data get a LOADING error.");
         }
-        switch (figures.text("writes_refused_reason")) {
+        switch (snapshot.text("writes_refused_reason")) {
             case "" -> {}
             case "disk_nearly_full", "disk_full" ->
                 critical(
                         found,
-                        figures.text("writes_refused_reason"),
-                        "Writes are rejected because the disk has only " + figures.number("disk_free_bytes") / MIB
+                        snapshot.text("writes_refused_reason"),
+                        "Writes are rejected because the disk has only " + snapshot.number("disk_free_bytes") / MIB
                                 + " MB free.",
                         "Free disk space or delete keys. Writes resume automatically.");
             case "storage_failure" ->
@@ -123,11 +123,11 @@ record Health(List<Problem> problems) {
             default ->
                 critical(
                         found,
-                        figures.text("writes_refused_reason"),
-                        "The last write was rejected: " + figures.text("writes_refused"),
+                        snapshot.text("writes_refused_reason"),
+                        "The last write was rejected: " + snapshot.text("writes_refused"),
                         "Fix the cause of this error. The next write tries again.");
         }
-        if (figures.text("rdb_last_bgsave_status").equals("err")) {
+        if (snapshot.text("rdb_last_bgsave_status").equals("err")) {
             critical(
                     found,
                     "save_failed",
@@ -135,7 +135,7 @@ record Health(List<Problem> problems) {
                     "Fix the cause shown in the server log. The save is retried. Until then writes may be rejected, depending on"
                             + " stop-writes-on-bgsave-error.");
         }
-        if (figures.text("cluster_state").equals("fail")) {
+        if (snapshot.text("cluster_state").equals("fail")) {
             critical(
                     found,
                     "cluster_down",
@@ -144,17 +144,17 @@ record Health(List<Problem> problems) {
         }
     }
 
-    private static void asReplica(Figures figures, List<Problem> found) {
-        if (figures.text("master_link_status").equals("down")) {
-            String primary = figures.text("master_host") + ":" + figures.text("master_port");
-            if (figures.number("link_waits_for_disk_bytes") > 0) {
+    private static void asReplica(InfoSnapshot snapshot, List<Problem> found) {
+        if (snapshot.text("master_link_status").equals("down")) {
+            String primary = snapshot.text("master_host") + ":" + snapshot.text("master_port");
+            if (snapshot.number("link_waits_for_disk_bytes") > 0) {
                 critical(
                         found,
                         "replica_disk_too_small",
                         "The primary's data does not fit on this replica's disk.",
-                        "Free " + figures.number("link_waits_for_disk_bytes") / MIB
+                        "Free " + snapshot.number("link_waits_for_disk_bytes") / MIB
                                 + " MB more than min-free-disk-bytes.");
-            } else if (figures.number("master_sync_in_progress") == 1) {
+            } else if (snapshot.number("master_sync_in_progress") == 1) {
                 warning(
                         found,
                         "replica_synchronizes",
@@ -168,22 +168,22 @@ record Health(List<Problem> problems) {
                         "Check that the primary is running and reachable, and see the server log.");
             }
         }
-        long old = figures.number("apply_lag_millis") / 1000;
-        if (old >= OLD_SECONDS && figures.text("apply_stopped_reason").isEmpty()) {
+        long old = snapshot.number("apply_lag_millis") / 1000;
+        if (old >= STALE_SECONDS && snapshot.text("apply_stopped_reason").isEmpty()) {
             warning(
                     found,
                     "replica_old",
                     "This replica is " + old + " seconds behind in applying the replication stream.",
                     "This is normal after a burst of writes. If it persists, this machine is slower than the primary's.");
         }
-        if (!figures.text("apply_stopped_reason").isEmpty()) {
+        if (!snapshot.text("apply_stopped_reason").isEmpty()) {
             critical(
                     found,
                     "apply_stopped",
                     "Replication has stopped at a command that this replica cannot execute.",
                     "Upgrade this replica, or repeat REPLICAOF to force a full resync.");
         }
-        if (!figures.text("diverged_command").isEmpty()) {
+        if (!snapshot.text("diverged_command").isEmpty()) {
             critical(
                     found,
                     "diverged",
@@ -192,8 +192,8 @@ record Health(List<Problem> problems) {
         }
     }
 
-    private static void asPrimary(Figures figures, List<Problem> found) {
-        figures.replicas().forEach(replica -> {
+    private static void asPrimary(InfoSnapshot snapshot, List<Problem> found) {
+        snapshot.replicas().forEach(replica -> {
             long lag = Long.parseLong(replica.getOrDefault("lag_millis", "0")) / 1000;
             if (lag >= LAG_SECONDS) {
                 warning(
@@ -206,39 +206,39 @@ record Health(List<Problem> problems) {
         });
     }
 
-    private static void resources(Figures figures, List<Problem> found) {
-        long silent = figures.number("eventloop_silent_millis") / 1000;
-        if (silent >= OLD_SECONDS) {
+    private static void resources(InfoSnapshot snapshot, List<Problem> found) {
+        long silent = snapshot.number("eventloop_silent_millis") / 1000;
+        if (silent >= STALE_SECONDS) {
             critical(
                     found,
                     "stands_still",
                     "An event loop has been unresponsive for " + silent + " seconds.",
                     "Check for a stalled disk and for CPU saturation.");
         }
-        long free = figures.number("disk_free_bytes");
-        long least = figures.number("disk_least_bytes");
-        if (least > 0 && free >= least && free < 2 * least) {
+        long free = snapshot.number("disk_free_bytes");
+        long minFree = snapshot.number("disk_least_bytes");
+        if (minFree > 0 && free >= minFree && free < 2 * minFree) {
             warning(
                     found,
                     "disk_low",
-                    "The disk has " + free / MIB + " MB free. Writes are rejected below " + least / MIB + " MB.",
+                    "The disk has " + free / MIB + " MB free. Writes are rejected below " + minFree / MIB + " MB.",
                     "Free disk space, or lower wal-retention-bytes.");
         }
-        if (figures.number("connected_clients") > MOST_CLIENTS * figures.number("maxclients")) {
+        if (snapshot.number("connected_clients") > CLIENTS_WARNING_RATIO * snapshot.number("maxclients")) {
             warning(
                     found,
                     "clients_many",
                     "The number of clients is close to maxclients.",
                     "Check CLIENT LIST for leaked connections, or raise maxclients and the open file limit.");
         }
-        if (figures.number("clients_waiting_for_heap") > 0) {
+        if (snapshot.number("clients_waiting_for_heap") > 0) {
             warning(
                     found,
                     "heap_short",
                     "Clients with large values are waiting for heap memory.",
                     "If this persists, raise memory-budget.");
         }
-        if (figures.number("rows_write_stopped") == 1) {
+        if (snapshot.number("rows_write_stopped") == 1) {
             warning(
                     found,
                     "disk_slow",
@@ -247,15 +247,15 @@ record Health(List<Problem> problems) {
         }
     }
 
-    private static void backups(Figures figures, List<Problem> found) {
-        if (figures.text("archive_last_status").equals("err")) {
+    private static void backups(InfoSnapshot snapshot, List<Problem> found) {
+        if (snapshot.text("archive_last_status").equals("err")) {
             warning(
                     found,
                     "log_not_archived",
                     "WAL archiving is failing.",
                     "Fix the cause shown in the server log. Archiving is retried, but a lag above archive-log-bytes-max leaves a gap.");
         }
-        if (figures.text("backup_last_status").equals("err")) {
+        if (snapshot.text("backup_last_status").equals("err")) {
             warning(
                     found,
                     "base_failed",

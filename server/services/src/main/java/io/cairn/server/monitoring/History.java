@@ -9,7 +9,8 @@ import java.util.Iterator;
 import java.util.List;
 
 /**
- * Where the counters stood at each minute of the last hour. What lies between two of them is how the server did meanwhile.
+ * Samples of the command counters for each minute of the last hour. The difference between two samples gives the
+ * throughput and latency of that interval.
  *
  * <p><i>Guarded by its monitor.</i>
  */
@@ -17,15 +18,15 @@ final class History {
     private static final int MINUTES = 60;
 
     private final Counters counters;
-    private final Deque<Moment> moments = new ArrayDeque<>();
+    private final Deque<Sample> samples = new ArrayDeque<>();
 
-    /** Counters at a time. */
-    private record Moment(long atMillis, long calls, LatencyHistogram latencies) {}
+    /** A sample of the counters. */
+    private record Sample(long atMillis, long calls, LatencyHistogram latencies) {}
 
     /**
-     * How commands did between two times.
+     * The command statistics of an interval.
      *
-     * @param latencies how long those took that ran in it
+     * @param latencies the latencies of the commands that ran in it
      */
     record Span(long fromMillis, long toMillis, long calls, LatencyHistogram latencies) {
         double callsPerSecond() {
@@ -42,19 +43,19 @@ final class History {
         note(System.currentTimeMillis());
     }
 
-    private Moment now(long nowMillis) {
-        return new Moment(nowMillis, counters.calls(), counters.latencies());
+    private Sample now(long nowMillis) {
+        return new Sample(nowMillis, counters.calls(), counters.latencies());
     }
 
-    /** Keeps where the counters stand; to be called each minute. */
+    /** Records a sample. Call it once per minute. */
     synchronized void note(long nowMillis) {
-        moments.addLast(now(nowMillis));
-        if (moments.size() > MINUTES + 1) {
-            moments.removeFirst();
+        samples.addLast(now(nowMillis));
+        if (samples.size() > MINUTES + 1) {
+            samples.removeFirst();
         }
     }
 
-    private static Span between(Moment from, Moment to) {
+    private static Span between(Sample from, Sample to) {
         boolean wasReset = to.calls() < from.calls(); // CONFIG RESETSTAT
         return new Span(
                 from.atMillis(),
@@ -63,26 +64,26 @@ final class History {
                 wasReset ? to.latencies() : to.latencies().since(from.latencies()));
     }
 
-    /** Minute by minute, oldest first; the last one is still under way. */
+    /** One interval per minute, oldest first. The last one is still in progress. */
     synchronized List<Span> minutes(long nowMillis) {
         List<Span> spans = new ArrayList<>();
-        Iterator<Moment> later = moments.iterator();
-        Moment before = later.next();
+        Iterator<Sample> later = samples.iterator();
+        Sample before = later.next();
         while (later.hasNext()) {
-            Moment moment = later.next();
-            spans.add(between(before, moment));
-            before = moment;
+            Sample sample = later.next();
+            spans.add(between(before, sample));
+            before = sample;
         }
         spans.add(between(before, now(nowMillis)));
         return spans;
     }
 
-    /** The last so many minutes, or as many as are known. */
+    /** The last {@code minutes} minutes, or as many as have been recorded. */
     synchronized Span last(int minutes, long nowMillis) {
-        Moment from = moments.getFirst();
-        for (Moment moment : moments) {
-            if (moment.atMillis() <= nowMillis - minutes * 60_000L) {
-                from = moment;
+        Sample from = samples.getFirst();
+        for (Sample sample : samples) {
+            if (sample.atMillis() <= nowMillis - minutes * 60_000L) {
+                from = sample;
             }
         }
         return between(from, now(nowMillis));

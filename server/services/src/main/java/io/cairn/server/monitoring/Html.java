@@ -1,20 +1,20 @@
 package io.cairn.server.monitoring;
 
 /**
- * Builds a page. Whatever is given as text stays text, wherever it came from.
+ * Builds an HTML page. Everything that is added as text is escaped.
  *
  * <p><i>Confined to the calling thread.</i>
  */
 final class Html {
     private final StringBuilder page = new StringBuilder();
 
-    /** Adds markup as it is: it must hold nothing that came from elsewhere. */
+    /** Adds markup without escaping. It must not contain untrusted input. */
     Html add(String markup) {
         page.append(markup);
         return this;
     }
 
-    /** Adds text. */
+    /** Adds escaped text. */
     Html text(String text) {
         text.chars().forEach(c -> {
             switch (c) {
@@ -29,12 +29,12 @@ final class Html {
         return this;
     }
 
-    /** Adds an element that has a text. */
+    /** Adds an element with text content. */
     Html element(String name, String text) {
         return add("<" + name + ">").text(text).add("</" + name + ">");
     }
 
-    /** Adds a row of a table: a heading, then cells. */
+    /** Adds a table row with a heading and cells. */
     Html row(String heading, String... cells) {
         add("<tr><th scope=row>").text(heading).add("</th>");
         for (String cell : cells) {
@@ -43,7 +43,7 @@ final class Html {
         return add("</tr>\n");
     }
 
-    /** Begins a table with these headings of columns. */
+    /** Starts a table with the given column headings. */
     Html table(String... headings) {
         add("<div class=wide><table><thead><tr>");
         for (String heading : headings) {

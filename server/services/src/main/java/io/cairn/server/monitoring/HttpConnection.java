@@ -21,8 +21,8 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One connection to the port. Its requests are answered one at a time: GET and HEAD, without a body. Each step has its time, after which the
- * connection ends.
+ * A connection to the monitoring port. It serves one request at a time, and only GET and HEAD without a body. Each
+ * phase has a timeout, after which the connection is closed.
  *
  * <p><i>Confined to the port's thread.</i>
  */
@@ -32,7 +32,7 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
     private static final int PAGE_SECONDS = 10;
     private static final int SENDING_SECONDS = 30;
 
-    /** The page gets what it needs from here and from nowhere else, and no other page may show it. */
+    /** The content security policy: the page loads resources only from this server, and cannot be framed. */
     private static final String POLICY = "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self';"
             + " img-src data:; frame-ancestors 'none'; base-uri 'none'; form-action 'none'";
 
@@ -40,7 +40,7 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
     private final HttpConnections connections;
     private @Nullable ChannelHandlerContext context;
     private @Nullable Future<?> deadline;
-    private boolean isForThisMachine;
+    private boolean isLoopback;
     private boolean isAnswering;
 
     HttpConnection(Site site, HttpConnections connections) {
@@ -51,7 +51,7 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
     @Override
     public void channelActive(ChannelHandlerContext opened) {
         context = opened;
-        isForThisMachine = opened.channel().parent().localAddress() instanceof InetSocketAddress address
+        isLoopback = opened.channel().parent().localAddress() instanceof InetSocketAddress address
                 && address.getAddress().isLoopbackAddress();
         if (connections.enter(opened.channel())) {
             idle(FIRST_REQUEST_SECONDS);
@@ -62,7 +62,7 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
 
     @Override
     public void channelInactive(ChannelHandlerContext closed) {
-        within(0, this::end);
+        setTimeout(0, this::end);
         connections.leave(closed.channel());
     }
 
@@ -76,7 +76,7 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
     private void idle(int seconds) {
         isAnswering = false;
         idles(true);
-        within(seconds, this::end);
+        setTimeout(seconds, this::end);
     }
 
     private void idles(boolean now) {
@@ -86,14 +86,14 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
         }
     }
 
-    /** Has something happen unless the next step comes within that time; 0 for nothing. */
-    private void within(int seconds, Runnable otherwise) {
+    /** Replaces the current timeout with one that runs {@code onTimeout}; 0 seconds only cancels it. */
+    private void setTimeout(int seconds, Runnable onTimeout) {
         Future<?> last = deadline;
         if (last != null) {
             last.cancel(false);
         }
         ChannelHandlerContext open = context;
-        deadline = seconds == 0 || open == null ? null : open.executor().schedule(otherwise, seconds, TimeUnit.SECONDS);
+        deadline = seconds == 0 || open == null ? null : open.executor().schedule(onTimeout, seconds, TimeUnit.SECONDS);
     }
 
     @Override
@@ -102,7 +102,7 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
             return; // the end of the request, which has no body
         }
         if (isAnswering) {
-            end(); // no client of ours asks before it was answered
+            end(); // pipelining is not supported
             return;
         }
         isAnswering = true;
@@ -112,7 +112,7 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
             send(request, refusal, false);
             return;
         }
-        within(
+        setTimeout(
                 PAGE_SECONDS,
                 () -> send(request, Page.text(503, "timed out collecting metrics: the server is busy"), false));
         String path = request.uri().split("[?#]", 2)[0];
@@ -133,7 +133,7 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
         if (!request.method().equals(HttpMethod.GET) && !request.method().equals(HttpMethod.HEAD)) {
             return Page.text(405, "only GET and HEAD are supported");
         }
-        if (isForThisMachine && !isAddress(request.headers().get(HttpHeaderNames.HOST, ""))) {
+        if (isLoopback && !isAddress(request.headers().get(HttpHeaderNames.HOST, ""))) {
             return Page.text(421, "Host header not allowed on a loopback address: use localhost or 127.0.0.1");
         }
         return HttpUtil.isTransferEncodingChunked(request) || HttpUtil.getContentLength(request, 0L) != 0
@@ -142,20 +142,20 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
     }
 
     /**
-     * Whether a browser was told where to go by an address, or by a name that always means this machine. Any other name is a web site's, which
-     * has it lead here to read the answer.
+     * Whether the Host header is an IP address or {@code localhost}. Any other name on a loopback address may be a DNS
+     * rebinding attack, by which a web site reads the response.
      */
     private static boolean isAddress(String host) {
         String name = host.replaceFirst(":\\d*$", "");
         return name.isEmpty() || name.equals("localhost") || NetUtil.isValidIpV4Address(name) || name.startsWith("[");
     }
 
-    private void send(HttpRequest request, Page page, boolean mayStay) {
+    private void send(HttpRequest request, Page page, boolean mayKeepAlive) {
         ChannelHandlerContext open = context;
         if (open == null || !isAnswering || !open.channel().isActive()) {
-            return; // it was answered that this takes too long
+            return; // the timeout response has already been sent
         }
-        boolean stays = mayStay && HttpUtil.isKeepAlive(request);
+        boolean keepAlive = mayKeepAlive && HttpUtil.isKeepAlive(request);
         boolean isHead = request.method().equals(HttpMethod.HEAD);
         DefaultFullHttpResponse response = new DefaultFullHttpResponse(
                 HttpVersion.HTTP_1_1,
@@ -172,14 +172,15 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
         if (page.status() == 405) {
             response.headers().set(HttpHeaderNames.ALLOW, "GET, HEAD");
         }
-        HttpUtil.setKeepAlive(response, stays);
-        within(SENDING_SECONDS, this::end);
+        HttpUtil.setKeepAlive(response, keepAlive);
+        setTimeout(SENDING_SECONDS, this::end);
         open.writeAndFlush(response)
-                .addListener(stays ? sent -> idle(NEXT_REQUEST_SECONDS) : ChannelFutureListener.CLOSE);
+                .addListener(keepAlive ? sent -> idle(NEXT_REQUEST_SECONDS) : ChannelFutureListener.CLOSE);
     }
 
     @Override
     public void exceptionCaught(ChannelHandlerContext from, Throwable cause) {
-        from.close(); // the other side is gone, or sends what is no HTTP
+        // The peer has disconnected or does not speak HTTP.
+        from.close();
     }
 }

@@ -7,25 +7,25 @@ import java.util.LinkedHashSet;
 import java.util.Set;
 
 /**
- * The connections to the port: there may be {@value #MOST}. Beyond, the one that has asked for nothing for longest makes room.
+ * Limits the monitoring port to {@value #MAX_CONNECTIONS} connections. At the limit, the one that has been idle longest is closed.
  *
  * <p><i>Confined to the port's thread.</i>
  */
 final class HttpConnections {
-    private static final int MOST = 64;
+    private static final int MAX_CONNECTIONS = 64;
 
     private final Set<Channel> connected = new HashSet<>();
-    private final Set<Channel> idle = new LinkedHashSet<>(); // of them, longest first
+    private final Set<Channel> idle = new LinkedHashSet<>(); // longest idle first
 
-    /** Returns false if there is no room, and no connection that could make it. */
+    /** Registers a connection. Returns false if the limit is reached and no connection is idle. */
     boolean enter(Channel connection) {
         Iterator<Channel> longestIdle = idle.iterator();
-        if (connected.size() >= MOST && longestIdle.hasNext()) {
+        if (connected.size() >= MAX_CONNECTIONS && longestIdle.hasNext()) {
             Channel last = longestIdle.next();
-            leave(last); // its place is free at once
+            leave(last); // free its slot immediately
             last.close();
         }
-        return connected.size() < MOST && connected.add(connection);
+        return connected.size() < MAX_CONNECTIONS && connected.add(connection);
     }
 
     void idles(Channel connection, boolean now) {

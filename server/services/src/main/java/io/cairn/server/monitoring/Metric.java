@@ -1,12 +1,12 @@
 package io.cairn.server.monitoring;
 
 /**
- * A figure as Prometheus knows it.
+ * The declaration of a Prometheus metric.
  *
  * <p><i>Immutable.</i>
  *
- * @param type gauge, counter or summary
- * @param field of INFO that it is read from, or {@code -}
- * @param divisor what the field is divided by
+ * @param type the Prometheus type, such as gauge or counter
+ * @param field the INFO field that it is read from, or {@code -} if it is computed
+ * @param divisor the number by which the field is divided
  */
 public record Metric(String name, String type, String field, double divisor, String help) {}

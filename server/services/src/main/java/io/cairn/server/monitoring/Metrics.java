@@ -11,7 +11,7 @@ import java.util.Map;
 import java.util.Objects;
 
 /**
- * All figures that {@code /metrics} tells, each declared once: in {@code metrics.txt}, which says its own format.
+ * All metrics of {@code /metrics}. They are declared in {@code metrics.txt}, which documents its own format.
  *
  * <p><i>Immutable.</i>
  */
@@ -25,7 +25,7 @@ public final class Metrics {
         return Objects.requireNonNull(ALL.get(name), name);
     }
 
-    /** Those that Redis does not have, in the order of the declarations. */
+    /** The metrics that Redis does not have, in the order of their declarations. */
     public static List<Metric> ofCairn() {
         return ALL.values().stream()
                 .filter(metric -> metric.name().startsWith("cairn_"))

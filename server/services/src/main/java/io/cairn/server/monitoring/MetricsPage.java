@@ -13,21 +13,21 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes figures for Prometheus.
+ * Renders {@code /metrics} for Prometheus.
  *
  * <p><i>Confined to the calling thread.</i>
  */
 final class MetricsPage {
     private static final double MICROS = 1e6;
 
-    private final Figures figures;
+    private final InfoSnapshot snapshot;
     private final Counters counters;
     private final CommandTable table;
     private final int databases;
     private final Exposition page = new Exposition();
 
-    MetricsPage(Figures figures, Counters counters, CommandTable table, int databases) {
-        this.figures = figures;
+    MetricsPage(InfoSnapshot snapshot, Counters counters, CommandTable table, int databases) {
+        this.snapshot = snapshot;
         this.counters = counters;
         this.table = table;
         this.databases = databases;
@@ -37,18 +37,18 @@ final class MetricsPage {
         add("redis_up", 1);
         instance();
         for (Metric metric : Metrics.ALL.values()) {
-            Double value = metric.field().equals("-") ? null : Figures.value(figures.text(metric.field()));
+            Double value = metric.field().equals("-") ? null : InfoSnapshot.value(snapshot.text(metric.field()));
             if (value != null) {
                 page.add(metric, value / metric.divisor());
             }
         }
-        figures.fields().forEach(this::named);
+        snapshot.fields().forEach(this::named);
         databases();
         outputLimits();
         primary();
         slowLog();
         latencyEvents();
-        new CairnMetrics(figures, page).add(Health.of(figures), counters.latencies(), counters.nanos() / 1e9);
+        new CairnMetrics(snapshot, page).add(Health.of(snapshot), counters.latencies(), counters.nanos() / 1e9);
         add("redis_exporter_last_scrape_error", 0, "err", "");
         add("redis_exporter_last_scrape_duration_seconds", (System.nanoTime() - beganNanos) / 1e9);
         return page.text();
@@ -59,7 +59,7 @@ final class MetricsPage {
     }
 
     private void add(String name, @Nullable String value, String... labels) {
-        Double number = Figures.value(value == null ? "" : value);
+        Double number = InfoSnapshot.value(value == null ? "" : value);
         if (number != null) {
             add(name, number, labels);
         }
@@ -81,20 +81,20 @@ final class MetricsPage {
         String[] labels = new String[2 * fields.length];
         for (int i = 0; i < fields.length; i++) {
             labels[2 * i] = fields[i];
-            labels[2 * i + 1] = figures.text(fields[i]);
+            labels[2 * i + 1] = snapshot.text(fields[i]);
         }
         add("redis_instance_info", 1, labels);
-        add("redis_start_time_seconds", System.currentTimeMillis() / 1000 - figures.number("uptime_in_seconds"));
+        add("redis_start_time_seconds", System.currentTimeMillis() / 1000 - snapshot.number("uptime_in_seconds"));
     }
 
-    /** Fields whose name says of what they are. */
+    /** Adds the fields whose name includes a command, an error prefix or a replica number. */
     private void named(String field, String value) {
         if (field.startsWith("cmdstat_")) {
-            command(field.substring("cmdstat_".length()), Figures.parts(value));
+            command(field.substring("cmdstat_".length()), InfoSnapshot.parts(value));
         } else if (field.startsWith("errorstat_")) {
-            add("redis_errors_total", Figures.parts(value).get("count"), "err", field.substring("errorstat_".length()));
+            add("redis_errors_total", InfoSnapshot.parts(value).get("count"), "err", field.substring("errorstat_".length()));
         } else if (isNumbered(field, "slave")) {
-            replica(Figures.parts(value));
+            replica(InfoSnapshot.parts(value));
         }
     }
 
@@ -108,12 +108,12 @@ final class MetricsPage {
         add("redis_commands_failed_calls_total", parts.get("failed_calls"), "cmd", name);
         double micros = Double.parseDouble(parts.getOrDefault("usec", "0"));
         add("redis_commands_duration_seconds_total", micros / MICROS, "cmd", name);
-        String latency = figures.text("latency_percentiles_usec_" + name);
+        String latency = snapshot.text("latency_percentiles_usec_" + name);
         if (!latency.isEmpty()) {
             Metric summary = Metrics.named("redis_latency_percentiles_usec");
             // Prometheus compares quantiles as numbers, so "50" and "50.0" would be the same series.
             Map<BigDecimal, String> quantiles = new TreeMap<>();
-            Figures.parts(latency)
+            InfoSnapshot.parts(latency)
                     .forEach((percentile, value) ->
                             quantiles.put(BigDecimal.valueOf(Double.parseDouble(percentile.substring(1))), value));
             quantiles.forEach((quantile, value) -> page.add(
@@ -135,8 +135,8 @@ final class MetricsPage {
     private void histogram(String command, double micros, LatencyHistogram latency) {
         Metric histogram = Metrics.named("redis_commands_latencies_usec");
         latency.callsByMicros()
-                .forEach((most, calls) ->
-                        page.add(histogram, "_bucket", calls, "cmd", command, "le", Long.toString(most)));
+                .forEach((upperBound, calls) ->
+                        page.add(histogram, "_bucket", calls, "cmd", command, "le", Long.toString(upperBound)));
         page.add(histogram, "_bucket", latency.calls(), "cmd", command, "le", "+Inf");
         page.add(histogram, "_sum", micros, "cmd", command);
         page.add(histogram, "_count", latency.calls(), "cmd", command);
@@ -155,7 +155,7 @@ final class MetricsPage {
     private void databases() {
         for (int db = 0; db < databases; db++) {
             String name = "db" + db;
-            Map<String, String> parts = Figures.parts(figures.text(name));
+            Map<String, String> parts = InfoSnapshot.parts(snapshot.text(name));
             add("redis_db_keys", parts.getOrDefault("keys", "0"), "db", name);
             add("redis_db_keys_expiring", parts.getOrDefault("expires", "0"), "db", name);
             if (!parts.isEmpty()) {
@@ -168,9 +168,9 @@ final class MetricsPage {
         }
     }
 
-    /** The directive has class, hard limit, soft limit and seconds of each class. */
+    /** The directive has four values per client class: class, hard limit, soft limit and seconds. */
     private void outputLimits() {
-        String[] words = figures.text("client-output-buffer-limit").split(" ");
+        String[] words = snapshot.text("client-output-buffer-limit").split(" ");
         for (int i = 0; i + 3 < words.length; i += 4) {
             String name = "redis_config_client_output_buffer_limit_bytes";
             add(name, words[i + 1], "class", words[i], "limit", "hard");
@@ -186,23 +186,23 @@ final class MetricsPage {
     }
 
     private void primary() {
-        if (figures.text("master_host").isEmpty()) {
+        if (snapshot.text("master_host").isEmpty()) {
             return;
         }
-        String[] labels = {"master_host", figures.text("master_host"), "master_port", figures.text("master_port")};
-        add("redis_master_link_up", figures.text("master_link_status"), labels);
-        add("redis_master_sync_in_progress", figures.text("master_sync_in_progress"), labels);
-        add("redis_master_last_io_seconds_ago", figures.text("master_last_io_seconds_ago"), labels);
-        add("redis_slave_repl_offset", figures.text("slave_repl_offset"), labels);
+        String[] labels = {"master_host", snapshot.text("master_host"), "master_port", snapshot.text("master_port")};
+        add("redis_master_link_up", snapshot.text("master_link_status"), labels);
+        add("redis_master_sync_in_progress", snapshot.text("master_sync_in_progress"), labels);
+        add("redis_master_last_io_seconds_ago", snapshot.text("master_last_io_seconds_ago"), labels);
+        add("redis_slave_repl_offset", snapshot.text("slave_repl_offset"), labels);
         add(
                 "redis_slave_info",
                 1,
                 "master_host",
-                figures.text("master_host"),
+                snapshot.text("master_host"),
                 "master_port",
-                figures.text("master_port"),
+                snapshot.text("master_port"),
                 "read_only",
-                figures.text("slave_read_only"));
+                snapshot.text("slave_read_only"));
     }
 
     private void slowLog() {

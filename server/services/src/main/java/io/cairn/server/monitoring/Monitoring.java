@@ -18,8 +18,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The pages for watching the server. Those with figures are made on a thread of their own, which is there while they are asked for, and at
- * most once a second, however many ask.
+ * Serves the monitoring pages. Pages that need INFO are rendered on a dedicated thread, which exits when it is idle,
+ * and at most once per second regardless of the number of requests.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -27,11 +27,11 @@ public final class Monitoring implements Site, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Monitoring.class);
     private static final long FRESH_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-    /** Sections of INFO with all that may make the server not ready. */
-    static final String[] OF_READINESS = {"Persistence", "Replication", "Stats"};
+    /** The INFO sections that determine readiness. */
+    static final String[] READINESS_SECTIONS = {"Persistence", "Replication", "Stats"};
 
-    /** A page that was asked for at a time. */
-    private record Asked(long atNanos, CompletableFuture<Page> page) {}
+    /** A cached page and the time at which it was requested. */
+    private record CachedPage(long atNanos, CompletableFuture<Page> page) {}
 
     private final Info info;
     private final Supplier<String> clusterInfo;
@@ -40,14 +40,14 @@ public final class Monitoring implements Site, AutoCloseable {
     private final Configuration configuration;
     private final History history;
     private final MonitoringPort port;
-    private final Map<String, Supplier<Page>> made =
+    private final Map<String, Supplier<Page>> renderers =
             Map.of("/", this::status, "/metrics", this::metrics, "/ready", this::ready);
-    private final Map<String, Asked> asked = new ConcurrentHashMap<>();
-    private final ThreadPoolExecutor figuresThread = new ThreadPoolExecutor(
+    private final Map<String, CachedPage> cache = new ConcurrentHashMap<>();
+    private final ThreadPoolExecutor renderThread = new ThreadPoolExecutor(
             1, 1, 10, TimeUnit.SECONDS, new ArrayBlockingQueue<>(16), task -> new Thread(task, "figures"));
     private volatile CompletableFuture<Void> lastMinute = CompletableFuture.completedFuture(null);
 
-    /** Watches a server by these figures; {@code clusterInfo} gives what CLUSTER INFO says, or nothing. */
+    /** Creates the pages. {@code clusterInfo} supplies the text of CLUSTER INFO, which is empty outside a cluster. */
     public Monitoring(
             Configuration configuration,
             Info info,
@@ -60,11 +60,11 @@ public final class Monitoring implements Site, AutoCloseable {
         this.counters = counters;
         this.table = table;
         history = new History(counters);
-        figuresThread.allowCoreThreadTimeOut(true);
+        renderThread.allowCoreThreadTimeOut(true);
         port = new MonitoringPort(configuration, this, this::eachMinute);
     }
 
-    /** Listens, if the configuration has a port for it; from then on it may change that. */
+    /** Listens if {@code metrics-port} is set, and follows later changes of the configuration. */
     public void listen() {
         port.listen();
     }
@@ -74,62 +74,62 @@ public final class Monitoring implements Site, AutoCloseable {
         if (path.equals("/live")) {
             return CompletableFuture.completedFuture(Page.text(200, "alive"));
         }
-        Supplier<Page> maker = made.get(path);
-        if (maker == null) {
+        Supplier<Page> renderer = renderers.get(path);
+        if (renderer == null) {
             return CompletableFuture.completedFuture(Assets.page(path));
         }
-        return asked.compute(path, (same, last) -> last != null && isFresh(last) ? last : ask(maker))
+        return cache.compute(path, (same, last) -> last != null && isFresh(last) ? last : render(renderer))
                 .page();
     }
 
-    private static boolean isFresh(Asked last) {
+    private static boolean isFresh(CachedPage last) {
         return !last.page().isDone() || System.nanoTime() - last.atNanos() < FRESH_NANOS;
     }
 
-    private Asked ask(Supplier<Page> maker) {
-        return new Asked(
+    private CachedPage render(Supplier<Page> renderer) {
+        return new CachedPage(
                 System.nanoTime(),
-                CompletableFuture.supplyAsync(maker, figuresThread).exceptionally(e -> {
+                CompletableFuture.supplyAsync(renderer, renderThread).exceptionally(e -> {
                     LOG.error("failed to collect metrics", e);
                     return Page.text(500, "failed to collect metrics: see the server log");
                 }));
     }
 
-    /** Notes how the server does, unless the figures' thread has not come to the last time yet: a full queue would be an error. */
+    /** Records a history sample, unless the previous one is still pending: the queue must not overflow. */
     void eachMinute() {
         if (!lastMinute.isDone()) {
             return;
         }
-        lastMinute = CompletableFuture.runAsync(() -> history.note(System.currentTimeMillis()), figuresThread)
+        lastMinute = CompletableFuture.runAsync(() -> history.note(System.currentTimeMillis()), renderThread)
                 .exceptionally(e -> {
                     LOG.error("failed to record a sample for the status page history", e);
                     return null;
                 });
     }
 
-    private Figures figures(String... sections) {
+    private InfoSnapshot snapshot(String... sections) {
         Map<String, String> fields = info.values(sections);
         clusterInfo.get().lines().forEach(line -> {
             int colon = line.indexOf(':');
             fields.put(line.substring(0, colon), line.substring(colon + 1));
         });
         fields.put(Directives.OUTPUT_LIMITS.name(), configuration.text(Directives.OUTPUT_LIMITS));
-        return new Figures(fields);
+        return new InfoSnapshot(fields);
     }
 
     private Page metrics() {
         long began = System.nanoTime();
         int databases = (int) configuration.number(Directives.DATABASES);
-        return Page.of(Exposition.TYPE, new MetricsPage(figures(), counters, table.get(), databases).text(began));
+        return Page.of(Exposition.TYPE, new MetricsPage(snapshot(), counters, table.get(), databases).text(began));
     }
 
     private Page ready() {
-        List<String> reasons = Health.of(figures(OF_READINESS)).reasonsAgainstReading();
+        List<String> reasons = Health.of(snapshot(READINESS_SECTIONS)).notReadyReasons();
         return reasons.isEmpty() ? Page.text(200, "ready") : Page.text(503, "not ready: " + String.join(", ", reasons));
     }
 
     private Page status() {
-        Figures now = figures();
+        InfoSnapshot now = snapshot();
         return Page.of(
                 Page.HTML,
                 new StatusPage(
@@ -145,6 +145,6 @@ public final class Monitoring implements Site, AutoCloseable {
     @Override
     public void close() {
         port.close();
-        figuresThread.shutdownNow();
+        renderThread.shutdownNow();
     }
 }

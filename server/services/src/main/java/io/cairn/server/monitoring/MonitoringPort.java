@@ -25,10 +25,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Listens where {@code metrics-bind} and {@code metrics-port} say, and moves when they change.
+ * Listens on {@code metrics-bind} and {@code metrics-port}, and rebinds when they change.
  *
- * <p>It has a thread of its own, so that it answers whatever event loops of clients do, and takes nothing from them. Without a port there is
- * no thread.
+ * <p>It has its own thread, so it responds even if the event loops of clients are blocked, and does not slow them down.
+ * The thread exists only while a port is configured.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -42,28 +42,29 @@ public final class MonitoringPort implements AutoCloseable {
     private final Runnable eachMinute;
     private final List<Channel> listeners = new ArrayList<>();
     private @Nullable EventLoopGroup group;
-    private String present = "";
+    private String current = "";
 
-    /** Shows a site; while it does, {@code eachMinute} is run so often, on its thread. */
+    /** Serves a site. While it listens, its thread runs {@code eachMinute} once per minute. */
     MonitoringPort(Configuration configuration, Site site, Runnable eachMinute) {
         this.configuration = configuration;
         this.site = site;
         this.eachMinute = eachMinute;
     }
 
-    /** Listens, and from then on wherever the configuration says. */
+    /** Starts listening, and rebinds whenever the configuration changes. */
     void listen() {
-        configuration.follow(Directives.METRICS_BIND, value -> move());
-        configuration.follow(Directives.METRICS_PORT, value -> move());
+        configuration.follow(Directives.METRICS_BIND, value -> rebind());
+        configuration.follow(Directives.METRICS_PORT, value -> rebind());
     }
 
-    private synchronized void move() {
+    private synchronized void rebind() {
         int port = (int) configuration.number(Directives.METRICS_PORT);
         String wanted = port == 0 ? "" : port + " " + configuration.text(Directives.METRICS_BIND);
-        if (wanted.equals(present)) {
+        if (wanted.equals(current)) {
             return;
         }
-        close(); // first: the old addresses may be among the new ones
+        // Close first, because the new addresses may include the old ones.
+        close();
         if (port == 0) {
             return;
         }
@@ -84,7 +85,7 @@ public final class MonitoringPort implements AutoCloseable {
             close();
             throw e;
         }
-        present = wanted;
+        current = wanted;
         loops.next().scheduleAtFixedRate(eachMinute, 1, 1, TimeUnit.MINUTES);
         LOG.info("metrics endpoint listening bind={} port={}", configuration.text(Directives.METRICS_BIND), port);
     }
@@ -108,23 +109,24 @@ public final class MonitoringPort implements AutoCloseable {
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new ConfigException("interrupted while binding metrics-port");
-        } catch (Exception e) { // Netty throws what the system call threw, unchecked
+        // Netty rethrows the system call's checked exception undeclared.
+        } catch (Exception e) {
             throw new ConfigException("metrics-port " + address.getPort() + " cannot be listened on at "
                     + address.getAddress().getHostAddress() + ": " + e.getMessage()
                     + "; free it, or choose another metrics-port or metrics-bind");
         }
     }
 
-    /** Ends all connections. */
+    /** Closes the listeners and all connections. */
     @Override
     public synchronized void close() {
-        present = "";
+        current = "";
         listeners.forEach(listener -> listener.close().syncUninterruptibly());
         listeners.clear();
-        EventLoopGroup ended = group;
+        EventLoopGroup closing = group;
         group = null;
-        if (ended != null) {
-            ended.shutdownGracefully(0, 1, TimeUnit.SECONDS).syncUninterruptibly();
+        if (closing != null) {
+            closing.shutdownGracefully(0, 1, TimeUnit.SECONDS).syncUninterruptibly();
         }
     }
 }

@@ -3,12 +3,12 @@ package io.cairn.server.monitoring;
 import java.nio.charset.StandardCharsets;
 
 /**
- * The answer to a request.
+ * An HTTP response.
  *
  * <p><i>Immutable.</i>
  *
- * @param status of HTTP
- * @param type of the content
+ * @param status the HTTP status code
+ * @param type the content type
  */
 record Page(int status, String type, byte[] content) {
     static final String TEXT = "text/plain; charset=utf-8";

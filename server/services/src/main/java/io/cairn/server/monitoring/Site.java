@@ -2,9 +2,11 @@ package io.cairn.server.monitoring;
 
 import java.util.concurrent.CompletionStage;
 
-/** What stands at each path of the port. */
+/** Maps the paths of the monitoring port to pages. */
 @FunctionalInterface
 interface Site {
-    /** The page at a path, now or later; never fails. To be called from the port's thread, which must not wait. */
+    /**
+     * The page at a path. The stage never completes exceptionally. This runs on the port's thread and must not block.
+     */
     CompletionStage<Page> page(String path);
 }

@@ -8,10 +8,10 @@ import java.util.List;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
-/** A slow command without its values: its name and its keys, since readers of the page have not logged in. */
+/** Formats a slow command with its name and keys only, because readers of the status page are not authenticated. */
 final class SlowCommand {
-    private static final int KEYS_MOST = 4;
-    private static final int CHARS_MOST = 64;
+    private static final int MAX_KEYS = 4;
+    private static final int MAX_CHARS = 64;
 
     private SlowCommand() {}
 
@@ -24,15 +24,15 @@ final class SlowCommand {
         Command command = entry.command();
         StringBuilder text = new StringBuilder(command.name().replace('|', ' ').toUpperCase(Locale.ROOT));
         List<Integer> keys = keys(command, args);
-        keys.stream().limit(KEYS_MOST).forEach(index -> text.append(' ').append(clipped(args[index])));
+        keys.stream().limit(MAX_KEYS).forEach(index -> text.append(' ').append(clipped(args[index])));
         int named = command.name().indexOf('|') < 0 ? 1 : 2;
-        if (args.length > named + Math.min(keys.size(), KEYS_MOST)) {
+        if (args.length > named + Math.min(keys.size(), MAX_KEYS)) {
             text.append(" \u2026");
         }
         return text.toString();
     }
 
-    /** The slow log keeps the first arguments, which may be fewer than the call says that it has keys. */
+    /** The slow log truncates the arguments, so there may be fewer than the command's key count says. */
     private static List<Integer> keys(Command command, byte[][] args) {
         try {
             return KeySpec.keys(command.keys(), args);
@@ -42,7 +42,7 @@ final class SlowCommand {
     }
 
     private static String clipped(byte[] key) {
-        String text = new String(key, 0, Math.min(key.length, 4 * CHARS_MOST), StandardCharsets.UTF_8);
-        return text.length() > CHARS_MOST ? text.substring(0, CHARS_MOST) + "\u2026" : text;
+        String text = new String(key, 0, Math.min(key.length, 4 * MAX_CHARS), StandardCharsets.UTF_8);
+        return text.length() > MAX_CHARS ? text.substring(0, MAX_CHARS) + "\u2026" : text;
     }
 }

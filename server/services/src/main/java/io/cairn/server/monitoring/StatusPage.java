@@ -8,8 +8,8 @@ import java.util.Locale;
 import java.util.Map;
 
 /**
- * The page for people: how the server is, what is wrong and what to do, then figures. It is whole without its script, which draws the last
- * hour and has the page follow the server while the page is looked at.
+ * Renders the status page: the server's health, its problems and their remedies, then statistics. The page works
+ * without its script, which draws the charts of the last hour and refreshes the page while it is visible.
  *
  * <p><i>Confined to the calling thread.</i>
  */
@@ -17,7 +17,7 @@ final class StatusPage {
     private static final int SLOWEST = 10;
     private static final String[] UNITS = {"bytes", "KB", "MB", "GB", "TB", "PB"};
 
-    private final Figures figures;
+    private final InfoSnapshot snapshot;
     private final Health health;
     private final History history;
     private final List<CommandLog.Entry> slow;
@@ -26,13 +26,13 @@ final class StatusPage {
     private final Html page = new Html();
 
     StatusPage(
-            Figures figures,
+            InfoSnapshot snapshot,
             Health health,
             History history,
             List<CommandLog.Entry> slow,
             CommandTable table,
             long nowMillis) {
-        this.figures = figures;
+        this.snapshot = snapshot;
         this.health = health;
         this.history = history;
         this.slow = slow;
@@ -41,7 +41,7 @@ final class StatusPage {
     }
 
     String text() {
-        String name = "Cairn on port " + figures.text("tcp_port");
+        String name = "Cairn on port " + snapshot.text("tcp_port");
         page.add("<!DOCTYPE html>\n<html lang=en><head><meta charset=utf-8>")
                 .add("<meta name=viewport content='width=device-width, initial-scale=1'>")
                 .element("title", health.word() + " \u2013 " + name)
@@ -65,7 +65,7 @@ final class StatusPage {
         return page.toString();
     }
 
-    // ---- how it is
+    // ---- health
 
     private void heading(String name) {
         page.element("h1", name);
@@ -74,15 +74,15 @@ final class StatusPage {
                 .add("</strong> ")
                 .text(health.sentence())
                 .add("</p>\n");
-        String role = figures.text("role").equals("master")
+        String role = snapshot.text("role").equals("master")
                 ? "Primary"
-                : "Replica of " + figures.text("master_host") + ":" + figures.text("master_port");
-        String mode = figures.text("redis_mode").equals("cluster") ? " in a cluster" : "";
+                : "Replica of " + snapshot.text("master_host") + ":" + snapshot.text("master_port");
+        String mode = snapshot.text("redis_mode").equals("cluster") ? " in a cluster" : "";
         page.element(
                 "p",
-                role + mode + ", data " + (figures.text("engine").equals("memory") ? "in memory" : "on disk")
-                        + ", version " + figures.text("cairn_version") + ", up for "
-                        + span(figures.number("uptime_in_seconds")));
+                role + mode + ", data " + (snapshot.text("engine").equals("memory") ? "in memory" : "on disk")
+                        + ", version " + snapshot.text("cairn_version") + ", up for "
+                        + span(snapshot.number("uptime_in_seconds")));
     }
 
     private void problems() {
@@ -94,22 +94,22 @@ final class StatusPage {
             page.add("<li class=" + problem.severity().code() + "><strong>")
                     .text(problem.severity().word())
                     .add("</strong> ")
-                    .text(problem.what())
+                    .text(problem.description())
                     .add("<br>")
-                    .text(problem.todo())
+                    .text(problem.remedy())
                     .add("</li>");
         }
         page.add("</ul>\n");
     }
 
     private void now() {
-        long hits = figures.number("keyspace_hits");
-        long asked = hits + figures.number("keyspace_misses");
+        long hits = snapshot.number("keyspace_hits");
+        long lookups = hits + snapshot.number("keyspace_misses");
         page.add("<dl id=now>");
-        tile("Commands per second", number(figures.number("instantaneous_ops_per_sec")));
-        tile("Clients", number(figures.number("connected_clients")));
-        tile("Keys", number(figures.keys()));
-        tile("Hit rate", asked == 0 ? "\u2013" : percent(hits, asked));
+        tile("Commands per second", number(snapshot.number("instantaneous_ops_per_sec")));
+        tile("Clients", number(snapshot.number("connected_clients")));
+        tile("Keys", number(snapshot.keys()));
+        tile("Hit rate", lookups == 0 ? "\u2013" : percent(hits, lookups));
         page.add("</dl>\n");
     }
 
@@ -154,22 +154,22 @@ final class StatusPage {
         return span.calls() == 0 ? "\u2013" : duration(span.millis(percent));
     }
 
-    // ---- replicas, or the primary
+    // ---- replication
 
     private void replication() {
         page.add("<h2>Replication</h2>\n");
-        if (!figures.text("role").equals("master")) {
+        if (!snapshot.text("role").equals("master")) {
             page.table("Primary", "Link", "Last I/O", "Apply lag");
             page.row(
-                    figures.text("master_host") + ":" + figures.text("master_port"),
-                    figures.text("master_link_status"),
-                    figures.number("master_last_io_seconds_ago") < 0
+                    snapshot.text("master_host") + ":" + snapshot.text("master_port"),
+                    snapshot.text("master_link_status"),
+                    snapshot.number("master_last_io_seconds_ago") < 0
                             ? "\u2013"
-                            : span(figures.number("master_last_io_seconds_ago")) + " ago",
-                    bytes(figures.number("apply_lag_bytes")));
+                            : span(snapshot.number("master_last_io_seconds_ago")) + " ago",
+                    bytes(snapshot.number("apply_lag_bytes")));
             page.endTable();
         }
-        List<Map<String, String>> replicas = figures.replicas();
+        List<Map<String, String>> replicas = snapshot.replicas();
         if (replicas.isEmpty()) {
             page.element("p", "No replica is connected.");
         } else {
@@ -183,8 +183,8 @@ final class StatusPage {
             }
             page.endTable();
         }
-        if (figures.number("wal_enabled") == 1) {
-            long absence = figures.number("repl_absence_seconds");
+        if (snapshot.number("wal_enabled") == 1) {
+            long absence = snapshot.number("repl_absence_seconds");
             page.element(
                     "p",
                     "A replica can be disconnected for "
@@ -197,41 +197,41 @@ final class StatusPage {
 
     private void memory() {
         page.add("<h2>Memory</h2>\n").table("", "Used", "Limit", "");
-        share("Process", figures.number("used_memory_rss"), figures.number("memory_budget"));
-        share("Heap", figures.number("memory_heap_used"), figures.number("memory_heap_target"));
-        share("Row cache", figures.number("memory_row_cache_used"), figures.number("memory_row_cache_target"));
-        share("Block cache", figures.number("memory_block_cache_used"), figures.number("memory_block_cache_target"));
-        share("Write buffer", figures.number("memory_write_buffer_used"), figures.number("memory_write_buffer_target"));
-        share("Network buffers", figures.number("memory_network_used"), figures.number("memory_network_target"));
-        if (figures.number("used_memory_dataset") > 0) {
-            share("Keys", figures.number("used_memory_dataset"), figures.number("maxmemory"));
+        share("Process", snapshot.number("used_memory_rss"), snapshot.number("memory_budget"));
+        share("Heap", snapshot.number("memory_heap_used"), snapshot.number("memory_heap_target"));
+        share("Row cache", snapshot.number("memory_row_cache_used"), snapshot.number("memory_row_cache_target"));
+        share("Block cache", snapshot.number("memory_block_cache_used"), snapshot.number("memory_block_cache_target"));
+        share("Write buffer", snapshot.number("memory_write_buffer_used"), snapshot.number("memory_write_buffer_target"));
+        share("Network buffers", snapshot.number("memory_network_used"), snapshot.number("memory_network_target"));
+        if (snapshot.number("used_memory_dataset") > 0) {
+            share("Keys", snapshot.number("used_memory_dataset"), snapshot.number("maxmemory"));
         }
         page.endTable();
     }
 
-    /** A row with a bar, which repeats what the numbers say. */
-    private void share(String name, long has, long most) {
-        page.add("<tr><th scope=row>").text(name).add("</th>").element("td", bytes(has));
-        page.element("td", most == 0 ? "\u2013" : bytes(most));
+    /** Adds a row with the usage, the limit, and a bar that shows their ratio. */
+    private void share(String name, long used, long limit) {
+        page.add("<tr><th scope=row>").text(name).add("</th>").element("td", bytes(used));
+        page.element("td", limit == 0 ? "\u2013" : bytes(limit));
         page.add(
-                most == 0
+                limit == 0
                         ? "<td></td></tr>\n"
-                        : "<td><meter min=0 max=" + most + " value=" + Math.min(has, most) + " aria-label='"
-                                + percent(has, most) + "'></meter></td></tr>\n");
+                        : "<td><meter min=0 max=" + limit + " value=" + Math.min(used, limit) + " aria-label='"
+                                + percent(used, limit) + "'></meter></td></tr>\n");
     }
 
     private void disk() {
         page.add("<h2>Disk</h2>\n").table("", "");
-        page.row("Free", bytes(figures.number("disk_free_bytes")));
-        page.row("Minimum free for writes", bytes(figures.number("disk_least_bytes")));
-        if (figures.number("wal_enabled") == 1) {
-            page.row("WAL", bytes(figures.number("aof_current_size")));
-            page.row("Oldest WAL record", span(figures.number("repl_backlog_seconds")) + " ago");
+        page.row("Free", bytes(snapshot.number("disk_free_bytes")));
+        page.row("Minimum free for writes", bytes(snapshot.number("disk_least_bytes")));
+        if (snapshot.number("wal_enabled") == 1) {
+            page.row("WAL", bytes(snapshot.number("aof_current_size")));
+            page.row("Oldest WAL record", span(snapshot.number("repl_backlog_seconds")) + " ago");
         }
-        if (figures.number("rows_durable") == 1) {
-            page.row("SST files", bytes(figures.number("rows_sst_bytes")));
-            page.row("Pending compaction", bytes(figures.number("rows_pending_compaction_bytes")));
-            page.row("Clients waiting for disk I/O", number(figures.number("clients_waiting_for_thread")));
+        if (snapshot.number("rows_durable") == 1) {
+            page.row("SST files", bytes(snapshot.number("rows_sst_bytes")));
+            page.row("Pending compaction", bytes(snapshot.number("rows_pending_compaction_bytes")));
+            page.row("Clients waiting for disk I/O", number(snapshot.number("clients_waiting_for_thread")));
         }
         page.endTable();
     }
@@ -261,7 +261,7 @@ final class StatusPage {
         page.element("p", "Values are omitted. SLOWLOG GET shows them.");
     }
 
-    // ---- numbers as people read them
+    // ---- formatting
 
     static String bytes(long bytes) {
         double value = bytes;

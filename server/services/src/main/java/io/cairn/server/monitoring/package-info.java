@@ -1,6 +1,6 @@
 /**
- * What the server tells by HTTP to those that watch it: figures for Prometheus, whether the server lives and is ready, and a status page.
- * All of it is read from INFO's fields and from counters; {@link io.cairn.server.monitoring.MonitoringPort} is the port.
+ * The HTTP endpoints for monitoring: Prometheus metrics, liveness and readiness probes, and a status page. All values
+ * come from INFO fields and the server's counters. {@link io.cairn.server.monitoring.MonitoringPort} is the listener.
  */
 @NullMarked
 package io.cairn.server.monitoring;

@@ -31,15 +31,16 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The commands of append-only files: those of a stream, and scripts, which servers before 7.0 may have logged as they were called.
+ * Executes the commands of append-only files: those of a replication stream, plus scripts, which Redis before 7.0 could
+ * log verbatim.
  *
  * <p><i>Thread-safe.</i>
  */
 public final class FileCommands {
     private static final long NEVER_BUSY_MILLIS = Integer.MAX_VALUE;
 
-    /** What people send along with commands for {@code redis-cli}, and what does nothing to data. */
-    private static final List<String> OF_CONNECTIONS = List.of(
+    /** Commands that appear in command files written for {@code redis-cli} and do not change data. They are ignored. */
+    private static final List<String> IGNORED = List.of(
             "auth",
             "hello",
             "client",
@@ -59,7 +60,7 @@ public final class FileCommands {
 
     private FileCommands() {}
 
-    /** Runs what a server has logged, or its primary, as a replica does; nobody listens to messages. */
+    /** An executor that replays a WAL or a replication stream as a replica does. Published messages are discarded. */
     public static CommandExecutor ofLog() {
         StreamExecutor executor = new StreamExecutor(
                 new CommandTable(ReplicatedCommands.replayed(new Broker(), FunctionEngine.TRUSTING, new Succession())),
@@ -68,50 +69,54 @@ public final class FileCommands {
         return executor;
     }
 
-    /** Runs a command of data, and returns what it answers. */
+    /** Runs a data command and returns its reply. */
     public static Reply answer(CommandBatch batch, int db, byte[]... args) {
-        Command command = OfData.BY_NAME.get(new String(args[0], StandardCharsets.US_ASCII).toLowerCase(Locale.ROOT));
+        Command command = DataCommands.BY_NAME.get(new String(args[0], StandardCharsets.US_ASCII).toLowerCase(Locale.ROOT));
         Handler handler = command == null ? null : command.handler();
         if (handler == null) {
-            throw new IllegalArgumentException("there is no such command");
+            throw new IllegalArgumentException("unknown command");
         }
         return handler.run(new Call(batch, db, args, null));
     }
 
-    /** Made when it is first asked for. */
-    private static final class OfData {
+    /** Holds the data commands, which are created on first use. */
+    private static final class DataCommands {
         private static final Map<String, Command> BY_NAME = ReplicatedCommands.data(FunctionEngine.TRUSTING).stream()
                 .collect(Collectors.toMap(Command::name, command -> command));
     }
 
-    /** Runs them where nobody listens to messages. */
+    /** An executor for append-only files that discards published messages. */
     public static CommandExecutor executor(EngineContext handle) {
-        Broker nobody = new Broker();
-        return executor(handle, functions -> ReplicatedCommands.stream(nobody, functions));
+        Broker unsubscribed = new Broker();
+        return executor(handle, functions -> ReplicatedCommands.stream(unsubscribed, functions));
     }
 
-    /** @param ofStreams the commands of streams, for what runs functions */
-    public static CommandExecutor executor(EngineContext handle, Function<FunctionEngine, List<Command>> ofStreams) {
-        AtomicReference<CommandTable> made = new AtomicReference<>();
+    /**
+     * An executor for append-only files.
+     *
+     * @param streamCommands creates the commands of a replication stream for a function engine
+     */
+    public static CommandExecutor executor(EngineContext handle, Function<FunctionEngine, List<Command>> streamCommands) {
+        AtomicReference<CommandTable> tableRef = new AtomicReference<>();
         Counters counters = new Counters();
-        CommandRunner calls = new CommandRunner(counters, () -> Objects.requireNonNull(made.get()));
+        CommandRunner calls = new CommandRunner(counters, () -> Objects.requireNonNull(tableRef.get()));
         Scripts scripts = new Scripts(
-                new ScriptCalls(handle, new Anything(), calls, () -> Objects.requireNonNull(made.get())),
+                new ScriptCalls(handle, new Unrestricted(), calls, () -> Objects.requireNonNull(tableRef.get())),
                 () -> NEVER_BUSY_MILLIS,
-                true, // the server that wrote the file has accepted its scripts, so no limit of ours applies
+                true, // The server that wrote the file accepted its scripts, so no limit applies here.
                 Long.MAX_VALUE);
-        List<Command> commands = new ArrayList<>(ofStreams.apply(scripts.functions()));
+        List<Command> commands = new ArrayList<>(streamCommands.apply(scripts.functions()));
         commands.addAll(new ScriptCommands(scripts).commands());
-        for (String name : OF_CONNECTIONS) {
+        for (String name : IGNORED) {
             commands.add(Command.of(name, -1, call -> Reply.OK).build());
         }
         CommandTable table = new CommandTable(commands);
-        made.set(table);
+        tableRef.set(table);
         return new StreamExecutor(table, counters, Session.unconnected());
     }
 
-    /** Forbids nothing: the server that wrote the file has decided. */
-    private static final class Anything implements Policy {
+    /** Applies no restrictions, because the server that wrote the file has already checked the commands. */
+    private static final class Unrestricted implements Policy {
         @Override
         public @Nullable String refusesWrite(Session session) {
             return null;

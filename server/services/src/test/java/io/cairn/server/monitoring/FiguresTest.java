@@ -35,7 +35,7 @@ class FiguresTest {
     @Test
     void noSeriesAppearsTwice() {
         String replica = "ip=127.0.0.1,port=6379,state=online,offset=1,lag=0,lag_millis=70000,lag_bytes=";
-        Figures figures = new Figures(Map.of(
+        InfoSnapshot snapshot = new InfoSnapshot(Map.of(
                 "slave0",
                 replica + 10,
                 "slave1",
@@ -44,7 +44,7 @@ class FiguresTest {
                 "calls=1,usec=1",
                 "latency_percentiles_usec_get",
                 "p50=1.000,p50.0=1.000,p99.9=2.000"));
-        List<String> samples = new MetricsPage(figures, new Counters(), new CommandTable(List.of()), 1)
+        List<String> samples = new MetricsPage(snapshot, new Counters(), new CommandTable(List.of()), 1)
                 .text(0)
                 .lines()
                 .filter(line -> !line.startsWith("#"))
@@ -122,7 +122,7 @@ class FiguresTest {
 
     @Test
     void theWorstProblemComesFirst() {
-        Health health = Health.of(new Figures(Map.of(
+        Health health = Health.of(new InfoSnapshot(Map.of(
                 "clients_waiting_for_heap", "2",
                 "writes_refused_reason", "disk_nearly_full",
                 "disk_free_bytes", "104857600",
@@ -134,7 +134,7 @@ class FiguresTest {
         assertEquals(
                 "Writes are rejected because the disk has only 100 MB free. There is 1 more problem.",
                 health.sentence());
-        assertTrue(health.reasonsAgainstReading().isEmpty(), "reads are answered");
+        assertTrue(health.notReadyReasons().isEmpty(), "reads are answered");
     }
 
     @Test
@@ -144,7 +144,7 @@ class FiguresTest {
     }
 
     private static List<String> codes(String ofBackups) {
-        return Health.of(new Figures(Map.of("archive_last_status", ofBackups, "backup_last_status", ofBackups)))
+        return Health.of(new InfoSnapshot(Map.of("archive_last_status", ofBackups, "backup_last_status", ofBackups)))
                 .problems()
                 .stream()
                 .map(Health.Problem::code)

@@ -24,23 +24,23 @@ public final class ClientTls {
     /**
      * Creates the context for TLS connections.
      *
-     * @param authorities the CA file; empty for the JDK's trust store
+     * @param caFile the CA file; empty for the JDK's trust store
      * @param certificate the client certificate file; empty, like {@code key}, for none
      * @throws ConfigException naming the file that cannot be used
      */
-    public static SSLContext context(String authorities, String certificate, String key) throws IOException {
+    public static SSLContext context(String caFile, String certificate, String key) throws IOException {
         if (certificate.isEmpty() != key.isEmpty()) {
             throw new ConfigException("a client certificate and its key must be given together");
         }
         List<String> files = new ArrayList<>();
-        name(files, TlsDirectives.CA_FILE.name(), authorities);
+        name(files, TlsDirectives.CA_FILE.name(), caFile);
         name(files, TlsDirectives.CERT_FILE.name(), certificate);
         name(files, TlsDirectives.KEY_FILE.name(), key);
         Configuration configuration = new Configuration();
         ConfigFile.load(configuration, files.toArray(String[]::new));
         SslContextBuilder client = SslContextBuilder.forClient().sslProvider(SslProvider.JDK);
         TrustStore trust = TrustStore.read(configuration);
-        if (!authorities.isEmpty()) {
+        if (!caFile.isEmpty()) {
             // The tools have no option for the security level, so only the minimums of the JDK apply.
             client.trustManager(new PeerVerifier(trust, new SecurityLevel(0)));
         }

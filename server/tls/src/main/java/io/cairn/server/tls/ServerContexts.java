@@ -55,7 +55,7 @@ final class ServerContexts {
     private static SslContext build(SslContextBuilder builder, Configuration configuration) throws SSLException {
         SslContext context = builder.build();
         SSLSessionContext sessions = context.sessionContext();
-        sessions.setSessionCacheSize(configuration.count(TlsDirectives.SESSIONS_MOST));
+        sessions.setSessionCacheSize(configuration.count(TlsDirectives.MAX_SESSIONS));
         sessions.setSessionTimeout(configuration.count(TlsDirectives.SESSION_SECONDS));
         boolean isCaching = configuration.isYes(TlsDirectives.SESSIONS);
         if (sessions instanceof OpenSslSessionContext cache) {

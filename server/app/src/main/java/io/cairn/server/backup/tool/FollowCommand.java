@@ -27,7 +27,7 @@ final class FollowCommand implements Callable<Integer> {
             index = "2",
             paramLabel = "ARCHIVE",
             description = "The archive directory: empty, or used for this server before")
-    private Path folder = Path.of("");
+    private Path archiveDir = Path.of("");
 
     @Option(names = "--dir", paramLabel = "DIR", description = "The replica's data directory. Default: ARCHIVE.replica")
     private @Nullable Path directory;
@@ -41,7 +41,7 @@ final class FollowCommand implements Callable<Integer> {
 
     /** The replica's directives. It listens only on a Unix socket in its data directory. */
     List<String> directives() {
-        Path archive = folder.toAbsolutePath().normalize();
+        Path archive = archiveDir.toAbsolutePath().normalize();
         Path chosen = directory;
         Path data = chosen == null
                 ? archive.resolveSibling(archive.getFileName() + ".replica")

@@ -18,7 +18,7 @@ final class ListCommand implements Callable<Integer> {
     private final Console console;
 
     @Parameters(paramLabel = "ARCHIVE", description = "The archive directory")
-    private Path folder = Path.of("");
+    private Path archiveDir = Path.of("");
 
     ListCommand(Console console) {
         this.console = console;
@@ -26,7 +26,7 @@ final class ListCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        Catalog catalog = Catalog.read(Archive.open(folder.toAbsolutePath().normalize()));
+        Catalog catalog = Catalog.read(Archive.open(archiveDir.toAbsolutePath().normalize()));
         console.line("%-31s %13s %12s %16s  %s", "base", "keys", "size", "offset", "version");
         for (Manifest base : catalog.bases()) {
             console.line(

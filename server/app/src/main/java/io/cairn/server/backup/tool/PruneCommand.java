@@ -16,7 +16,7 @@ final class PruneCommand implements Callable<Integer> {
     private final Console console;
 
     @Parameters(paramLabel = "ARCHIVE", description = "The archive directory")
-    private Path folder = Path.of("");
+    private Path archiveDir = Path.of("");
 
     @Option(
             names = "--keep",
@@ -34,7 +34,7 @@ final class PruneCommand implements Callable<Integer> {
         if (keep < 1) {
             throw new IllegalArgumentException("--keep must be 1 or more: to delete all backups, delete the directory");
         }
-        Pruning pruned = Pruning.run(Archive.open(folder.toAbsolutePath().normalize()), keep, Long.MAX_VALUE);
+        Pruning pruned = Pruning.run(Archive.open(archiveDir.toAbsolutePath().normalize()), keep, Long.MAX_VALUE);
         console.line("%d bases deleted, %s", pruned.bases(), Console.size(pruned.bytes()));
         for (Path file : pruned.pending()) {
             console.say(

@@ -23,7 +23,7 @@ final class ShowCommand implements Callable<Integer> {
     private final Console console;
 
     @Parameters(paramLabel = "ARCHIVE", description = "The archive directory")
-    private Path folder = Path.of("");
+    private Path archiveDir = Path.of("");
 
     @Mixin
     private TargetOptions target = new TargetOptions();
@@ -42,7 +42,7 @@ final class ShowCommand implements Callable<Integer> {
     @Override
     public Integer call() throws IOException {
         LoggedUnits found = LoggedUnits.around(
-                Archive.open(folder.toAbsolutePath().normalize()), target.target(console), Math.max(1, lines));
+                Archive.open(archiveDir.toAbsolutePath().normalize()), target.target(console), Math.max(1, lines));
         found.notes().forEach(console::say);
         found.before().forEach(this::line);
         console.line(

@@ -28,7 +28,7 @@ final class TakeCommand implements Callable<Integer> {
             arity = "0..1",
             description =
                     "An empty directory or one with earlier backups; the server's user must be able to write to it. Default: the server's archive")
-    private @Nullable Path folder;
+    private @Nullable Path archiveDir;
 
     TakeCommand(Console console) {
         this.console = console;
@@ -36,7 +36,7 @@ final class TakeCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        Path there = folder;
+        Path there = archiveDir;
         try (ServerSession connection = server.connect()) {
             if (there == null) {
                 console.line(connection.call("BACKUP"));

@@ -14,12 +14,12 @@ import picocli.CommandLine.Parameters;
 /** {@code verify}. */
 @Command(
         name = "verify",
-        description = "Checks every file against its checksum, and reports each one that is damaged or missing.")
+        description = "Checks every file against its checksum, and reports each one that is corrupt or missing.")
 final class VerifyCommand implements Callable<Integer> {
     private final Console console;
 
     @Parameters(paramLabel = "ARCHIVE", description = "The archive directory")
-    private Path folder = Path.of("");
+    private Path archiveDir = Path.of("");
 
     VerifyCommand(Console console) {
         this.console = console;
@@ -27,7 +27,7 @@ final class VerifyCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        Archive archive = Archive.open(folder.toAbsolutePath().normalize());
+        Archive archive = Archive.open(archiveDir.toAbsolutePath().normalize());
         Verification found = Verification.of(archive);
         found.strayFiles().forEach(file -> console.say("ignored " + file + ", which is not part of the archive"));
         found.catalog().warnings().forEach(console::say);

@@ -276,7 +276,7 @@ final class Export implements Runnable {
         while (true) {
             send(link, changes, Math.min(wal.end(), changes.position() + LITTLE_BYTES));
             long unsent = wal.end() - changes.position();
-            long max = node.configuration().number(ClusterDirectives.MOVE_UNSENT_MOST);
+            long max = node.configuration().number(ClusterDirectives.MOVE_MAX_UNSENT);
             if (max >= 0 && unsent > Math.max(max, LITTLE_BYTES)) {
                 behindMillis = now();
             }

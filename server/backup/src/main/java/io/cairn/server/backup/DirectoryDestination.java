@@ -18,12 +18,12 @@ import java.util.List;
  *
  * <p><i>Thread-safe.</i>
  */
-final class FolderDestination implements Destination {
+final class DirectoryDestination implements Destination {
     private static final long STEP_BYTES = 4 << 20;
 
     private final Path root;
 
-    FolderDestination(Path root) {
+    DirectoryDestination(Path root) {
         this.root = root;
     }
 

@@ -9,16 +9,16 @@ import java.nio.charset.StandardCharsets;
 import java.util.Locale;
 
 /**
- * A server that lives for a moment: it starts, runs a few commands, and ends. The launcher ({@code bin/.launch}) calls it once
- * for an archive of the classes that a server uses.
+ * The training run for class data sharing (CDS): starts a server, runs a few commands and shuts down. The launcher
+ * ({@code bin/.launch}) runs it once to create an archive of the classes that a server loads.
  *
- * <p>Commands come over a socket, so that what serves clients is among these classes. The port is one that the system gave to
- * this very server: no other can hear them.
+ * <p>The commands are sent over a socket, so that the archive includes the networking classes. The system assigns the
+ * port to this server, so the commands cannot reach any other.
  *
  * <p><i>Confined to the main thread.</i>
  */
-final class Rehearsal {
-    private Rehearsal() {}
+final class CdsTrainingRun {
+    private CdsTrainingRun() {}
 
     /** Runs with the data in {@code args[0]}, an empty directory. */
     public static void main(String[] args) throws IOException {

@@ -7,23 +7,23 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * INFO's fields at one moment.
+ * The fields of INFO at one point in time.
  *
  * <p><i>Immutable.</i>
  */
-record Figures(Map<String, String> fields) {
-    /** A field's text, or an empty one. */
+record InfoSnapshot(Map<String, String> fields) {
+    /** The value of a field, or an empty string if it is missing. */
     String text(String field) {
         return fields.getOrDefault(field, "");
     }
 
-    /** A field as a number, 0 if it is not there. */
+    /** The value of a field as a number, or 0 if it is missing. */
     long number(String field) {
         Double value = value(text(field));
         return value == null ? 0 : value.longValue();
     }
 
-    /** A field's text as a number; words that say whether something is well count as 1 and 0. Null if it is none. */
+    /** Parses a value as a number. Status words such as {@code ok} and {@code err} are 1 and 0; other text is null. */
     static @Nullable Double value(String text) {
         return switch (text) {
             case "" -> null;
@@ -41,7 +41,7 @@ record Figures(Map<String, String> fields) {
         }
     }
 
-    /** The replicas that are connected, each by the parts of its field. */
+    /** The connected replicas, each as the subfields of its INFO line. */
     List<Map<String, String>> replicas() {
         List<Map<String, String>> replicas = new ArrayList<>();
         for (int i = 0; fields.containsKey("slave" + i); i++) {
@@ -50,7 +50,7 @@ record Figures(Map<String, String> fields) {
         return replicas;
     }
 
-    /** Keys of all databases. */
+    /** The number of keys in all databases. */
     long keys() {
         long keys = 0;
         for (Map.Entry<String, String> field : fields.entrySet()) {
@@ -61,7 +61,7 @@ record Figures(Map<String, String> fields) {
         return keys;
     }
 
-    /** The parts {@code name=value} of a field that has several. */
+    /** Splits a field into its {@code name=value} subfields. */
     static Map<String, String> parts(String field) {
         Map<String, String> parts = new HashMap<>();
         for (String part : field.split(",")) {
