@@ -62,7 +62,9 @@ newest_home() {
     fi
     NEWEST=0 NEWEST_HOME=''
     for home in "${homes[@]}"; do
-        [ -n "$home" ] && [ -x "$home/bin/$tool" ] && [ -x "$home/bin/java" ] && java_major "$home" || continue
+        if [ -z "$home" ] || [ ! -x "$home/bin/$tool" ] || [ ! -x "$home/bin/java" ] || ! java_major "$home"; then
+            continue
+        fi
         if [ "$MAJOR" -ge 17 ] && [ "$MAJOR" -gt "$NEWEST" ]; then
             NEWEST=$MAJOR NEWEST_HOME=$home
         fi

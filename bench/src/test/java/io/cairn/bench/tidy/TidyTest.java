@@ -139,7 +139,7 @@ class TidyTest {
     }
 
     /** The folder with the modules in it: the build names it, an IDE starts in it or in a module. */
-    private static Path root() {
+    static Path root() {
         String named = System.getProperty("cairn.root");
         Path folder = Path.of(named == null ? "" : named).toAbsolutePath();
         while (!Files.isDirectory(folder.resolve("wal/src"))) {
