@@ -30,8 +30,9 @@ import org.jspecify.annotations.Nullable;
  *   LOCK                                  locked while a base backup is written or the archive is pruned
  * </pre>
  *
- * <p>A name identifies the contents of its file, so a destination that overwrites files loses nothing. Names of format version 1 lack the checksum.
- * Files with any other name, such as the temporary files of rsync, are neither read nor deleted.
+ * <p>A name identifies the contents of its file, so a destination that overwrites files loses nothing. Names of format
+ * version 1 lack the checksum. Files with any other name, such as the temporary files of rsync, are neither read nor
+ * deleted.
  *
  * <p><i>Thread-safe.</i>
  */

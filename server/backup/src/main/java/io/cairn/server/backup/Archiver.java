@@ -37,9 +37,10 @@ import org.slf4j.LoggerFactory;
  * <p>Invariants:
  *
  * <ul>
- *   <li>The parts of a history are consecutive, each names the checksum of its predecessor, and they hold only bytes that are durable locally.
- *   <li>Unarchived WAL is retained up to a limit, and while the disk has free space. Beyond that, and whenever the WAL is replaced, a new history
- *       starts, which needs a new base backup.
+ *   <li>The parts of a history are consecutive, each names the checksum of its predecessor, and they hold only bytes
+ *       that are durable locally.
+ *   <li>Unarchived WAL is retained up to a limit, and while the disk has free space. Beyond that, and whenever the WAL
+ *       is replaced, a new history starts, which needs a new base backup.
  *   <li>After a crash the next process sends either the same part again or the next one.
  * </ul>
  *
@@ -203,7 +204,9 @@ final class Archiver {
                 sequenceAfter(known.sequence()));
     }
 
-    /** The next value of the logical clock that orders histories and base backups, even if the wall clock was set back. */
+    /**
+     * The next value of the logical clock that orders histories and base backups, even if the wall clock was set back.
+     */
     static long sequenceAfter(long previous) {
         return Math.max(System.currentTimeMillis(), previous + 1);
     }
@@ -244,7 +247,9 @@ final class Archiver {
         progress = next;
     }
 
-    /** Releases the WAL if the archive lags too far. The archiver thread may be blocked on its destination meanwhile. */
+    /**
+     * Releases the WAL if the archive lags too far. The archiver thread may be blocked on its destination meanwhile.
+     */
     synchronized void limit() {
         Pin held = pin;
         Wal wal = engine.wal();
@@ -345,7 +350,10 @@ final class Archiver {
         notifyAll();
     }
 
-    /** Sends what is due, or everything for a flush. Returns false if it stopped early, for example to start a new history. */
+    /**
+     * Sends what is due, or everything for a flush. Returns false if it stopped early, for example to start a new
+     * history.
+     */
     private boolean round(boolean isFlush) throws IOException {
         Wal wal = engine.wal(); // read first: the rest of a replaced WAL is preserved before the new WAL appears
         hold(wal);
@@ -379,7 +387,10 @@ final class Archiver {
         }
     }
 
-    /** Whether the archive is ahead of the data directory, which was therefore reset to a snapshot or cloned. Checked once per process. */
+    /**
+     * Whether the archive is ahead of the data directory, which was therefore reset to a snapshot or cloned. Checked
+     * once per process.
+     */
     private boolean hasDiverged() throws IOException {
         Progress known = progress;
         if (isArchiveChecked || known == null || !destination.hasWalAfter(known.history(), known.position())) {
@@ -569,7 +580,10 @@ final class Archiver {
         wakeUp.release();
     }
 
-    /** Waits a bounded time for the thread, because the destination may block. Returns false if the thread was abandoned. */
+    /**
+     * Waits a bounded time for the thread, because the destination may block. Returns false if the thread was
+     * abandoned.
+     */
     boolean awaitEnd(long millis) {
         boolean hasEnded = hasEnded(thread, millis);
         synchronized (this) {

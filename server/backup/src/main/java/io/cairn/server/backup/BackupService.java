@@ -37,8 +37,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Online backups: the BACKUP command, scheduled base backups and WAL archiving.
  *
- * <p>A base backup runs on its own thread, {@code base}. The thread {@code backup-watch} checks once per second whether one is due, and whether the
- * archive is stalled or lags too far.
+ * <p>A base backup runs on its own thread, {@code base}. The thread {@code backup-watch} checks once per second whether
+ * one is due, and whether the archive is stalled or lags too far.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -165,7 +165,9 @@ public final class BackupService implements AutoCloseable {
                                 && Math.abs(now - progress.baseMillis()) >= interval); // the clock may be set back
     }
 
-    /** Runs a base backup on a new thread, which releases the permit. The archive may block that thread indefinitely. */
+    /**
+     * Runs a base backup on a new thread, which releases the permit. The archive may block that thread indefinitely.
+     */
     private Future<Manifest> startBase(Callable<Manifest> work) {
         FutureTask<Manifest> task = new FutureTask<>(() -> {
             try {

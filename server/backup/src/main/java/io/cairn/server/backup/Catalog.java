@@ -17,14 +17,15 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The contents of an archive, arranged in {@link Timeline}s. Restore, verify, list and prune all work from this one view.
+ * The contents of an archive, arranged in {@link Timeline}s. Restore, verify, list and prune all work from this one
+ * view.
  *
  * <ul>
- *   <li>Parts are joined by their checksums, and a base backup belongs to the timelines that contain its anchor, so data from different timelines
- *       is never combined.
+ *   <li>Parts are joined by their checksums, and a base backup belongs to the timelines that contain its anchor, so
+ *       data from different timelines is never combined.
  *   <li>Base backups are ordered by timeline and offset, and histories by their logical clock.
- *   <li>Only timelines within one history are ordered by the wall clock: a server that was reset to a snapshot knows nothing about the timeline
- *       that it abandoned, so there is no other evidence.
+ *   <li>Only timelines within one history are ordered by the wall clock: a server that was reset to a snapshot knows
+ *       nothing about the timeline that it abandoned, so there is no other evidence.
  * </ul>
  *
  * <p><i>Confined to the calling thread.</i>
@@ -129,7 +130,10 @@ public final class Catalog {
         sameState.values().forEach(group -> timelines.add(new Timeline(history, group, List.of())));
     }
 
-    /** A manifest of version 1 has no anchor. It belongs to the first part that was written for its offset, or that starts there. */
+    /**
+     * A manifest of version 1 has no anchor. It belongs to the first part that was written for its offset, or that
+     * starts there.
+     */
     private static ChainLink anchor(Manifest base, List<LogPart> parts) {
         ChainLink anchor = base.lineage().anchor();
         return anchor != null

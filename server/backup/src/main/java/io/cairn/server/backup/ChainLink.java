@@ -6,7 +6,8 @@ package io.cairn.server.backup;
  * <p><i>Immutable.</i>
  *
  * @param offset the WAL offset at which a part ends
- * @param checksum the checksum of that part; {@link #UNCHAINED} at the start of a history and for parts of format version 1
+ * @param checksum the checksum of that part; {@link #UNCHAINED} at the start of a history and for parts of format
+ *     version 1
  */
 record ChainLink(long offset, String checksum) {
     static final String UNCHAINED = "none";

@@ -100,7 +100,10 @@ final class CheckpointCopy {
         return files;
     }
 
-    /** The pause is bounded, because waiting for a slow destination costs clients nothing and a shutdown waits for this thread. */
+    /**
+     * The pause is bounded, because waiting for a slow destination costs clients nothing and a shutdown waits for this
+     * thread.
+     */
     static long pauseMillis(long workedNanos) {
         return Math.min(workedNanos / 1_000_000, MAX_PAUSE_MILLIS);
     }

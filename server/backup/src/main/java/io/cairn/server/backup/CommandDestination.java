@@ -16,10 +16,11 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
- * Passes each file to {@code archive-command}. A shell runs the command in the data directory, and only exit status 0 counts as success.
+ * Passes each file to {@code archive-command}. A shell runs the command in the data directory, and only exit status 0
+ * counts as success.
  *
- * <p>The files of the last base backup are not sent again, because pruning always keeps them. That knowledge is not persisted: a data directory
- * that was reset to a snapshot would rely on a base backup that may have been pruned since.
+ * <p>The files of the last base backup are not sent again, because pruning always keeps them. That knowledge is not
+ * persisted: a data directory that was reset to a snapshot would rely on a base backup that may have been pruned since.
  *
  * <p><i>Thread-safe.</i>
  */

@@ -5,8 +5,8 @@ import java.io.IOException;
 import java.nio.file.Path;
 
 /**
- * Where the files of an {@link Archive} are sent: a directory, or the operator's {@code archive-command}. A command cannot be asked what it has
- * stored, so the defaults describe a destination that is write-only.
+ * Where the files of an {@link Archive} are sent: a directory, or the operator's {@code archive-command}. A command
+ * cannot be asked what it has stored, so the defaults describe a destination that is write-only.
  *
  * <p><i>Thread-safe.</i>
  */

@@ -29,7 +29,8 @@ import net.jpountz.lz4.LZ4FrameInputStream;
 import net.jpountz.lz4.LZ4FrameOutputStream;
 
 /**
- * A range of the WAL in an archive. {@code lz4 -dc} prints its commands, because the metadata is stored in skippable frames.
+ * A range of the WAL in an archive. {@code lz4 -dc} prints its commands, because the metadata is stored in skippable
+ * frames.
  *
  * <pre>
  *   part  = 50 2A 4D 18 length:u32le head times    ; a skippable frame
@@ -39,7 +40,8 @@ import net.jpountz.lz4.LZ4FrameOutputStream;
  *   times = {@link RecordTimes} as an LZ4 block; the head has both lengths
  * </pre>
  *
- * <p>The checksum of a part is the start of the SHA-256 of its file. It is part of the file name, and of the next part's head. Version 1 has neither.
+ * <p>The checksum of a part is the start of the SHA-256 of its file. It is part of the file name, and of the next
+ * part's head. Version 1 has neither.
  *
  * <p><i>Immutable.</i>
  *

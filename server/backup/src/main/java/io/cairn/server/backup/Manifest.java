@@ -70,7 +70,8 @@ public record Manifest(
      * @param history the archived WAL that continues it; empty for a standalone base backup
      * @param anchor a point of that WAL at or after its offset; null if it is standalone or of version 1
      * @param before when the preceding base backup of the history was taken, as in its name; empty for the first one
-     * @param sequence a logical clock: the time in Unix milliseconds, but greater than any earlier value known to the server
+     * @param sequence a logical clock: the time in Unix milliseconds, but greater than any earlier value known to the
+     *     server
      */
     record Lineage(String history, @Nullable ChainLink anchor, String before, long sequence) {}
 

@@ -12,8 +12,8 @@ import java.nio.file.StandardOpenOption;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How far the WAL is archived: the contents of {@code archive/progress} in the data directory. Version 1 has no lines {@code checksum} and {@code
- * sequence}.
+ * How far the WAL is archived: the contents of {@code archive/progress} in the data directory. Version 1 has no lines
+ * {@code checksum} and {@code sequence}.
  *
  * <p><i>Immutable.</i>
  *

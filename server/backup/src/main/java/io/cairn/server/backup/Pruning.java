@@ -13,7 +13,8 @@ import java.util.Set;
 /**
  * Deletes the oldest base backups, and the data files and WAL that only they need.
  *
- * <p>Manifests are deleted first. An interrupted run therefore leaves only unreferenced files, which the next run deletes.
+ * <p>Manifests are deleted first. An interrupted run therefore leaves only unreferenced files, which the next run
+ * deletes.
  *
  * <p><i>Immutable.</i>
  *
@@ -27,7 +28,8 @@ public record Pruning(int bases, long bytes, List<Path> pending) {
      *
      * @param keep the minimum number of base backups to keep, at least one
      * @param beforeMillis only base backups taken up to this time are deleted
-     * @throws IOException if the archive is locked or damaged, or its latest base backup is incomplete; nothing is deleted then
+     * @throws IOException if the archive is locked or damaged, or its latest base backup is incomplete; nothing is
+     *     deleted then
      */
     public static Pruning run(Archive archive, int keep, long beforeMillis) throws IOException {
         Closeable lock = archive.lock();
@@ -101,7 +103,10 @@ public record Pruning(int bases, long bytes, List<Path> pending) {
         return bytes;
     }
 
-    /** Keeps the WAL after each remaining base backup, and all WAL of later timelines whose base backup may be still to come. */
+    /**
+     * Keeps the WAL after each remaining base backup, and all WAL of later timelines whose base backup may be still to
+     * come.
+     */
     private static long deleteWal(Catalog catalog, List<Manifest> kept) throws IOException {
         Set<Path> needed = new HashSet<>();
         boolean isAfterKept = kept.isEmpty();

@@ -12,8 +12,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Resolves a {@link Target} to a {@link RestorePlan} before anything is written.
  *
- * <p>It refuses a target if the archive shows that writes before it cannot be restored, or that it is ambiguous. What the archive cannot show, above
- * all whether the server has WAL that is not archived yet, is reported in the plan's notes.
+ * <p>It refuses a target if the archive shows that writes before it cannot be restored, or that it is ambiguous. What
+ * the archive cannot show, above all whether the server has WAL that is not archived yet, is reported in the plan's
+ * notes.
  *
  * <p><i>Confined to the calling thread.</i>
  */
@@ -205,7 +206,10 @@ final class RestorePlanner {
                         : "base backup " + target.base()));
     }
 
-    /** After a reset to an earlier state, a timeline starts with old data. Until it started, the abandoned timeline was the current one. */
+    /**
+     * After a reset to an earlier state, a timeline starts with old data. Until it started, the abandoned timeline was
+     * the current one.
+     */
     private boolean wasNotCurrentYet(Timeline timeline, List<Timeline> earlier) {
         for (Timeline other : earlier) {
             long startedMillis =

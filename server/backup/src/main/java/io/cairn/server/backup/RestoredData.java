@@ -58,7 +58,10 @@ public final class RestoredData implements Closeable {
         return new RestoredData(configuration, Engine.open(options, FileCommands.ofLog(), SnapshotSource.NONE));
     }
 
-    /** Emits commands that recreate the matching keys of all databases. Expired keys are skipped: restoring one would delete the target's key. */
+    /**
+     * Emits commands that recreate the matching keys of all databases. Expired keys are skipped: restoring one would
+     * delete the target's key.
+     */
     public Exported each(byte[] pattern, Sink sink) throws IOException {
         long keys = 0;
         long expired = 0;

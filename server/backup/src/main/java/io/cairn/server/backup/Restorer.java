@@ -21,8 +21,8 @@ import java.nio.file.Path;
 import java.util.function.Function;
 
 /**
- * Restores an archive into an empty directory: copies a base backup, then replays the WAL up to the recovery target. Each command runs with the
- * timestamp of its record as the current time.
+ * Restores an archive into an empty directory: copies a base backup, then replays the WAL up to the recovery target.
+ * Each command runs with the timestamp of its record as the current time.
  *
  * <p><i>Confined to the restoring thread.</i>
  */

@@ -11,7 +11,8 @@ import org.jspecify.annotations.Nullable;
  * @param base the name of the base backup to start from; null to choose one
  * @param untilMillis restore the writes up to this time; -1 for no limit
  * @param offset restore the writes up to this WAL offset; -1 for no limit
- * @param before stop before the last occurrence of this command, which may be followed by its first arguments; null for none
+ * @param before stop before the last occurrence of this command, which may be followed by its first arguments; null for
+ *     none
  */
 public record Target(
         int timeline,

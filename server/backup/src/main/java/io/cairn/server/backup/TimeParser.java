@@ -22,10 +22,11 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Parses a time as an operator types or pastes it; {@code docs/backup.md} lists the forms. Input with more than one plausible meaning is refused.
+ * Parses a time as an operator types or pastes it; {@code docs/backup.md} lists the forms. Input with more than one
+ * plausible meaning is refused.
  *
- * <p>A calendar time is parsed by removing its components from the text, in whatever order they appear: date, time of day, weekday. What remains
- * must be empty or a time zone.
+ * <p>A calendar time is parsed by removing its components from the text, in whatever order they appear: date, time of
+ * day, weekday. What remains must be empty or a time zone.
  *
  * <p><i>Confined to the calling thread.</i>
  */
@@ -51,7 +52,10 @@ public final class TimeParser {
     private static final Pattern NOON = pattern("\\b(?:at\\s+)?noon\\b");
     private static final Pattern OFFSET = pattern("(?:utc|gmt)?([+-])([0-9]{1,2}?)(?::?([0-9]{2}))?");
 
-    /** Abbreviations that have only one common meaning, each with a zone that uses it. Others are accepted only for the local zone. */
+    /**
+     * Abbreviations that have only one common meaning, each with a zone that uses it. Others are accepted only for the
+     * local zone.
+     */
     private static final Map<String, String> ABBREVIATIONS = Map.ofEntries(
             Map.entry("WET", "Europe/Lisbon"),
             Map.entry("WEST", "Europe/Lisbon"),

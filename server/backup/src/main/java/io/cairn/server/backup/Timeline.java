@@ -4,10 +4,12 @@ import io.cairn.wal.LogIdentity;
 import java.util.List;
 
 /**
- * An unbroken chain of archived WAL parts, with the base backups that lie on it. Any point from its first base backup to its end can be restored.
+ * An unbroken chain of archived WAL parts, with the base backups that lie on it. Any point from its first base backup
+ * to its end can be restored.
  *
- * <p>A history normally has one timeline. It has several if a part is missing, or if the server was reset to a snapshot of its disk and then wrote
- * different data at the same offsets; those timelines share their beginning. A standalone base backup is a timeline without parts.
+ * <p>A history normally has one timeline. It has several if a part is missing, or if the server was reset to a snapshot
+ * of its disk and then wrote different data at the same offsets; those timelines share their beginning. A standalone
+ * base backup is a timeline without parts.
  *
  * <p><i>Immutable.</i>
  *

@@ -10,7 +10,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Iterates over the units of an archived WAL part. A unit is a single command or a transaction, and a restore stops only between units.
+ * Iterates over the units of an archived WAL part. A unit is a single command or a transaction, and a restore stops
+ * only between units.
  *
  * <p><i>Confined to the reading thread.</i>
  */
@@ -135,7 +136,10 @@ final class Units implements AutoCloseable {
         return position;
     }
 
-    /** The last unit after a timeline's first base backup that contains a command, up to a time unless that is negative; null if there is none. */
+    /**
+     * The last unit after a timeline's first base backup that contains a command, up to a time unless that is negative;
+     * null if there is none.
+     */
     static @Nullable Occurrence last(Timeline timeline, Wanted wanted, long untilMillis) throws IOException {
         List<LogPart> parts = timeline.partsAfter(timeline.bases().get(0));
         for (int i = parts.size() - 1; i >= 0; i--) {

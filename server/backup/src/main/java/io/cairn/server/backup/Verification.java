@@ -10,8 +10,8 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Checks every file of an archive against its checksum, and that the latest archived write can be restored. Files that are pruned during the check
- * are not reported.
+ * Checks every file of an archive against its checksum, and that the latest archived write can be restored. Files that
+ * are pruned during the check are not reported.
  *
  * <p><i>Confined to the calling thread.</i>
  */
@@ -128,7 +128,9 @@ public final class Verification {
         }
     }
 
-    /** Pruning deletes from the front, so the predecessor of any base backup but the first of its timeline must exist. */
+    /**
+     * Pruning deletes from the front, so the predecessor of any base backup but the first of its timeline must exist.
+     */
     private void missingManifests(List<Manifest> bases) {
         for (int i = 1; i < bases.size(); i++) {
             Manifest base = bases.get(i);

@@ -7,7 +7,8 @@ import java.util.LinkedHashSet;
 import java.util.Set;
 
 /**
- * Limits the monitoring port to {@value #MAX_CONNECTIONS} connections. At the limit, the one that has been idle longest is closed.
+ * Limits the monitoring port to {@value #MAX_CONNECTIONS} connections. At the limit, the one that has been idle longest
+ * is closed.
  *
  * <p><i>Confined to the port's thread.</i>
  */

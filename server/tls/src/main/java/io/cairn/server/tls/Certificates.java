@@ -40,7 +40,10 @@ final class Certificates {
         static final Provider PROVIDER = new BouncyCastleProvider();
     }
 
-    /** Parses with the JDK, or with Bouncy Castle what OpenSSL accepts and the JDK does not, such as an empty subject or issuer. */
+    /**
+     * Parses with the JDK, or with Bouncy Castle what OpenSSL accepts and the JDK does not, such as an empty subject or
+     * issuer.
+     */
     static X509Certificate parse(byte[] der) throws CertificateException {
         try {
             return parse(CertificateFactory.getInstance("X.509"), der);

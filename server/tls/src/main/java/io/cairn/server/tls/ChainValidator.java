@@ -19,9 +19,9 @@ import org.bouncycastle.asn1.x509.Extension;
 /**
  * Validates a peer's certificate chain with the rules of OpenSSL. It never uses the network.
  *
- * <p>A PKIX validator exempts the trust anchor from all constraints and ignores the extended key usage of CAs; OpenSSL does neither. PKIX
- * therefore validates each link (signature, disabled algorithms, critical extensions, revocation), and this class applies the constraints of
- * every CA in the chain, including the root.
+ * <p>A PKIX validator exempts the trust anchor from all constraints and ignores the extended key usage of CAs; OpenSSL
+ * does neither. PKIX therefore validates each link (signature, disabled algorithms, critical extensions, revocation),
+ * and this class applies the constraints of every CA in the chain, including the root.
  *
  * <p><i>Immutable.</i>
  */

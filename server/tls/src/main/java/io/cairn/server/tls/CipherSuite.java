@@ -6,7 +6,8 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * The cipher suites that at least one provider implements, in the order of {@code openssl ciphers DEFAULT}. The constants are the IANA names.
+ * The cipher suites that at least one provider implements, in the order of {@code openssl ciphers DEFAULT}. The
+ * constants are the IANA names.
  *
  * <p><i>Immutable.</i>
  */

@@ -23,7 +23,9 @@ final class ClientHello {
 
     private ClientHello() {}
 
-    /** The suite ids within the bytes received so far, which are not consumed. The provider validates the message later. */
+    /**
+     * The suite ids within the bytes received so far, which are not consumed. The provider validates the message later.
+     */
     static List<Integer> cipherSuites(ByteBuf received) {
         List<Integer> suites = new ArrayList<>();
         int end = received.writerIndex();

@@ -20,8 +20,9 @@ import org.slf4j.LoggerFactory;
 /**
  * One validated TLS configuration, which creates the engines of incoming and outgoing connections.
  *
- * <p>Incoming connections prefer BoringSSL for its speed. Outgoing connections prefer the JDK, because the server's key type is not known in
- * advance. {@link TlsSelfTest} overrides the preference if the provider cannot serve the configuration.
+ * <p>Incoming connections prefer BoringSSL for its speed. Outgoing connections prefer the JDK, because the server's key
+ * type is not known in advance. {@link TlsSelfTest} overrides the preference if the provider cannot serve the
+ * configuration.
  *
  * <p><i>Immutable.</i>
  */

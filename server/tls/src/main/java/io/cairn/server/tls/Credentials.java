@@ -19,7 +19,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A private key and its certificate chain. As a key manager it presents them to every peer, like OpenSSL, whichever CAs the peer lists.
+ * A private key and its certificate chain. As a key manager it presents them to every peer, like OpenSSL, whichever CAs
+ * the peer lists.
  *
  * <p><i>Immutable.</i>
  */
@@ -35,7 +36,10 @@ final class Credentials extends X509ExtendedKeyManager {
         this.chain = chain;
     }
 
-    /** Reads the files that the directives name. The chain is put in order, without duplicates, and completed from the trust store. */
+    /**
+     * Reads the files that the directives name. The chain is put in order, without duplicates, and completed from the
+     * trust store.
+     */
     static Credentials read(
             Configuration configuration, Directive certFile, Directive keyFile, Directive password, TrustStore trust) {
         PemFile file = PemFile.read(certFile, configuration.path(certFile));

@@ -35,7 +35,10 @@ final class HandshakeFailures {
         return describe(String.valueOf(deepest.getMessage()));
     }
 
-    /** BoringSSL: {@code error:10000418:SSL routines:OPENSSL_internal:TLSV1_ALERT_UNKNOWN_CA}; JDK: {@code Received fatal alert: unknown_ca}. */
+    /**
+     * BoringSSL: {@code error:10000418:SSL routines:OPENSSL_internal:TLSV1_ALERT_UNKNOWN_CA}; JDK:
+     * {@code Received fatal alert: unknown_ca}.
+     */
     private static String describe(String message) {
         String reason = Certificates.printable(message.substring(message.lastIndexOf(':') + 1)
                 .strip()

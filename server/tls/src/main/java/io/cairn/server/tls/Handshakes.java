@@ -13,8 +13,8 @@ import java.util.function.IntConsumer;
 /**
  * The handshakes of connections that one event loop accepts.
  *
- * <p>The number in progress is limited, because each uses memory for an unauthenticated client. The others wait in a queue, which costs little. A
- * handshake that takes too long is closed, and sooner while others wait.
+ * <p>The number in progress is limited, because each uses memory for an unauthenticated client. The others wait in a
+ * queue, which costs little. A handshake that takes too long is closed, and sooner while others wait.
  *
  * <pre>
  *   connected --first bytes--> queued --free slot--> in progress --> complete
@@ -58,7 +58,8 @@ public final class Handshakes {
     }
 
     /**
-     * The first handler of a new connection. The following handlers see the channel become active when the handshake completes.
+     * The first handler of a new connection. The following handlers see the channel become active when the handshake
+     * completes.
      *
      * @param done runs at that moment
      */

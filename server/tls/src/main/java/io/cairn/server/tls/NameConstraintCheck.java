@@ -20,8 +20,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Applies the name constraints of a CA (RFC 5280, section 4.2.1.10) to the certificates below it.
  *
- * <p>As in OpenSSL, the common name of a leaf without DNS names is constrained only if it looks like a host name with a dot. The JDK would also
- * reject a user name such as {@code CN=alice}.
+ * <p>As in OpenSSL, the common name of a leaf without DNS names is constrained only if it looks like a host name with a
+ * dot. The JDK would also reject a user name such as {@code CN=alice}.
  *
  * <p><i>Immutable.</i>
  */

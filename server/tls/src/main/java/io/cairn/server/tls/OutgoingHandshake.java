@@ -6,8 +6,8 @@ import io.netty.handler.ssl.SslHandshakeCompletionEvent;
 import java.io.IOException;
 
 /**
- * An outgoing connection until its handshake completes. The following handlers then see the channel become active, or receive the failure as an
- * {@link IOException}.
+ * An outgoing connection until its handshake completes. The following handlers then see the channel become active, or
+ * receive the failure as an {@link IOException}.
  *
  * <p><i>Confined to the channel's event loop.</i>
  */

@@ -29,7 +29,9 @@ final class PeerVerifier extends X509ExtendedTrustManager {
         validator = new ChainValidator(trust, securityLevel);
     }
 
-    /** Returns the leaf. The certificates are parsed here because Netty's own wrappers can only use the JDK's parser. */
+    /**
+     * Returns the leaf. The certificates are parsed here because Netty's own wrappers can only use the JDK's parser.
+     */
     private X509Certificate validate(X509Certificate[] chain, Purpose purpose) throws CertificateException {
         List<X509Certificate> presented = new ArrayList<>();
         for (int i = 0; i < Math.min(chain.length, Certificates.MAX_CHAIN_LENGTH); i++) {
@@ -46,7 +48,10 @@ final class PeerVerifier extends X509ExtendedTrustManager {
         return presented.get(0);
     }
 
-    /** The JDK offers host name verification only as part of a trust manager, so one is built that trusts just this certificate. */
+    /**
+     * The JDK offers host name verification only as part of a trust manager, so one is built that trusts just this
+     * certificate.
+     */
     private static void verifyHostName(X509Certificate leaf, String authType, SSLEngine engine)
             throws RejectedCertificateException {
         try {

@@ -20,8 +20,8 @@ import org.bouncycastle.util.io.pem.PemObject;
 import org.bouncycastle.util.io.pem.PemReader;
 
 /**
- * The PEM blocks of a file that a directive names. Byte order marks, UTF-16, any line ending, indentation and text around the blocks are
- * accepted. Every error is a {@link ConfigException} that names the directive and the file.
+ * The PEM blocks of a file that a directive names. Byte order marks, UTF-16, any line ending, indentation and text
+ * around the blocks are accepted. Every error is a {@link ConfigException} that names the directive and the file.
  *
  * <p><i>Immutable.</i>
  */
@@ -32,7 +32,9 @@ record PemFile(Directive directive, Path path, List<PemObject> blocks) {
     private static final String BEGIN = "-----BEGIN ";
     private static final Pattern BEGIN_LINE = Pattern.compile("-----BEGIN [^-]+-----");
 
-    /** The bytes of the byte order marks of UTF-8 and UTF-16, which concatenation also leaves in the middle of a file. */
+    /**
+     * The bytes of the byte order marks of UTF-8 and UTF-16, which concatenation also leaves in the middle of a file.
+     */
     private static final Pattern BYTE_ORDER_MARK = Pattern.compile("\\xEF\\xBB\\xBF|\\xFF\\xFE|\\xFE\\xFF");
 
     static PemFile read(Directive directive, Path path) {

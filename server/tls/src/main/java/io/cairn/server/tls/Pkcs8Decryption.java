@@ -43,7 +43,8 @@ import org.bouncycastle.pkcs.PKCS8EncryptedPrivateKeyInfo;
 /**
  * Decrypts PKCS#8 keys: PBES2 (RFC 8018) with Bouncy Castle, the older schemes with the JDK.
  *
- * <p>It uses Bouncy Castle's lightweight API, because Oracle's JDK loads a JCE provider only from a signed jar, and the server's jar is unsigned.
+ * <p>It uses Bouncy Castle's lightweight API, because Oracle's JDK loads a JCE provider only from a signed jar, and the
+ * server's jar is unsigned.
  *
  * <p><i>Immutable.</i>
  */

@@ -8,7 +8,8 @@ import io.netty.channel.ChannelInboundHandlerAdapter;
 import java.nio.charset.StandardCharsets;
 
 /**
- * Inspects the first byte on a plaintext port and then removes itself. Without it, a TLS client would wait forever for a reply.
+ * Inspects the first byte on a plaintext port and then removes itself. Without it, a TLS client would wait forever for
+ * a reply.
  *
  * <p><i>Confined to the channel's event loop.</i>
  */

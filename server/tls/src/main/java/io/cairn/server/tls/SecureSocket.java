@@ -15,11 +15,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * TLS over a non-blocking socket outside Netty. As with the socket itself, a call that transfers no bytes must be repeated when the socket is
- * ready.
+ * TLS over a non-blocking socket outside Netty. As with the socket itself, a call that transfers no bytes must be
+ * repeated when the socket is ready.
  *
- * <p>Life cycle: {@link #handshake} until it returns true; then {@link #read}, and {@link #write} followed by {@link #flush}; finally
- * {@link #close}, which does not close the socket.
+ * <p>Life cycle: {@link #handshake} until it returns true; then {@link #read}, and {@link #write} followed by
+ * {@link #flush}; finally {@link #close}, which does not close the socket.
  *
  * <p><i>Confined to the thread that uses the socket.</i>
  */
@@ -45,7 +45,9 @@ public final class SecureSocket implements ByteChannel {
                 .limit(0);
     }
 
-    /** Advances the handshake and returns whether it is complete. If it is not, wait for the {@link #awaited} operation. */
+    /**
+     * Advances the handshake and returns whether it is complete. If it is not, wait for the {@link #awaited} operation.
+     */
     public boolean handshake() throws IOException {
         try {
             engine.beginHandshake();

@@ -16,7 +16,8 @@ import org.bouncycastle.asn1.x509.Certificate;
 import org.bouncycastle.operator.DefaultDigestAlgorithmIdentifierFinder;
 
 /**
- * OpenSSL's security level ({@code @SECLEVEL} in {@code tls-ciphers}): the minimum strength of keys, signatures and cipher suites.
+ * OpenSSL's security level ({@code @SECLEVEL} in {@code tls-ciphers}): the minimum strength of keys, signatures and
+ * cipher suites.
  *
  * <p><i>Immutable.</i>
  *

@@ -11,8 +11,9 @@ import javax.net.ssl.SSLParameters;
 import javax.net.ssl.StandardConstants;
 
 /**
- * The server name indication (SNI) of an outgoing connection. Redis sends every host that is not an IP address, and proxies route by it. By
- * default the JDK and Netty omit names without a dot or with an underscore, which are common in Kubernetes and Docker Compose.
+ * The server name indication (SNI) of an outgoing connection. Redis sends every host that is not an IP address, and
+ * proxies route by it. By default the JDK and Netty omit names without a dot or with an underscore, which are common in
+ * Kubernetes and Docker Compose.
  *
  * <p><i>Immutable.</i>
  */

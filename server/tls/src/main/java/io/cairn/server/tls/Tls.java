@@ -18,7 +18,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The current TLS configuration. A change applies to new connections; an invalid one is refused, and the previous configuration stays in effect.
+ * The current TLS configuration. A change applies to new connections; an invalid one is refused, and the previous
+ * configuration stays in effect.
  *
  * <p>Files are read, and the TLS libraries loaded, only if a port, replication or the cluster uses TLS.
  *
@@ -133,7 +134,8 @@ public final class Tls {
     }
 
     /**
-     * Adds TLS to an outgoing connection. Handlers that are added later see the channel become active when the handshake completes.
+     * Adds TLS to an outgoing connection. Handlers that are added later see the channel become active when the
+     * handshake completes.
      */
     public void connecting(Channel channel, String host, int port) {
         SslHandler handler = new SslHandler(contexts().newClientEngine(channel.alloc(), host, port));
@@ -167,7 +169,10 @@ public final class Tls {
         return known == null ? null : known.newServerEngine(allocator, isNode, offeredSuiteIds);
     }
 
-    /** The user names in the client's certificate, in order of preference; empty if {@code tls-auth-clients-user} is off. */
+    /**
+     * The user names in the client's certificate, in order of preference; empty if {@code tls-auth-clients-user} is
+     * off.
+     */
     public List<String> users(Channel channel) {
         SslHandler handler = channel.pipeline().get(SslHandler.class);
         String part = configuration.text(TlsDirectives.CLIENTS_USER);

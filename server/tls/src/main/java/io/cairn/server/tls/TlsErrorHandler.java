@@ -8,7 +8,8 @@ import io.netty.handler.ssl.SslCloseCompletionEvent;
 import java.io.IOException;
 
 /**
- * Hides TLS from the following handlers after the handshake: a TLS error becomes an I/O error, and {@code close_notify} closes the connection.
+ * Hides TLS from the following handlers after the handshake: a TLS error becomes an I/O error, and {@code close_notify}
+ * closes the connection.
  *
  * <p><i>Immutable.</i>
  */

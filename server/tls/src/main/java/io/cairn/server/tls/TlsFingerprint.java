@@ -16,7 +16,8 @@ import java.util.Map;
 import java.util.stream.Stream;
 
 /**
- * The values of all TLS directives and a checksum of every file that they name. Equal fingerprints mean that a reload would change nothing.
+ * The values of all TLS directives and a checksum of every file that they name. Equal fingerprints mean that a reload
+ * would change nothing.
  *
  * <p><i>Immutable.</i>
  */

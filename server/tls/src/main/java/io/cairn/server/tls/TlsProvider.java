@@ -40,7 +40,9 @@ enum TlsProvider {
         return this == JDK || OpenSsl.isAvailable();
     }
 
-    /** Those of the given suites that this provider implements and that the JDK's security properties do not disable. */
+    /**
+     * Those of the given suites that this provider implements and that the JDK's security properties do not disable.
+     */
     List<CipherSuite> supported(List<CipherSuite> suites) {
         if (this == BORINGSSL) {
             return suites.stream()
@@ -56,7 +58,10 @@ enum TlsProvider {
         }
     }
 
-    /** Whether a peer can authenticate with such a certificate. Netty cannot extend the signature algorithms that BoringSSL offers. */
+    /**
+     * Whether a peer can authenticate with such a certificate. Netty cannot extend the signature algorithms that
+     * BoringSSL offers.
+     */
     boolean acceptsPeer(X509Certificate certificate) {
         PublicKey key = certificate.getPublicKey();
         if (this == JDK) {

@@ -19,8 +19,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Chooses a provider by handshakes in memory, one for each enabled protocol version. It shows that the key, the certificate and the cipher suites
- * work together. Trust is not tested, because peers may use other CAs than this server does.
+ * Chooses a provider by handshakes in memory, one for each enabled protocol version. It shows that the key, the
+ * certificate and the cipher suites work together. Trust is not tested, because peers may use other CAs than this
+ * server does.
  *
  * <p><i>Immutable.</i>
  */

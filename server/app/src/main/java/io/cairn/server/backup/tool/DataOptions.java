@@ -17,7 +17,10 @@ final class DataOptions {
     @Option(names = "--config", paramLabel = "FILE", description = "The configuration file of the server that uses DIR")
     private @Nullable Path file;
 
-    /** The configuration for a directory, with additional directives. It always selects RocksDB, from which {@code engine memory} can load too. */
+    /**
+     * The configuration for a directory, with additional directives. It always selects RocksDB, from which
+     * {@code engine memory} can load too.
+     */
     Configuration of(Path directory, String... more) {
         List<String> args = new ArrayList<>();
         if (file != null) {
