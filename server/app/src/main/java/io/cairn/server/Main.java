@@ -129,7 +129,9 @@ public final class Main {
             return missing.getFile() + " is missing: create it, or choose another path";
         }
         String message = String.valueOf(e.getMessage());
-        return message.endsWith("No space left on device") ? message + ": free up space on the disk of the data directory" : message;
+        return message.endsWith("No space left on device")
+                ? message + ": free up space on the disk of the data directory"
+                : message;
     }
 
     /**

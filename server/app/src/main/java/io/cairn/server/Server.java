@@ -241,7 +241,8 @@ public final class Server implements AutoCloseable {
                 rules,
                 heapBudget);
         NetworkSettings networkSettings = new NetworkSettings(configuration);
-        network = new Network(services, networkSettings.transport(), networkSettings.loops(), networkSettings.options(), tls);
+        network = new Network(
+                services, networkSettings.transport(), networkSettings.loops(), networkSettings.options(), tls);
         durability.attach(network);
         try {
             new Addresses(configuration, network).listen();

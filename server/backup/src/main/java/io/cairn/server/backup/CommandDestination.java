@@ -79,10 +79,8 @@ final class CommandDestination implements Destination {
     @Override
     public void put(Path file, String name, Wanted wanted) throws IOException {
         if (name.startsWith(Archive.BASES)) {
-            stored =
-                    Set
-                            .of(); // even a failed command may store the manifest, after which the preceding one can be
-                                   // pruned
+            stored = Set.of(); // even a failed command may store the manifest, after which the preceding one can be
+            // pruned
         }
         long extraSeconds = Files.size(file) / MIN_BYTES_PER_SECOND;
         Path output = Files.createTempFile(scratch, "command", ".log");

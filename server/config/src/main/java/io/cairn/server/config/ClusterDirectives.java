@@ -11,8 +11,9 @@ import io.cairn.server.config.Directive.Section;
 public final class ClusterDirectives {
     static final Section SECTION = new Section("cluster");
 
-    public static final Directive ENABLED =
-            SECTION.directive(Kind.YES_NO, "cluster-enabled", "no").fixed().doc("Whether this server is a cluster node.");
+    public static final Directive ENABLED = SECTION.directive(Kind.YES_NO, "cluster-enabled", "no")
+            .fixed()
+            .doc("Whether this server is a cluster node.");
     public static final Directive CONFIG_FILE = SECTION.directive(Kind.TEXT, "cluster-config-file", "nodes.conf")
             .fixed()
             .doc(
@@ -36,26 +37,30 @@ public final class ClusterDirectives {
                     Kind.INTEGER, "cluster-replica-validity-factor", "10")
             .aliases("cluster-slave-validity-factor")
             .range(0, Integer.MAX_VALUE)
-            .doc("A replica does not fail over if it has been disconnected from its primary for more than this many node timeouts; 0 for no limit.");
+            .doc(
+                    "A replica does not fail over if it has been disconnected from its primary for more than this many node timeouts; 0 for no limit.");
     public static final Directive NO_FAILOVER = SECTION.directive(Kind.YES_NO, "cluster-replica-no-failover", "no")
             .aliases("cluster-slave-no-failover")
             .doc("Whether automatic failover is disabled on this replica.");
     public static final Directive MIGRATION_BARRIER = SECTION.directive(Kind.INTEGER, "cluster-migration-barrier", "1")
             .range(0, Integer.MAX_VALUE)
-            .doc("Minimum number of replicas that a primary keeps when one of them migrates to a primary without replicas.");
+            .doc(
+                    "Minimum number of replicas that a primary keeps when one of them migrates to a primary without replicas.");
     public static final Directive REPLICA_MIGRATION = SECTION.directive(
                     Kind.YES_NO, "cluster-allow-replica-migration", "yes")
-            .doc("Whether replicas migrate to primaries without replicas, and a primary that loses its last slot becomes a replica.");
+            .doc(
+                    "Whether replicas migrate to primaries without replicas, and a primary that loses its last slot becomes a replica.");
     public static final Directive LINK_LIMIT = SECTION.directive(Kind.MEMORY, "cluster-link-sendbuf-limit", "0")
-            .doc("Maximum size of the send buffer of a cluster bus link, beyond which the link is closed; 0 for no limit.");
+            .doc(
+                    "Maximum size of the send buffer of a cluster bus link, beyond which the link is closed; 0 for no limit.");
     public static final Directive ENDPOINT_TYPE = SECTION.directive(
                     Kind.CHOICE, "cluster-preferred-endpoint-type", "ip")
             .choices("ip", "hostname", "unknown-endpoint")
             .doc("The kind of node address that clients receive in redirections and in the topology.");
     public static final Directive ANNOUNCE_IP = SECTION.directive(Kind.NODE_ADDRESS, "cluster-announce-ip", "")
             .doc("IP address announced to clients and other nodes; empty for the address that the other nodes see.");
-    public static final Directive ANNOUNCE_HOSTNAME =
-            SECTION.directive(Kind.HOSTNAME, "cluster-announce-hostname", "").doc("Host name announced to clients and other nodes.");
+    public static final Directive ANNOUNCE_HOSTNAME = SECTION.directive(Kind.HOSTNAME, "cluster-announce-hostname", "")
+            .doc("Host name announced to clients and other nodes.");
     public static final Directive ANNOUNCE_PORT = SECTION.directive(Kind.INTEGER, "cluster-announce-port", "0")
             .range(0, 65535)
             .doc("Announced client port; 0 for the port in use.");

@@ -225,13 +225,15 @@ public record Directive(
                     throw new ConfigException(name + " can't be a path, just a filename");
                 }
                 if (OWN_FILE.matcher(word).matches()) {
-                    throw new ConfigException(name + " can't be " + word + ", which is reserved for the server's own files");
+                    throw new ConfigException(
+                            name + " can't be " + word + ", which is reserved for the server's own files");
                 }
                 yield word;
             }
             case HOSTNAME -> {
                 if (word.length() > MAX_HOSTNAME_LENGTH) {
-                    throw new ConfigException("Hostnames must be less than " + (MAX_HOSTNAME_LENGTH + 1) + " characters");
+                    throw new ConfigException(
+                            "Hostnames must be less than " + (MAX_HOSTNAME_LENGTH + 1) + " characters");
                 }
                 if (!word.matches("[0-9A-Za-z.-]*")) {
                     throw new ConfigException("Hostnames may only contain alphanumeric characters, hyphens or dots");

@@ -45,8 +45,7 @@ public final class Directives {
             .doc("Seconds after which an idle client is disconnected; 0 for never.");
     public static final Directive MAXCLIENTS = NETWORK.directive(Kind.INTEGER, "maxclients", "10000")
             .range(1, 4294967295L)
-            .doc(
-                    "Maximum number of connected clients. It is lowered if the limit on open files is too low.");
+            .doc("Maximum number of connected clients. It is lowered if the limit on open files is too low.");
     public static final Directive PROTECTED_MODE = NETWORK.directive(Kind.YES_NO, "protected-mode", "yes")
             .doc("Whether clients on other machines are rejected while the default user has no password.");
     public static final Directive IO_TRANSPORT = NETWORK.directive(Kind.CHOICE, "io-transport", "auto")
@@ -65,7 +64,8 @@ public final class Directives {
     public static final Directive QUERY_LIMIT = NETWORK.directive(
                     Kind.MEMORY, "client-query-buffer-limit", "1073741824")
             .range(1048576, Long.MAX_VALUE)
-            .doc("Maximum size of one request, or of all pending requests of a client. A client that exceeds it is disconnected.");
+            .doc(
+                    "Maximum size of one request, or of all pending requests of a client. A client that exceeds it is disconnected.");
     public static final Directive MAX_BULK = NETWORK.directive(Kind.MEMORY, "proto-max-bulk-len", "536870912")
             .range(1048576, 2147483583)
             .doc("Maximum size of one argument.");
@@ -124,11 +124,13 @@ public final class Directives {
     public static final Directive WAL = WAL_AND_DURABILITY
             .directive(Kind.YES_NO, "wal", "yes")
             .fixed()
-            .doc("Whether the write-ahead log (WAL) is enabled. Only engine memory can run without it, and then has no durability and no replicas.");
+            .doc(
+                    "Whether the write-ahead log (WAL) is enabled. Only engine memory can run without it, and then has no durability and no replicas.");
     public static final Directive APPENDFSYNC = WAL_AND_DURABILITY
             .directive(Kind.CHOICE, "appendfsync", "everysec")
             .choices("everysec", "always", "no")
-            .doc("When the WAL is synced to disk: every second, before each reply, or when the operating system decides.");
+            .doc(
+                    "When the WAL is synced to disk: every second, before each reply, or when the operating system decides.");
     public static final Directive WAL_SEGMENT_BYTES = WAL_AND_DURABILITY
             .directive(Kind.MEMORY, "wal-segment-bytes", "67108864")
             .range(1024, 1099511627776L)
@@ -139,8 +141,7 @@ public final class Directives {
             .doc("Amount of WAL to retain for the partial resync of disconnected replicas; 0 retains everything.");
     public static final Directive WAL_RETENTION_SECONDS = WAL_AND_DURABILITY
             .directive(Kind.INTEGER, "wal-retention-seconds", "0")
-            .doc(
-                    "Age in seconds after which WAL may be deleted even within wal-retention-bytes; 0 for no age limit.");
+            .doc("Age in seconds after which WAL may be deleted even within wal-retention-bytes; 0 for no age limit.");
     public static final Directive WAL_REPLAY_BYTES = WAL_AND_DURABILITY
             .directive(Kind.MEMORY, "wal-replay-bytes", "67108864")
             .range(65536, 1125899906842624L)
@@ -157,7 +158,8 @@ public final class Directives {
                     "Which files of a Redis server the first start prefers to load: the append-only files with yes, the RDB file with no.");
     public static final Directive SAVE = WAL_AND_DURABILITY
             .directive(Kind.SAVE_POINTS, "save", "3600 1 300 100 60 10000")
-            .effect("applies only if set explicitly: the WAL makes writes durable, so by default no RDB files are saved")
+            .effect(
+                    "applies only if set explicitly: the WAL makes writes durable, so by default no RDB files are saved")
             .doc(
                     "Pairs of seconds and changes after which an RDB file is saved; it is then also saved at shutdown. An empty string disables this.");
     public static final Directive STOP_WRITES = WAL_AND_DURABILITY
@@ -187,7 +189,8 @@ public final class Directives {
     public static final Directive AOF_TRUNCATED = WAL_AND_DURABILITY
             .directive(Kind.YES_NO, "aof-load-truncated", "yes")
             .effect("does not apply to the WAL, where a torn tail is always truncated and earlier corruption never is")
-            .doc("Whether an append-only file that ends in the middle of a command is loaded up to that command instead of being rejected.");
+            .doc(
+                    "Whether an append-only file that ends in the middle of a command is loaded up to that command instead of being rejected.");
     public static final Directive APPENDFILENAME = WAL_AND_DURABILITY
             .directive(Kind.FILE_NAME, "appendfilename", "appendonly.aof")
             .fixed()
@@ -201,16 +204,16 @@ public final class Directives {
 
     public static final Directive ROCKS_BLOCK_CACHE = ROCKSDB.directive(Kind.MEMORY, "rocksdb-block-cache-bytes", "0")
             .fixed()
-            .doc("Size of RocksDB's block cache, which includes indexes and filters; 0 for a share of the memory budget.");
+            .doc(
+                    "Size of RocksDB's block cache, which includes indexes and filters; 0 for a share of the memory budget.");
     public static final Directive ROCKS_ROW_CACHE = ROCKSDB.directive(Kind.MEMORY, "rocksdb-row-cache-bytes", "0")
             .fixed()
             .doc(
                     "Size of the off-heap row cache, at most 3/5 of -XX:MaxDirectMemorySize; 0 for a share of the memory budget.");
     public static final Directive ROCKS_MEMTABLE = ROCKSDB.directive(Kind.MEMORY, "rocksdb-write-buffer-bytes", "0")
             .fixed()
-            .doc(
-                    "Size at which the memtable is flushed to SST files, at most 1/16 of -XX:MaxDirectMemorySize;"
-                            + " 0 for a share of the memory budget.");
+            .doc("Size at which the memtable is flushed to SST files, at most 1/16 of -XX:MaxDirectMemorySize;"
+                    + " 0 for a share of the memory budget.");
     public static final Directive ROCKS_JOBS = ROCKSDB.directive(Kind.INTEGER, "rocksdb-background-jobs", "0")
             .range(0, 64)
             .fixed()
@@ -349,10 +352,12 @@ public final class Directives {
     public static final Directive MAXMEMORY_CLIENTS = MEMORY_AND_KEYS
             .directive(Kind.MEMORY_SHARE, "maxmemory-clients", "0")
             .effect("large requests and replies wait for memory, whereas Redis disconnects clients immediately")
-            .doc("Heap that all clients together may use, including the changes that their commands make; 0 for half of the heap minus 8 MB.");
+            .doc(
+                    "Heap that all clients together may use, including the changes that their commands make; 0 for half of the heap minus 8 MB.");
     public static final Directive TRACKED_KEYS = MEMORY_AND_KEYS
             .directive(Kind.INTEGER, "tracking-table-max-keys", "1000000")
-            .doc("Maximum number of keys tracked per client for client-side caching (CLIENT TRACKING); 0 for no limit.");
+            .doc(
+                    "Maximum number of keys tracked per client for client-side caching (CLIENT TRACKING); 0 for no limit.");
     public static final Directive MAXMEMORY_POLICY = MEMORY_AND_KEYS
             .directive(Kind.CHOICE, "maxmemory-policy", "noeviction")
             .choices(
@@ -391,7 +396,8 @@ public final class Directives {
             .doc("Suspend active expiry and eviction while a tool imports data; see CLIENT IMPORT-SOURCE.");
     public static final Directive NOTIFY_EVENTS = MEMORY_AND_KEYS
             .directive(Kind.EVENTS, "notify-keyspace-events", "")
-            .doc("Keyspace notifications to publish: letters for the event classes, and K or E for the channels; empty for none.");
+            .doc(
+                    "Keyspace notifications to publish: letters for the event classes, and K or E for the channels; empty for none.");
 
     private static final Section DIAGNOSIS = new Section("diagnosis");
 
@@ -463,7 +469,8 @@ public final class Directives {
             .directive(Kind.INTEGER, "list-max-listpack-size", "-2")
             .aliases("list-max-ziplist-size")
             .range(Integer.MIN_VALUE, MAX_INT)
-            .doc("Maximum number of elements of a list in the packed encoding, or -1 to -5 for a maximum size of 4 kb to 64 kb.");
+            .doc(
+                    "Maximum number of elements of a list in the packed encoding, or -1 to -5 for a maximum size of 4 kb to 64 kb.");
     public static final Directive SET_INTSET = ENCODINGS
             .directive(Kind.INTEGER, "set-max-intset-entries", "512")
             .doc("Maximum number of members of a set in the intset encoding.");

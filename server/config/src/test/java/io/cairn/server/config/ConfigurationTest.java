@@ -111,8 +111,9 @@ class ConfigurationTest {
         String text = message(
                 assertThrows(ConfigException.class, () -> ConfigFile.load(new Configuration(), file.toString())));
         assertTrue(
-                text.endsWith("cairn.conf, line 2, 'foo bar': Neither Cairn nor Redis has this directive: remove the line,"
-                        + " or check that this is the right configuration file"),
+                text.endsWith(
+                        "cairn.conf, line 2, 'foo bar': Neither Cairn nor Redis has this directive: remove the line,"
+                                + " or check that this is the right configuration file"),
                 text);
         Files.writeString(file, "port abc\n");
         text = message(

@@ -5,11 +5,11 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.server.Main;
+import io.cairn.server.support.JavaCommand;
 import io.cairn.server.support.RawClient;
 import io.cairn.server.support.RunningServer;
 import io.cairn.snapshot.peer.Await;
 import io.cairn.snapshot.peer.FreePort;
-import io.cairn.server.support.JavaCommand;
 import io.netty.bootstrap.Bootstrap;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;

@@ -92,7 +92,11 @@ final class MetricsPage {
         if (field.startsWith("cmdstat_")) {
             command(field.substring("cmdstat_".length()), InfoSnapshot.parts(value));
         } else if (field.startsWith("errorstat_")) {
-            add("redis_errors_total", InfoSnapshot.parts(value).get("count"), "err", field.substring("errorstat_".length()));
+            add(
+                    "redis_errors_total",
+                    InfoSnapshot.parts(value).get("count"),
+                    "err",
+                    field.substring("errorstat_".length()));
         } else if (isNumbered(field, "slave")) {
             replica(InfoSnapshot.parts(value));
         }

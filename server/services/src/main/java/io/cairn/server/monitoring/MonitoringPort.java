@@ -109,7 +109,7 @@ public final class MonitoringPort implements AutoCloseable {
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new ConfigException("interrupted while binding metrics-port");
-        // Netty rethrows the system call's checked exception undeclared.
+            // Netty rethrows the system call's checked exception undeclared.
         } catch (Exception e) {
             throw new ConfigException("metrics-port " + address.getPort() + " cannot be listened on at "
                     + address.getAddress().getHostAddress() + ": " + e.getMessage()

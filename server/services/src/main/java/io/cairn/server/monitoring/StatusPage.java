@@ -201,7 +201,10 @@ final class StatusPage {
         share("Heap", snapshot.number("memory_heap_used"), snapshot.number("memory_heap_target"));
         share("Row cache", snapshot.number("memory_row_cache_used"), snapshot.number("memory_row_cache_target"));
         share("Block cache", snapshot.number("memory_block_cache_used"), snapshot.number("memory_block_cache_target"));
-        share("Write buffer", snapshot.number("memory_write_buffer_used"), snapshot.number("memory_write_buffer_target"));
+        share(
+                "Write buffer",
+                snapshot.number("memory_write_buffer_used"),
+                snapshot.number("memory_write_buffer_target"));
         share("Network buffers", snapshot.number("memory_network_used"), snapshot.number("memory_network_target"));
         if (snapshot.number("used_memory_dataset") > 0) {
             share("Keys", snapshot.number("used_memory_dataset"), snapshot.number("maxmemory"));

@@ -71,7 +71,8 @@ public final class FileCommands {
 
     /** Runs a data command and returns its reply. */
     public static Reply answer(CommandBatch batch, int db, byte[]... args) {
-        Command command = DataCommands.BY_NAME.get(new String(args[0], StandardCharsets.US_ASCII).toLowerCase(Locale.ROOT));
+        Command command =
+                DataCommands.BY_NAME.get(new String(args[0], StandardCharsets.US_ASCII).toLowerCase(Locale.ROOT));
         Handler handler = command == null ? null : command.handler();
         if (handler == null) {
             throw new IllegalArgumentException("unknown command");
@@ -96,7 +97,8 @@ public final class FileCommands {
      *
      * @param streamCommands creates the commands of a replication stream for a function engine
      */
-    public static CommandExecutor executor(EngineContext handle, Function<FunctionEngine, List<Command>> streamCommands) {
+    public static CommandExecutor executor(
+            EngineContext handle, Function<FunctionEngine, List<Command>> streamCommands) {
         AtomicReference<CommandTable> tableRef = new AtomicReference<>();
         Counters counters = new Counters();
         CommandRunner calls = new CommandRunner(counters, () -> Objects.requireNonNull(tableRef.get()));
