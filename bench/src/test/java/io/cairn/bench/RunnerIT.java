@@ -15,7 +15,7 @@ import picocli.CommandLine;
 /** Runs each benchmark with counts so small that its numbers say nothing, but that it works does. */
 class RunnerIT {
     @TempDir
-    Path folder;
+    Path directory;
 
     @Test
     void comparesAllModes() throws Exception {
@@ -65,8 +65,9 @@ class RunnerIT {
     void asksALargeSortedSetAndDeletesALargeSet() throws Exception {
         StringWriter out = new StringWriter();
         CommandLine line = Main.commandLine().setOut(new PrintWriter(out));
-        String[] arguments =
-                ("large --members 3000 --deleted 3000 --requests 20 --out " + folder.resolve("report.html")).split(" ");
+        String[] arguments = ("large --members 3000 --deleted 3000 --requests 20 --out "
+                        + directory.resolve("report.html"))
+                .split(" ");
         assertEquals(0, line.execute(arguments), out.toString());
         assertTrue(out.toString().contains("ZRANGE_BY_RANK"), out.toString());
     }
@@ -86,7 +87,7 @@ class RunnerIT {
     }
 
     private String run(String arguments) throws Exception {
-        Path report = folder.resolve("report.html");
+        Path report = directory.resolve("report.html");
         StringWriter out = new StringWriter();
         CommandLine line = Main.commandLine().setOut(new PrintWriter(out));
         int status = line.execute((arguments + " --out " + report).split(" "));

@@ -39,7 +39,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>{@link #take} locks the data directory and {@link #recover} loads its data: the rows at some applied offset, then
  * the tail of the WAL. {@link #open} does both. {@link #start} starts the background work, batches run through
- * {@link #handle()}, and {@link #close()} shuts down. Until recovery completes, batches see an empty keyspace, which
+ * {@link #context()}, and {@link #close()} shuts down. Until recovery completes, batches see an empty keyspace, which
  * they must not modify.
  *
  * <p>A primary writes its own replication history. A replica stores its primary's stream under the primary's ID.
@@ -57,7 +57,7 @@ public final class Engine implements Closeable {
     private final DataDirectory data;
     private final StartupCheck startupCheck;
     private final EngineOptions options;
-    private final EngineContext handle;
+    private final EngineContext context;
     private final CommandExecutor executor;
     private final ActiveGeneration active;
     private final ReplicationHistory history;
@@ -67,19 +67,19 @@ public final class Engine implements Closeable {
     private final Applier applier;
     private final StorageReopener reopener;
 
-    private Engine(DataDirectory data, EngineOptions options, EngineContext handle, CommandExecutor executor) {
+    private Engine(DataDirectory data, EngineOptions options, EngineContext context, CommandExecutor executor) {
         this.executor = executor;
-        this.applier = new Applier(handle, new CommandBatch(handle, true), executor);
+        this.applier = new Applier(context, new CommandBatch(context, true), executor);
         this.data = data;
         this.startupCheck = StartupCheck.start(data, options);
         this.options = options;
-        this.handle = handle;
-        CommandBatch control = new CommandBatch(handle, true);
-        this.active = new ActiveGeneration(data, options, handle, control);
+        this.context = context;
+        CommandBatch control = new CommandBatch(context, true);
+        this.active = new ActiveGeneration(data, options, context, control);
         this.history = new ReplicationHistory(data, options, active, control, executor, applier);
-        this.replacer = new KeyspaceReplacer(data, options, handle, active, executor, applier);
-        this.evictor = new Evictor(handle);
-        this.janitor = new Janitor(active, evictor, handle, options);
+        this.replacer = new KeyspaceReplacer(data, options, context, active, executor, applier);
+        this.evictor = new Evictor(context);
+        this.janitor = new Janitor(active, evictor, context, options);
         this.reopener = new StorageReopener(active, replacer);
     }
 
@@ -112,17 +112,17 @@ public final class Engine implements Closeable {
      */
     public static Engine take(EngineOptions options, CommandExecutor executor, StepObserver steps) throws IOException {
         DataDirectory data = DataDirectory.open(options);
-        EngineContext handle = new EngineContext(steps);
-        handle.limits(options.limits());
+        EngineContext context = new EngineContext(steps);
+        context.limits(options.limits());
         AppliedState nothing = AppliedState.empty(LogIdentity.of(NO_ID), options.databases(), options.slots(), 0, -1);
-        handle.keyspace(new Keyspace(new MemoryRowStore(), null, nothing));
-        return new Engine(data, options, handle, executor);
+        context.keyspace(new Keyspace(new MemoryRowStore(), null, nothing));
+        return new Engine(data, options, context, executor);
     }
 
     /** Recovers the data as {@link #open} does. Batches may run concurrently. */
     public void recover(SnapshotSource seed) throws IOException {
         String examined = startupCheck.await();
-        EngineContext detached = new EngineContext(handle.steps());
+        EngineContext detached = new EngineContext(context.steps());
         detached.limits(options.limits());
         CommandBatch replaying = new CommandBatch(detached, true);
         DirectoryOpener opening = new DirectoryOpener(data, options, examined, detached, replaying, executor, seed);
@@ -148,8 +148,8 @@ public final class Engine implements Closeable {
     // ---- components
 
     /** Returns the context from which batches are created. */
-    public EngineContext handle() {
-        return handle;
+    public EngineContext context() {
+        return context;
     }
 
     /** Returns the evictor, which enforces the memory limit of the memory engine. */
@@ -199,7 +199,7 @@ public final class Engine implements Closeable {
      * @param isCurrent whether the caller is still the active link; evaluated while role and keyspace cannot change
      */
     public ReplicaLogWriter intake(BooleanSupplier isCurrent) {
-        return new ReplicaLogWriter(handle, applier, this::logged, isCurrent, options.wallMillis());
+        return new ReplicaLogWriter(context, applier, this::logged, isCurrent, options.wallMillis());
     }
 
     /** Returns the options that the engine was opened with. */
@@ -368,8 +368,8 @@ public final class Engine implements Closeable {
         janitor.close();
         applier.close();
         try {
-            if (handle.keyspace().hasIntactRows()) {
-                handle.keyspace().store().flush();
+            if (context.keyspace().hasIntactRows()) {
+                context.keyspace().store().flush();
             }
         } catch (StoreFullException e) {
             LOG.warn("could not flush at shutdown; the next start will replay more of the WAL", e);

@@ -38,7 +38,7 @@ final class KeyspaceReplacer {
 
     private final DataDirectory data;
     private final EngineOptions options;
-    private final EngineContext handle;
+    private final EngineContext context;
     private final ActiveGeneration active;
     private final CommandExecutor executor;
     private final Applier applier;
@@ -48,20 +48,20 @@ final class KeyspaceReplacer {
     KeyspaceReplacer(
             DataDirectory data,
             EngineOptions options,
-            EngineContext handle,
+            EngineContext context,
             ActiveGeneration active,
             CommandExecutor executor,
             Applier applier) {
         this.data = data;
         this.options = options;
-        this.handle = handle;
+        this.context = context;
         this.active = active;
         this.executor = executor;
         this.applier = applier;
     }
 
     Staging stage(String id, long offset) throws IOException {
-        return new Staging(data, options, id, offset, handle.limits());
+        return new Staging(data, options, id, offset, context.limits());
     }
 
     boolean install(Staging staging, @Nullable LogIdentity primary, BooleanSupplier isWanted) throws IOException {
@@ -92,10 +92,10 @@ final class KeyspaceReplacer {
     private boolean install(Generation next, BooleanSupplier isWanted, Preparation preparation) throws IOException {
         Generation[] old = new Generation[1];
         try {
-            handle.staged();
+            context.staged();
             EngineContext detached = new EngineContext();
             detached.keyspace(next.keyspace());
-            detached.limits(handle.limits());
+            detached.limits(context.limits());
             preparation.of(next, detached);
             Wal log = next.keyspace().wal();
             Wal before = active.wal();
@@ -106,14 +106,14 @@ final class KeyspaceReplacer {
                 if (isWanted.getAsBoolean()) {
                     old[0] = active.generation();
                     active.switchTo(next);
-                    applier.again();
+                    applier.resume();
                 }
             });
         } catch (IOException | RuntimeException e) {
             discard(next, e);
             throw e;
         }
-        if (handle.keyspace() != next.keyspace()) {
+        if (context.keyspace() != next.keyspace()) {
             LOG.info(
                     "discarding received keyspace: the role or primary changed generation={} id={}",
                     next.name(),
@@ -133,7 +133,7 @@ final class KeyspaceReplacer {
             LOG.info("replaced keyspace not closed cleanly reason=\"{}\"", e.getMessage());
         }
         next.keyspace().refillCaches();
-        handle.steps().at(Step.BEFORE_DELETE);
+        context.steps().at(Step.BEFORE_DELETE);
         data.delete(old[0].name());
         return true;
     }
@@ -182,9 +182,9 @@ final class KeyspaceReplacer {
             boolean isEnough = active.applied() <= tail.unchangedTo() && (image == null || image.offset() <= position);
             if (isEnough && isWanted.getAsBoolean()) {
                 active.cutLog(
-                        () -> active.generation().cutLog(data, options, position, tail.db(), next, handle.steps()));
-                handle.announcedTo(-1);
-                applier.again();
+                        () -> active.generation().cutLog(data, options, position, tail.db(), next, context.steps()));
+                context.announcedTo(-1);
+                applier.resume();
                 isCut[0] = true;
             }
         });
@@ -200,11 +200,11 @@ final class KeyspaceReplacer {
             active.generation().copyFailedLog(data, options);
             active.exclusively(() -> {
                 if (active.keyspace() == stopped) {
-                    active.cutLog(() -> active.generation().withCopiedLog(data, options, handle.steps()));
+                    active.cutLog(() -> active.generation().withCopiedLog(data, options, context.steps()));
                 }
             });
         } else {
-            Generation next = active.generation().again(data, options);
+            Generation next = active.generation().reopen(data, options);
             BooleanSupplier isSame = () -> active.keyspace() == stopped
                     && active.offset() == next.keyspace().end();
             if (!install(next, isSame, (rows, detached) -> Replay.all(detached, executor))) {

@@ -33,7 +33,7 @@ final class ReplicationHistory {
 
     private final DataDirectory data;
     private final EngineOptions options;
-    private final EngineContext handle;
+    private final EngineContext context;
     private final ActiveGeneration active;
     private final CommandBatch control;
     private final CommandExecutor executor;
@@ -48,7 +48,7 @@ final class ReplicationHistory {
             Applier applier) {
         this.data = data;
         this.options = options;
-        this.handle = control.handle();
+        this.context = control.context();
         this.active = active;
         this.control = control;
         this.executor = executor;
@@ -71,10 +71,10 @@ final class ReplicationHistory {
         }
         active.exclusively(() -> {
             String next = options.newId().get();
-            handle.keyspace()
+            context.keyspace()
                     .identity(
                             isNew() ? LogIdentity.of(next) : active.identity().continuedAs(next, active.offset()),
-                            handle.steps());
+                            context.steps());
         });
     }
 
@@ -91,16 +91,16 @@ final class ReplicationHistory {
             if (!active.isReplica()) {
                 return;
             }
-            boolean isFullyApplied = applyRest(handle.keyspace());
+            boolean isFullyApplied = applyRest(context.keyspace());
             LogIdentity next = active.identity().continuedAs(options.newId().get(), active.applied());
             if (isFullyApplied) {
-                handle.keyspace().identity(next, handle.steps());
+                context.keyspace().identity(next, context.steps());
             } else {
-                active.cutLog(() -> active.generation().cutAtApplied(data, options, next, handle.steps()));
+                active.cutLog(() -> active.generation().cutAtApplied(data, options, next, context.steps()));
             }
-            handle.keyspace().forceSelect();
+            context.keyspace().forceSelect();
             active.changeRole(false);
-            applier.again();
+            applier.resume();
             abortImports();
             LOG.info("promoted id={} previous={} offset={}", next.id(), next.previousId(), next.previousEnd());
         });
@@ -111,8 +111,8 @@ final class ReplicationHistory {
      * slots by now, so the decision is left to the cluster layer.
      */
     private void abortImports() {
-        SlotImports imports = handle.keyspace().state().imports();
-        if (!imports.isEmpty() && !handle.keyspace().state().hasSlots()) {
+        SlotImports imports = context.keyspace().state().imports();
+        if (!imports.isEmpty() && !context.keyspace().state().hasSlots()) {
             control.commit();
             control.begin(options.wallMillis().getAsLong()); // restart the batch on the current keyspace
             control.whole().abortImports();
@@ -150,10 +150,10 @@ final class ReplicationHistory {
                 return;
             }
             adopted[0] = true;
-            Keyspace keyspace = handle.keyspace();
+            Keyspace keyspace = context.keyspace();
             LogIdentity own = keyspace.state().identity();
             if (!own.id().equals(primary.id())) {
-                keyspace.identity(own.followedBy(primary, keyspace.end()), handle.steps());
+                keyspace.identity(own.followedBy(primary, keyspace.end()), context.steps());
                 LOG.info(
                         "adopted the primary's replication ID id={} previous={} offset={}",
                         primary.id(),
@@ -169,8 +169,8 @@ final class ReplicationHistory {
             String next = options.newId().get();
             // Two steps are needed because a crash may leave the rows one ID change behind the WAL, and recovery must
             // still find that they share a history.
-            handle.keyspace().identity(active.identity().continuedAs(next, active.offset()), handle.steps());
-            handle.keyspace().identity(LogIdentity.of(next), handle.steps());
+            context.keyspace().identity(active.identity().continuedAs(next, active.offset()), context.steps());
+            context.keyspace().identity(LogIdentity.of(next), context.steps());
         });
     }
 }

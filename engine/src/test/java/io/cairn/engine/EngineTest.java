@@ -75,7 +75,7 @@ class EngineTest {
     }
 
     private CommandBatch batch(Engine engine) {
-        return batches.computeIfAbsent(engine, each -> new CommandBatch(each.handle(), true));
+        return batches.computeIfAbsent(engine, each -> new CommandBatch(each.context(), true));
     }
 
     private void run(Engine engine, int db, String... words) {
@@ -340,7 +340,7 @@ class EngineTest {
         try (Engine engine = open(true)) {
             run(engine, 0, "SET", "k", "1");
             AtomicBoolean modified = new AtomicBoolean();
-            engine.handle().watches().add(0, "k".getBytes(US_ASCII), () -> modified.set(true));
+            engine.context().watches().add(0, "k".getBytes(US_ASCII), () -> modified.set(true));
             engine.follow();
             assertFalse(modified.get());
             Staging staging = engine.stage("b".repeat(40), 5000);
@@ -400,7 +400,7 @@ class EngineTest {
         try (Engine engine = open(true)) {
             run(engine, 0, "SET", "one", "v", "PXAT", "1000100");
             run(engine, 0, "SET", "other", "v", "PXAT", "1000100");
-            CommandBatch batch = new CommandBatch(engine.handle(), true);
+            CommandBatch batch = new CommandBatch(engine.context(), true);
             batch.begin(1_000_101);
             CommandBatch.Mark mark = batch.mark();
             batch.beginUnit(true);
@@ -481,7 +481,7 @@ class EngineTest {
             assertTrue(Objects.requireNonNull(engine.keyspace().store().stats().get("sst_bytes")) > 5_000_000);
             run(engine, 0, "FLUSHALL");
             for (int left = 25_000 - 1_024; left > 0; left -= 1_024) {
-                assertTrue(new Collector(engine.handle()).runOnce()); // as after a restart
+                assertTrue(new Collector(engine.context()).runOnce()); // as after a restart
                 assertEquals(left, expiryEntries(engine));
             }
             engine.janitor().tick();
@@ -544,7 +544,7 @@ class EngineTest {
             clock.set(10_000_000);
             engine.janitor().tick();
             assertEquals(700, engine.janitor().expiredKeys(), "a flushed key's entry is dropped, not expired");
-            assertNull(engine.handle().writeError());
+            assertNull(engine.context().writeError());
         }
     }
 
@@ -553,7 +553,7 @@ class EngineTest {
         try (Engine engine = open(true)) {
             run(engine, 0, "SET", "k", "v", "PXAT", "1000100");
             AtomicBoolean still = new AtomicBoolean(true);
-            engine.handle().pauseCheck(still::get);
+            engine.context().pauseCheck(still::get);
             clock.set(1_000_200);
             long offset = engine.offset();
             engine.janitor().tick();

@@ -56,13 +56,13 @@ class GoBackTest {
     }
 
     private void run(Engine engine, int db, String... words) {
-        CommandBatch batch = new CommandBatch(engine.handle(), true);
+        CommandBatch batch = new CommandBatch(engine.context(), true);
         commands.run(batch, 1_000_000, db, words);
         batch.commit();
     }
 
     private static void publish(Engine engine) {
-        CommandBatch batch = new CommandBatch(engine.handle(), true);
+        CommandBatch batch = new CommandBatch(engine.context(), true);
         batch.begin(1_000_000);
         batch.logOutOfBand("PUBLISH".getBytes(US_ASCII), "channel".getBytes(US_ASCII), "text".getBytes(US_ASCII));
         batch.commit();
@@ -86,12 +86,12 @@ class GoBackTest {
     }
 
     private List<String> cutOff(Path directory) throws IOException {
-        Path folder = directory.resolve("cut-off");
-        if (!Files.exists(folder)) {
+        Path dir = directory.resolve("cut-off");
+        if (!Files.exists(dir)) {
             return List.of();
         }
         List<String> all = new ArrayList<>();
-        try (Stream<Path> files = Files.list(folder)) {
+        try (Stream<Path> files = Files.list(dir)) {
             for (Path file : files.toList()) {
                 all.add(file.getFileName() + "\n" + Files.readString(file));
             }
@@ -135,7 +135,7 @@ class GoBackTest {
     void whoeverOnlyReadsTheLogDoesNotKeepRowsFromGettingNewer() throws IOException {
         try (Engine engine = open(path, false, StepObserver.NONE)) {
             Wal wal = Objects.requireNonNull(engine.wal());
-            engine.handle().followed();
+            engine.context().followed();
             run(engine, 0, "SET", "a", "1");
             try (Pin replica = wal.pin(wal.end());
                     Pin reader = wal.pin(0, false)) {

@@ -44,7 +44,7 @@ class ManyDatabasesTest {
     }
 
     private void run(Engine engine, int db, String... words) {
-        CommandBatch batch = new CommandBatch(engine.handle(), true);
+        CommandBatch batch = new CommandBatch(engine.context(), true);
         commands.run(batch, 1_000_000, db, words);
         batch.commit();
     }

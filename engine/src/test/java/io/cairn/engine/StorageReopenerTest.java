@@ -38,7 +38,7 @@ class StorageReopenerTest {
     }
 
     private void run(Engine engine, int db, String... words) {
-        CommandBatch batch = new CommandBatch(engine.handle(), true);
+        CommandBatch batch = new CommandBatch(engine.context(), true);
         commands.run(batch, NOW, db, words);
         batch.commit();
     }
@@ -46,7 +46,7 @@ class StorageReopenerTest {
     /** Keys of two databases, as "db:key" to value. */
     private static Map<String, String> contents(Engine engine) {
         Map<String, String> all = new TreeMap<>();
-        CommandBatch batch = new CommandBatch(engine.handle(), true);
+        CommandBatch batch = new CommandBatch(engine.context(), true);
         batch.begin(NOW);
         for (int db = 0; db < 2; db++) {
             for (String key : new String[] {"flushed", "logged", "unknown", "refused", "accepted"}) {
@@ -79,7 +79,7 @@ class StorageReopenerTest {
             assertThrows(OutcomeUnknownException.class, () -> run(engine, 0, "SET", "unknown", "3"));
             assertThrows(StorageException.class, () -> run(engine, 0, "SET", "refused", "4"));
             assertEquals(expected, contents(engine));
-            String failure = String.valueOf(engine.handle().failure());
+            String failure = String.valueOf(engine.context().failure());
             assertTrue(failure.startsWith("MISCONF ") && failure.contains("the disk is gone"), failure);
             assertEquals(memory, failure.contains("restart"), failure);
             String id = engine.identity().id();
@@ -87,7 +87,7 @@ class StorageReopenerTest {
             assertEquals(!memory, engine.renew());
             expected.put("0:unknown", "3");
             if (!memory) {
-                assertNull(engine.handle().failure());
+                assertNull(engine.context().failure());
                 assertEquals(id, engine.identity().id());
                 assertEquals(expected, contents(engine));
                 run(engine, 1, "SET", "accepted", "5");

@@ -155,7 +155,7 @@ class UnfinishedTest {
                 copy(path.resolve("data"));
             }
         })) {
-            CommandBatch batch = new CommandBatch(engine.handle(), true);
+            CommandBatch batch = new CommandBatch(engine.context(), true);
             commands.run(batch, 1_000_000, 0, "SET", "key", "value");
             batch.commit();
             engine.keepRows();

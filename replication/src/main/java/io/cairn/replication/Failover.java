@@ -165,7 +165,7 @@ public final class Failover {
                     ended(current, false, reason);
                 }
             };
-            engine.handle().alone(() -> {
+            engine.context().exclusively(() -> {
                 if (current == attempt) { // otherwise the failover was aborted
                     replication.handOver(host, port, successor);
                 }

@@ -100,7 +100,7 @@ public final class Replication {
     }
 
     private void begin(String host, int port, boolean forceFullResync, @Nullable TakeOverListener successor) {
-        engine.handle().alone(() -> {
+        engine.context().exclusively(() -> {
             stopLink();
             engine.follow();
             ReplicaLink next = new ReplicaLink(host, port, forceFullResync, context, feeds::dropAll);
@@ -125,10 +125,10 @@ public final class Replication {
      * replica.
      */
     public void promote() {
-        if (!engine.handle().isAlone()) {
+        if (!engine.context().isExclusive()) {
             settle();
         }
-        engine.handle().alone(() -> {
+        engine.context().exclusively(() -> {
             boolean wasReplica = engine.isReplica();
             stopLink();
             engine.promote();
@@ -176,7 +176,7 @@ public final class Replication {
 
     /** Stops the link and disconnects all replicas. */
     public void close() {
-        engine.handle().alone(this::stopLink);
+        engine.context().exclusively(this::stopLink);
         feeds.dropAll("this node is shutting down");
     }
 }

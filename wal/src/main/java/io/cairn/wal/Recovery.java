@@ -198,9 +198,9 @@ final class Recovery {
         } else {
             kept.add(scan);
             end = scan.end();
-            SegmentScan.Damage damage = scan.damage();
-            if (damage != null && !(damage.onlyFooter(sameBoot) && nextBase == end && !closedCleanly())) {
-                requireTorn(damage.file(), damage.reason(), damage.leftByKill(nextBase < 0));
+            SegmentScan.Corruption corruption = scan.corruption();
+            if (corruption != null && !(corruption.onlyFooter(sameBoot) && nextBase == end && !closedCleanly())) {
+                requireTorn(corruption.file(), corruption.reason(), corruption.leftByKill(nextBase < 0));
             }
         }
     }
@@ -240,13 +240,13 @@ final class Recovery {
         }
         for (int i = 0; i < kept.size(); i++) {
             SegmentScan scan = kept.get(i);
-            if (scan.damage() == null) {
+            if (scan.corruption() == null) {
                 continue;
             }
             logger.warn(
                     "truncating torn WAL tail, file={} reason=\"{}\" base={} end={} sameBoot={}",
-                    scan.damage().file(),
-                    scan.damage().reason(),
+                    scan.corruption().file(),
+                    scan.corruption().reason(),
                     scan.base(),
                     scan.end(),
                     sameBoot);

@@ -307,7 +307,7 @@ final class Segment {
     }
 
     /** Adds a reference to a file that is already acquired. */
-    synchronized void acquireAgain() {
+    synchronized void reacquire() {
         if (readers == 0) {
             throw new IllegalStateException("segment " + header.base() + " is not acquired");
         }

@@ -29,7 +29,7 @@ final class SegmentChecks {
         try {
             read(segment, position);
         } catch (CorruptLogException e) {
-            damaged(segment, e);
+            markCorrupt(segment, e);
             throw e;
         }
     }
@@ -76,7 +76,7 @@ final class SegmentChecks {
     }
 
     /** Marks a segment as corrupt, so that neither it nor any earlier segment is sent to replicas. */
-    synchronized void damaged(Segment segment, CorruptLogException e) {
+    synchronized void markCorrupt(Segment segment, CorruptLogException e) {
         if (segment.end() > intactFrom) {
             intactFrom = segment.end();
             LOG.error("WAL segment is corrupt; replicas that need it will get a full resync, file={}", e.file(), e);

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * @param lastDb database selected in the stream after the last valid record
  * @param lastMillis timestamp of the last valid record
  * @param proven highest durable position recorded in any intact slot, including slots after the damage; -1 if none
- * @param damage the defect found after {@code end}; null if there is none
+ * @param corruption the defect found after {@code end}; null if there is none
  */
 record SegmentScan(
         long base,
@@ -31,7 +31,7 @@ record SegmentScan(
         int lastDb,
         long lastMillis,
         long proven,
-        @Nullable Damage damage) {
+        @Nullable Corruption corruption) {
 
     /** The kinds of defect that a scan can find. */
     enum Kind {
@@ -52,7 +52,7 @@ record SegmentScan(
     }
 
     /** A defect and the file in which it was found. */
-    record Damage(Kind kind, String file, String reason) {
+    record Corruption(Kind kind, String file, String reason) {
         boolean leftByKill(boolean lastSegment) {
             return switch (kind) {
                 case TORN_SLOT -> true;
@@ -68,7 +68,7 @@ record SegmentScan(
     }
 
     boolean isHalfMissing() {
-        return damage != null && damage.kind() == Kind.HALF_MISSING;
+        return corruption != null && corruption.kind() == Kind.HALF_MISSING;
     }
 
     static SegmentScan of(Directory directory, List<String> names, long base) throws IOException {
@@ -107,7 +107,7 @@ record SegmentScan(
     }
 
     private static SegmentScan withoutHeader(long base, Kind kind, String file, String reason, long proven) {
-        return new SegmentScan(base, null, false, base, 0, -1, 0, proven, new Damage(kind, file, reason));
+        return new SegmentScan(base, null, false, base, 0, -1, 0, proven, new Corruption(kind, file, reason));
     }
 
     /**
@@ -172,45 +172,45 @@ record SegmentScan(
         }
 
         SegmentScan scan(long sideSize) throws IOException {
-            Damage damage = null;
-            while (damage == null && side.slot(entries)) {
-                damage = next();
+            Corruption corruption = null;
+            while (corruption == null && side.slot(entries)) {
+                corruption = next();
             }
-            if (damage != null) {
+            if (corruption != null) {
                 proven = Math.max(proven, provenDurable(sideFile, header.base(), entries));
             } else if (sideSize % SideFormat.SLOT != 0) {
-                damage = new Damage(Kind.TORN_SLOT, sideFile.name(), "last slot is incomplete");
+                corruption = new Corruption(Kind.TORN_SLOT, sideFile.name(), "last slot is incomplete");
             } else if (log.size() > end - header.base()) {
-                damage = new Damage(Kind.EXTRA_BYTES, log.name(), "bytes follow the last record");
+                corruption = new Corruption(Kind.EXTRA_BYTES, log.name(), "bytes follow the last record");
             }
-            return new SegmentScan(header.base(), header, false, end, entries, db, millis, proven, damage);
+            return new SegmentScan(header.base(), header, false, end, entries, db, millis, proven, corruption);
         }
 
-        private @Nullable Damage next() throws IOException {
+        private @Nullable Corruption next() throws IOException {
             if (side.isFooter()) {
                 throw new CorruptLogException(sideFile.name(), end, "bytes follow the footer of a sealed segment");
             }
             if (!side.isEntry()) {
                 boolean last = sideFile.size() < (entries + 3) * SideFormat.SLOT && log.size() == end - header.base();
                 Kind kind = last ? Kind.DAMAGED_LAST_SLOT : Kind.DIFFERENT;
-                return new Damage(kind, sideFile.name(), "slot of entry " + entries + " is corrupt");
+                return new Corruption(kind, sideFile.name(), "slot of entry " + entries + " is corrupt");
             }
             long length = side.end() - end;
             if (length <= 0 || length > Integer.MAX_VALUE - 8) {
-                return new Damage(
+                return new Corruption(
                         Kind.DIFFERENT,
                         sideFile.name(),
                         "entry " + entries + " ends at " + side.end() + ", the previous one at " + end);
             }
             RecordBuffer.Found found = records.find(end - header.base(), length, side.checksum());
             if (found == RecordBuffer.Found.TRUNCATED) {
-                return new Damage(
+                return new Corruption(
                         Kind.DIFFERENT,
                         log.name(),
                         "record of " + length + " bytes is truncated: the file has " + log.size() + " bytes");
             }
             if (found == RecordBuffer.Found.DAMAGED) {
-                return new Damage(Kind.DIFFERENT, log.name(), "record of " + length + " bytes fails its checksum");
+                return new Corruption(Kind.DIFFERENT, log.name(), "record of " + length + " bytes fails its checksum");
             }
             end = side.end();
             db = side.db();

@@ -86,7 +86,7 @@ public final class WalReader implements Closeable {
             return null;
         }
         Segment current = segment();
-        current.acquireAgain();
+        current.reacquire();
         Region region = new Region(current, file(), position, length);
         position += length;
         return region;
@@ -129,7 +129,7 @@ public final class WalReader implements Closeable {
         try {
             opened = containing.acquire();
         } catch (CorruptLogException e) {
-            wal.checks().damaged(containing, e);
+            wal.checks().markCorrupt(containing, e);
             throw e;
         }
         if (opened == null) {

@@ -80,11 +80,11 @@ class FormatTest {
      * The hex dump that the page shows after the line {@code File `name`:}, without the remarks behind the bars.
      */
     private static String documented(String name) throws IOException {
-        Path folder = Path.of(System.getProperty("cairn.root", "")).toAbsolutePath();
-        while (!Files.exists(folder.resolve("docs/formats.md"))) {
-            folder = Objects.requireNonNull(folder.getParent(), "docs/formats.md not found");
+        Path dir = Path.of(System.getProperty("cairn.root", "")).toAbsolutePath();
+        while (!Files.exists(dir.resolve("docs/formats.md"))) {
+            dir = Objects.requireNonNull(dir.getParent(), "docs/formats.md not found");
         }
-        return Files.readString(folder.resolve("docs/formats.md"))
+        return Files.readString(dir.resolve("docs/formats.md"))
                 .lines()
                 .dropWhile(line -> !line.startsWith("File `" + name + "`"))
                 .dropWhile(line -> !line.startsWith("    "))

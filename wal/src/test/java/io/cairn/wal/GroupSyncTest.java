@@ -202,7 +202,7 @@ class GroupSyncTest {
     @Test
     void callersThatComeDuringASyncShareTheNext() throws Exception {
         CountDownLatch inSync = new CountDownLatch(1);
-        CountDownLatch goOn = new CountDownLatch(1);
+        CountDownLatch answerAndResume = new CountDownLatch(1);
         try (Wal wal = open(directory, "boot", SyncPolicy.ALWAYS)) {
             append(wal, "one");
             directory.fault((what, name) -> {
@@ -213,7 +213,7 @@ class GroupSyncTest {
             long before = wal.syncs();
             Subscription hold = wal.onDurable(position -> {
                 try {
-                    goOn.await(30, TimeUnit.SECONDS);
+                    answerAndResume.await(30, TimeUnit.SECONDS);
                 } catch (InterruptedException e) {
                     throw new IllegalStateException(e);
                 }
@@ -232,7 +232,7 @@ class GroupSyncTest {
                 Thread.onSpinWait();
             }
             hold.close();
-            goOn.countDown();
+            answerAndResume.countDown();
             for (Thread thread : threads) {
                 thread.join(30_000);
                 assertFalse(thread.isAlive());

@@ -72,10 +72,10 @@ public class Batches {
         RowStore store = engine.equals("memory")
                 ? new MemoryRowStore()
                 : RocksRowStore.open(scratch.directory("rows"), RocksOptions.defaults());
-        EngineContext handle = new EngineContext();
+        EngineContext context = new EngineContext();
         keyspace = new Keyspace(store, wal, AppliedState.empty(LogIdentity.of(ID), 1, 0, -1));
-        handle.keyspace(keyspace);
-        batch = new CommandBatch(handle, true);
+        context.keyspace(keyspace);
+        batch = new CommandBatch(context, true);
     }
 
     /** Closes and deletes the keyspace. */
@@ -90,7 +90,7 @@ public class Batches {
     @Benchmark
     @OperationsPerInvocation(COMMANDS)
     public long sets() throws IOException {
-        batch.handle().keyspace().awaitRows();
+        batch.context().keyspace().awaitRows();
         batch.begin(System.currentTimeMillis());
         for (int i = 0; i < COMMANDS; i++) {
             byte[] key = keys[ThreadLocalRandom.current().nextInt(KEYS)];

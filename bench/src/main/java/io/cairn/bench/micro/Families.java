@@ -87,10 +87,10 @@ public class Families {
         RowStore store = engine.equals("memory")
                 ? new MemoryRowStore()
                 : RocksRowStore.open(scratch.directory("rows"), RocksOptions.defaults());
-        EngineContext handle = new EngineContext();
+        EngineContext context = new EngineContext();
         keyspace = new Keyspace(store, null, AppliedState.empty(LogIdentity.of("a".repeat(40)), 1, 0, -1));
-        handle.keyspace(keyspace);
-        batch = new CommandBatch(handle, true);
+        context.keyspace(keyspace);
+        batch = new CommandBatch(context, true);
         names = Sample.keys(elements);
         for (int from = 0; from < elements; from += COMMANDS) {
             int first = from;

@@ -75,7 +75,7 @@ public class WholeCommands {
     private long nextId = 1;
 
     /** Supplies the arguments of a command. */
-    private interface Words {
+    private interface ArgumentSource {
         String[] next();
     }
 
@@ -86,10 +86,10 @@ public class WholeCommands {
         RowStore store = engine.equals("memory")
                 ? new MemoryRowStore()
                 : RocksRowStore.open(scratch.directory("rows"), RocksOptions.defaults());
-        EngineContext handle = new EngineContext();
+        EngineContext context = new EngineContext();
         keyspace = new Keyspace(store, null, AppliedState.empty(LogIdentity.of("a".repeat(40)), 1, 0, -1));
-        handle.keyspace(keyspace);
-        batch = new CommandBatch(handle, true);
+        context.keyspace(keyspace);
+        batch = new CommandBatch(context, true);
         batch.mode().streaming(true);
         List<Command> commands = new ArrayList<>(StreamCommands.commands());
         commands.addAll(GeoCommands.commands());
@@ -111,7 +111,7 @@ public class WholeCommands {
         scratch.close();
     }
 
-    private void batch(Words commands) {
+    private void batch(ArgumentSource commands) {
         batch.begin(System.currentTimeMillis());
         for (int i = 0; i < COMMANDS; i++) {
             String[] words = commands.next();

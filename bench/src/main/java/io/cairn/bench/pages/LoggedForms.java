@@ -32,7 +32,7 @@ final class LoggedForms {
                 .append(" | ")
                 .append(forms)
                 .append(" |\n"));
-        return table.append("\nEvery other command that changes data is logged as it was called.\n\n")
+        return table.append("\nEvery other command that changes data is logged verbatim.\n\n")
                 .toString();
     }
 

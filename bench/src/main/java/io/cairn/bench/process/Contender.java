@@ -61,7 +61,7 @@ public record Contender(
             return 0;
         }
         return ProcessHandle.of(child.pid())
-                .flatMap(handle -> handle.info().totalCpuDuration())
+                .flatMap(context -> context.info().totalCpuDuration())
                 .map(Duration::toNanos)
                 .orElse(0L);
     }

@@ -195,13 +195,13 @@ public final class BackupCommand implements Callable<Integer> {
         List<Double> busy = new ArrayList<>();
         List<Double> seconds = new ArrayList<>();
         for (int round = 0; round < rounds; round++) {
-            Path folder = scratch.path().resolve("base" + round);
+            Path dir = scratch.path().resolve("base" + round);
             List<Double> before = new ArrayList<>();
             for (int i = 0; i < 10; i++) {
                 before.add(p99Millis(server));
             }
             long started = System.nanoTime();
-            Process take = tool("take", folder.toString(), "-p", Integer.toString(server.port()));
+            Process take = tool("take", dir.toString(), "-p", Integer.toString(server.port()));
             while (take.isAlive() && number(server, "persistence", "backup_in_progress") == 0) {
                 Thread.sleep(10);
             }
@@ -214,7 +214,7 @@ public final class BackupCommand implements Callable<Integer> {
             }
             seconds.add(secondsSince(started));
             said(take);
-            Scratch.delete(folder);
+            Scratch.delete(dir);
             if (beside.isEmpty()) {
                 throw new IOException(
                         "the base backup finished in less time than " + window + " requests: use more keys");
@@ -306,14 +306,14 @@ public final class BackupCommand implements Callable<Integer> {
     }
 
     /** Restores an entire archive and returns the megabytes of WAL replayed. */
-    private double restore(Path archive, Path folder) throws IOException, InterruptedException {
+    private double restore(Path archive, Path dir) throws IOException, InterruptedException {
         progress.status("restoring");
-        String said = said(tool("restore", archive.toString(), folder.toString()));
+        String said = said(tool("restore", archive.toString(), dir.toString()));
         Matcher found = LOG_BYTES.matcher(said);
         if (!found.find()) {
             throw new IOException("cairn-backup did not report the WAL size: " + said);
         }
-        Scratch.delete(folder);
+        Scratch.delete(dir);
         return Long.parseLong(found.group(1)) / 1e6;
     }
 

@@ -190,12 +190,16 @@ class ArchitectureTest {
                     "engine.keyspace",
                     "BatchNeeds",
                     "CommandBatch",
-                    "Gathered",
+                    "HeapReservation",
                     "Isolation",
                     "KeyWalk",
                     "RowAccess",
                     "WholeDatabases"),
-            new Together("an obstacle is over when the lock says so", "engine.keyspace", "KeyspaceLock", "Obstacle"),
+            new Together(
+                    "the lock reports when a blocking batch has finished",
+                    "engine.keyspace",
+                    "KeyspaceLock",
+                    "BlockingBatch"),
             new Together(
                     "caches take memory from each other", "engine.rows.cache", "CacheMemory", "RowCache", "RowIndex"),
             new Together(
@@ -333,9 +337,9 @@ class ArchitectureTest {
                     "PlaintextPortGuard",
                     "Tls"));
 
-    private record Together(String why, String folder, String... classes) {
+    private record Together(String why, String directory, String... classes) {
         Circles.Circle circle() {
-            return new Circles.Circle(folder, Set.of(classes));
+            return new Circles.Circle(directory, Set.of(classes));
         }
     }
 

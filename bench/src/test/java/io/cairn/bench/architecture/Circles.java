@@ -76,9 +76,9 @@ final class Circles {
     }
 
     /** Classes of a package, which is named relative to {@code io.cairn}. */
-    record Circle(String folder, Set<String> classes) {
+    record Circle(String directory, Set<String> classes) {
         boolean isWithin(Circle other) {
-            return folder.equals(other.folder) && other.classes.containsAll(classes);
+            return directory.equals(other.directory) && other.classes.containsAll(classes);
         }
     }
 }

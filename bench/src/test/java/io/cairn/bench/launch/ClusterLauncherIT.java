@@ -31,7 +31,7 @@ class ClusterLauncherIT {
     private static final Pattern PORT = Pattern.compile("is ready; try: redis-cli -c -p (\\d+)");
 
     @TempDir
-    Path folder;
+    Path directory;
 
     @AfterEach
     void stop() throws Exception {
@@ -43,7 +43,7 @@ class ClusterLauncherIT {
                 new ArrayList<>(List.of(ROOT.resolve("bin/cairn-cluster").toString()));
         command.addAll(List.of(words));
         ProcessBuilder builder = new ProcessBuilder(command)
-                .directory(folder.toFile())
+                .directory(directory.toFile())
                 .redirectErrorStream(true)
                 .redirectOutput(output.toFile());
         builder.environment().put("CAIRN_NO_BUILD", "1");
@@ -55,7 +55,7 @@ class ClusterLauncherIT {
     private record Result(int status, String output) {}
 
     private Result finish(String... words) throws Exception {
-        Path output = Files.createTempFile(folder, "output", "");
+        Path output = Files.createTempFile(directory, "output", "");
         Process process = run(output, words);
         if (!process.waitFor(PATIENCE_MINUTES, TimeUnit.MINUTES)) {
             process.destroy();
@@ -73,7 +73,7 @@ class ClusterLauncherIT {
     @Test
     @Timeout(value = 4 * PATIENCE_MINUTES, unit = TimeUnit.MINUTES)
     void servesUntilItIsStopped() throws Exception {
-        Path output = folder.resolve("output");
+        Path output = directory.resolve("output");
         Process launcher = run(output, "--dir", "data");
         Matcher serves = PORT.matcher("");
         long deadline = System.nanoTime() + TimeUnit.MINUTES.toNanos(2 * PATIENCE_MINUTES);
@@ -86,7 +86,7 @@ class ClusterLauncherIT {
             assertTrue(info.contains("cluster_known_nodes:6") && info.contains("cluster_size:3"), info);
         }
         assertRefused("is already running", "--dir", "data");
-        long pid = Long.parseLong(Files.readString(folder.resolve("data/" + serves.group(1) + "/pid"))
+        long pid = Long.parseLong(Files.readString(directory.resolve("data/" + serves.group(1) + "/pid"))
                 .strip());
         ProcessHandle node = ProcessHandle.of(pid).orElseThrow();
         node.destroyForcibly();
@@ -116,7 +116,7 @@ class ClusterLauncherIT {
         assertRefused("--port needs a value", "--port");
         assertRefused("--port must be a number", "--port", "none");
         assertRefused("--port must be a number", "--port", "65000");
-        Files.createDirectories(folder.resolve("data/letters"));
+        Files.createDirectories(directory.resolve("data/letters"));
         assertRefused("is not empty", "--dir", "data");
     }
 }

@@ -35,12 +35,12 @@ class LauncherIT {
             Path.of(Objects.requireNonNull(System.getProperty("cairn.root"), "the build sets cairn.root"));
 
     @TempDir
-    Path folder;
+    Path dir;
 
     @Test
     void startsThroughSymbolicLinkFromAnyFolder() throws Exception {
-        Path link = Files.createSymbolicLink(folder.resolve("cairn"), ROOT.resolve("bin/cairn-server"));
-        Path other = Files.createDirectory(folder.resolve("other folder"));
+        Path link = Files.createSymbolicLink(dir.resolve("cairn"), ROOT.resolve("bin/cairn-server"));
+        Path other = Files.createDirectory(dir.resolve("other folder"));
         Result result = run(other, Map.of(), link.toString(), "--version");
         assertEquals(0, result.status(), result.errors());
         assertTrue(result.output().startsWith("Cairn server v="), result.output());
@@ -67,24 +67,24 @@ class LauncherIT {
 
     @Test
     void loadsAFileIntoTheFolderThatIsNamed() throws Exception {
-        Files.writeString(folder.resolve("commands"), "SET trail north");
+        Files.writeString(dir.resolve("commands"), "SET trail north");
         String tool = ROOT.resolve("bin/cairn-load").toString();
-        Result loaded = run(folder, Map.of("CAIRN_NO_BUILD", "1"), tool, "--dir", "data", "commands");
+        Result loaded = run(dir, Map.of("CAIRN_NO_BUILD", "1"), tool, "--dir", "data", "commands");
         assertEquals(0, loaded.status(), loaded.errors());
         assertTrue(loaded.errors().startsWith("cairn-load: 1 key"), loaded.errors());
-        assertEquals(2, run(folder, Map.of("CAIRN_NO_BUILD", "1"), tool).status());
+        assertEquals(2, run(dir, Map.of("CAIRN_NO_BUILD", "1"), tool).status());
     }
 
     /** A heap that follows from the machine alone would be larger. */
     @Test
     void loadsWithinTheMemoryOfTheServersConfiguration() throws Exception {
-        Files.writeString(folder.resolve("commands"), "SET trail north");
-        Files.writeString(folder.resolve("cairn.conf"), "memory-budget 256mb\n");
+        Files.writeString(dir.resolve("commands"), "SET trail north");
+        Files.writeString(dir.resolve("cairn.conf"), "memory-budget 256mb\n");
         String tool = ROOT.resolve("bin/cairn-load").toString();
         for (List<String> option : List.of(List.of("--config=cairn.conf"), List.of("--config", "cairn.conf"))) {
             List<String> words = new ArrayList<>(List.of(tool, "--replace", "--dir", "data", "commands"));
             words.addAll(option);
-            Result loaded = run(folder, Map.of("CAIRN_NO_BUILD", "1"), words.toArray(String[]::new));
+            Result loaded = run(dir, Map.of("CAIRN_NO_BUILD", "1"), words.toArray(String[]::new));
             assertEquals(0, loaded.status(), loaded.errors());
         }
     }
@@ -98,7 +98,7 @@ class LauncherIT {
 
     @Test
     void saysWhatIsMissingWithoutJava() throws Exception {
-        Result result = server(Map.of("CAIRN_JAVA_HOME", folder.toString()), "--version");
+        Result result = server(Map.of("CAIRN_JAVA_HOME", dir.toString()), "--version");
         assertEquals(1, result.status());
         assertTrue(result.errors().contains("no Java >= 17 found"), result.errors());
     }
@@ -106,20 +106,20 @@ class LauncherIT {
     /** Sources that are updated beside a running server are built by the next start, of another server or a tool. */
     @Test
     void aBuildLeavesRunningServersTheirJar() throws Exception {
-        Path bin = Files.createDirectories(folder.resolve("bin"));
-        Path target = Files.createDirectories(folder.resolve("server/target"));
+        Path bin = Files.createDirectories(dir.resolve("bin"));
+        Path target = Files.createDirectories(dir.resolve("server/target"));
         for (String name : List.of("cairn-server", ".launch")) {
             Files.copy(ROOT.resolve("bin").resolve(name), bin.resolve(name), StandardCopyOption.COPY_ATTRIBUTES);
         }
         Path jar = Files.writeString(target.resolve("cairn-server.jar"), "old");
-        Path inUse = Files.createLink(folder.resolve("in-use.jar"), jar);
+        Path inUse = Files.createLink(dir.resolve("in-use.jar"), jar);
         Files.setLastModifiedTime(jar, FileTime.fromMillis(0));
-        Files.writeString(folder.resolve("pom.xml"), "");
+        Files.writeString(dir.resolve("pom.xml"), "");
         Path maven = Files.writeString(bin.resolve("mvn"), "#!/bin/sh\necho new >server/target/cairn-server.jar\n");
         assertTrue(maven.toFile().setExecutable(true));
         String path = bin + ":" + System.getenv("PATH");
         run(
-                folder,
+                dir,
                 Map.of("PATH", path, "CAIRN_NO_BUILD", "", "CAIRN_NO_ARCHIVE", "1"),
                 bin.resolve("cairn-server").toString(),
                 "--version");
@@ -130,9 +130,9 @@ class LauncherIT {
     /** The archive takes more memory to make than a small server has. */
     @Test
     void makesAnArchiveOfClassesOnlyWhereThereIsRoom() throws Exception {
-        Path bin = Files.createDirectories(folder.resolve("bin"));
+        Path bin = Files.createDirectories(dir.resolve("bin"));
         Files.copy(ROOT.resolve("bin/.launch"), bin.resolve(".launch"));
-        Path target = Files.createDirectories(folder.resolve("server/target"));
+        Path target = Files.createDirectories(dir.resolve("server/target"));
         Files.writeString(target.resolve("cairn-server.jar"), "");
         String script = "#!/bin/bash\n. ${0%/*}/.launch\nJAVA=false JAVA_MAJOR=17 FLAGS=()\nuse_class_archive $1\n";
         Path launcher = Files.writeString(bin.resolve("launcher"), script);
@@ -140,12 +140,12 @@ class LauncherIT {
         Path tried = target.resolve("classes-java17.jsa");
         assertEquals(
                 0,
-                run(folder, Map.of("CAIRN_NO_ARCHIVE", ""), launcher.toString(), "256")
+                run(dir, Map.of("CAIRN_NO_ARCHIVE", ""), launcher.toString(), "256")
                         .status());
         assertFalse(Files.exists(tried));
         assertEquals(
                 0,
-                run(folder, Map.of("CAIRN_NO_ARCHIVE", ""), launcher.toString(), "512")
+                run(dir, Map.of("CAIRN_NO_ARCHIVE", ""), launcher.toString(), "512")
                         .status());
         assertTrue(Files.exists(tried));
     }
@@ -153,7 +153,7 @@ class LauncherIT {
     @Test
     void keepsWhatItAcknowledgedInCallersFolderWhenKilled() throws Exception {
         int port = FreePort.find();
-        Files.createDirectory(folder.resolve("data"));
+        Files.createDirectory(dir.resolve("data"));
         Process first = start(port);
         try {
             assertEquals("+OK", ask(first, port, "SET trail north"));
@@ -161,7 +161,7 @@ class LauncherIT {
             // The launcher has become the JVM: this is kill -9.
             first.destroyForcibly().waitFor();
         }
-        assertTrue(isNotEmpty(folder.resolve("data")), "nothing in the folder that --dir names");
+        assertTrue(isNotEmpty(dir.resolve("data")), "nothing in the folder that --dir names");
 
         Process second = start(port);
         try {
@@ -178,8 +178,8 @@ class LauncherIT {
     @Test
     void othersSeeNeitherPasswordsNorFiles() throws Exception {
         int port = FreePort.find();
-        Path data = Files.createDirectory(folder.resolve("data"));
-        Files.writeString(folder.resolve("more.conf"), "requirepass --s3cret\n"); // which comes last, and counts
+        Path data = Files.createDirectory(dir.resolve("data"));
+        Files.writeString(dir.resolve("more.conf"), "requirepass --s3cret\n"); // which comes last, and counts
         String options = "--requirepass --s3cret1 --include more.conf --timeout 9 --user bob on >s3cret";
         Process server = start(port, options.split(" "));
         try {
@@ -202,15 +202,15 @@ class LauncherIT {
     /** A backup has what the server has. The Java here says what it was started with. */
     @Test
     void othersSeeNeitherPasswordsNorFilesOfBackups() throws Exception {
-        Path java = Files.createDirectories(folder.resolve("java/bin")).resolve("java");
+        Path java = Files.createDirectories(dir.resolve("java/bin")).resolve("java");
         Files.writeString(java, "#!/bin/sh\numask\necho \"$@\"\n");
         assertTrue(java.toFile().setExecutable(true));
-        Files.writeString(folder.resolve("java/release"), "JAVA_VERSION=\"17.0.1\"\n");
+        Files.writeString(dir.resolve("java/release"), "JAVA_VERSION=\"17.0.1\"\n");
         Map<String, String> environment =
-                Map.of("CAIRN_JAVA_HOME", folder.resolve("java").toString());
+                Map.of("CAIRN_JAVA_HOME", dir.resolve("java").toString());
         String tool = ROOT.resolve("bin/cairn-backup").toString();
         String words = "follow 127.0.0.1 1 archive -- --masterauth s3cret --timeout 9";
-        Result result = run(folder, environment, (tool + " " + words).split(" "));
+        Result result = run(dir, environment, (tool + " " + words).split(" "));
         assertTrue(result.output().matches("(?s)\\d+7\n.*"), result.output() + result.errors());
         assertTrue(result.output().endsWith(" archive -- (hidden) (hidden) --timeout 9\n"), result.output());
     }
@@ -226,9 +226,9 @@ class LauncherIT {
                 "data"));
         command.addAll(List.of(more));
         ProcessBuilder builder = new ProcessBuilder(command)
-                .directory(folder.toFile())
+                .directory(dir.toFile())
                 .redirectErrorStream(true)
-                .redirectOutput(folder.resolve("log").toFile());
+                .redirectOutput(dir.resolve("log").toFile());
         builder.environment().put("CAIRN_NO_BUILD", "1");
         return builder.start();
     }
@@ -236,7 +236,7 @@ class LauncherIT {
     /** Waits until the server serves, sends one command, returns the lines of the reply in one. */
     private String ask(Process server, int port, String command) throws IOException {
         awaitText("ready to accept connections", () -> {
-            String log = Files.readString(folder.resolve("log"));
+            String log = Files.readString(dir.resolve("log"));
             assertTrue(server.isAlive(), log);
             return log;
         });
@@ -260,13 +260,13 @@ class LauncherIT {
         List<String> command =
                 new ArrayList<>(List.of(ROOT.resolve("bin/cairn-server").toString()));
         command.addAll(List.of(arguments));
-        return run(folder, environment, command.toArray(String[]::new));
+        return run(dir, environment, command.toArray(String[]::new));
     }
 
     /** Runs to the end; files, not pipes, take the output, so that a full pipe cannot stop the child. */
     private Result run(Path directory, Map<String, String> environment, String... command) throws Exception {
-        Path output = Files.createTempFile(folder, "output", "");
-        Path errors = Files.createTempFile(folder, "errors", "");
+        Path output = Files.createTempFile(dir, "output", "");
+        Path errors = Files.createTempFile(dir, "errors", "");
         ProcessBuilder builder = new ProcessBuilder(command)
                 .directory(directory.toFile())
                 .redirectOutput(output.toFile())

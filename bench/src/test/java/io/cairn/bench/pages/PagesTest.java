@@ -16,7 +16,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 class PagesTest {
     @TempDir
-    Path folder;
+    Path directory;
 
     @Test
     void repositoryHasWhatTheDeclarationsSay() throws IOException {
@@ -31,7 +31,7 @@ class PagesTest {
     @Test
     void everyDefaultOfTheFileIsTheDefault() throws IOException {
         Path file = Files.writeString(
-                folder.resolve("all.conf"),
+                directory.resolve("all.conf"),
                 Files.readString(Scratch.root().resolve("conf/cairn.conf")).replaceAll("(?m)^# (?=[a-z])", ""));
         Configuration loaded = new Configuration();
         ConfigFile.load(loaded, file.toString());

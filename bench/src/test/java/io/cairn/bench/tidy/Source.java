@@ -39,8 +39,8 @@ record Source(String path, List<String> lines) {
         }
     }
 
-    private static Stream<Path> javaFiles(Path folder) {
-        try (Stream<Path> files = Files.walk(folder)) {
+    private static Stream<Path> javaFiles(Path directory) {
+        try (Stream<Path> files = Files.walk(directory)) {
             return files.filter(file -> file.toString().endsWith(".java")).toList().stream();
         } catch (IOException e) {
             throw new UncheckedIOException(e);
@@ -64,7 +64,7 @@ record Source(String path, List<String> lines) {
         return path.substring(path.lastIndexOf('/') + 1, path.length() - ".java".length());
     }
 
-    String folder() {
+    String directory() {
         return path.substring(0, path.lastIndexOf('/'));
     }
 

@@ -37,13 +37,13 @@ class TidyTest {
     void everyPackageHasPackageInfo() {
         Set<String> described = SOURCES.stream()
                 .filter(Source::isPackageInfo)
-                .map(Source::folder)
+                .map(Source::directory)
                 .collect(Collectors.toSet());
         Set<String> missing = SOURCES.stream()
                 .filter(Source::isMain)
-                .map(Source::folder)
-                .filter(folder -> !described.contains(folder))
-                .map(folder -> folder + "/package-info.java: PACKAGE_INFO: missing")
+                .map(Source::directory)
+                .filter(directory -> !described.contains(directory))
+                .map(directory -> directory + "/package-info.java: PACKAGE_INFO: missing")
                 .collect(Collectors.toCollection(TreeSet::new));
         assertEquals("", String.join("\n", missing));
     }
@@ -141,10 +141,11 @@ class TidyTest {
     /** The folder with the modules in it: the build names it, an IDE starts in it or in a module. */
     static Path root() {
         String named = System.getProperty("cairn.root");
-        Path folder = Path.of(named == null ? "" : named).toAbsolutePath();
-        while (!Files.isDirectory(folder.resolve("wal/src"))) {
-            folder = Objects.requireNonNull(folder.getParent(), "no folder above holds the modules; set cairn.root");
+        Path directory = Path.of(named == null ? "" : named).toAbsolutePath();
+        while (!Files.isDirectory(directory.resolve("wal/src"))) {
+            directory =
+                    Objects.requireNonNull(directory.getParent(), "no folder above holds the modules; set cairn.root");
         }
-        return folder;
+        return directory;
     }
 }

@@ -24,17 +24,17 @@ import org.jspecify.annotations.Nullable;
 public final class ActiveGeneration {
     private final DataDirectory data;
     private final EngineOptions options;
-    private final EngineContext handle;
+    private final EngineContext context;
     private final CommandBatch control;
     private final AtomicLong checkpoints = new AtomicLong();
     private volatile @Nullable Generation generation;
     private volatile boolean replica;
 
     /** Creates the holder, which runs exclusive work in the batch {@code control}. */
-    public ActiveGeneration(DataDirectory data, EngineOptions options, EngineContext handle, CommandBatch control) {
+    public ActiveGeneration(DataDirectory data, EngineOptions options, EngineContext context, CommandBatch control) {
         this.data = data;
         this.options = options;
-        this.handle = handle;
+        this.context = context;
         this.control = control;
     }
 
@@ -53,24 +53,24 @@ public final class ActiveGeneration {
     }
 
     public Keyspace keyspace() {
-        return handle.keyspace();
+        return context.keyspace();
     }
 
     @Nullable
     public Wal wal() {
-        return handle.keyspace().wal();
+        return context.keyspace().wal();
     }
 
     public LogIdentity identity() {
-        return handle.keyspace().state().identity();
+        return context.keyspace().state().identity();
     }
 
     public long offset() {
-        return handle.keyspace().end();
+        return context.keyspace().end();
     }
 
     public long applied() {
-        return handle.keyspace().state().offset();
+        return context.keyspace().state().offset();
     }
 
     public boolean isReplica() {
@@ -79,39 +79,39 @@ public final class ActiveGeneration {
 
     /** Activates the generation that recovery has opened, in place of the empty keyspace used until then. */
     public void activate(Generation recovered, boolean asReplica) {
-        handle.alone(() -> {
-            handle.keyspace().close();
+        context.exclusively(() -> {
+            context.keyspace().close();
             generation = recovered;
             replica = asReplica;
-            handle.primary(!replica);
-            handle.keyspace(recovered.keyspace());
-            handle.announcedTo(recovered.keyspace().end());
+            context.primary(!replica);
+            context.keyspace(recovered.keyspace());
+            context.announcedTo(recovered.keyspace().end());
         });
     }
 
     /** Durably changes the node's role. Call it within {@link #exclusively}. */
     public void changeRole(boolean asReplica) {
         recordCurrent(generation(), asReplica);
-        handle.primary(!asReplica);
+        context.primary(!asReplica);
         replica = asReplica;
     }
 
     /** Durably switches to another generation, without closing the old one. Call it within {@link #exclusively}. */
     public void switchTo(Generation next) {
         recordCurrent(next, replica);
-        handle.keyspace(next.keyspace());
-        handle.announcedTo(-1);
+        context.keyspace(next.keyspace());
+        context.announcedTo(-1);
         generation = next;
     }
 
     private void recordCurrent(Generation current, boolean asReplica) {
-        handle.steps().at(Step.BEFORE_CURRENT);
+        context.steps().at(Step.BEFORE_CURRENT);
         try {
             data.current(current.name(), asReplica ? DataDirectory.Stage.REPLICA : DataDirectory.Stage.PRIMARY);
         } catch (IOException e) {
             throw new StorageException("CURRENT could not be written", e);
         }
-        handle.steps().at(Step.AFTER_CURRENT);
+        context.steps().at(Step.AFTER_CURRENT);
     }
 
     /** Recreates the active generation with the same rows and a truncated or copied WAL. */
@@ -123,7 +123,7 @@ public final class ActiveGeneration {
     public void cutLog(Cut making) {
         try {
             Generation cut = making.make();
-            handle.keyspace(cut.keyspace());
+            context.keyspace(cut.keyspace());
             generation = cut;
         } catch (IOException e) {
             throw new StorageException("MISCONF the WAL could not be truncated: " + e.getMessage(), e);
@@ -132,27 +132,27 @@ public final class ActiveGeneration {
 
     /** Runs {@code work} while no other batch runs. The keyspace lock is taken first, because it also guards the control batch. */
     public void exclusively(Runnable work) {
-        handle.alone(() -> control.exclusively(options.wallMillis().getAsLong(), work));
+        context.exclusively(() -> control.exclusively(options.wallMillis().getAsLong(), work));
     }
 
     public Checkpoint checkpoint() throws IOException {
         Path path = data.checkpoint("checkpoint-" + checkpoints.incrementAndGet());
-        return Checkpoint.of(handle.keyspace(), path, options.databases());
+        return Checkpoint.of(context.keyspace(), path, options.databases());
     }
 
     /** Persists the rows if they have changed, so that a restart has less WAL to replay. */
     public void keepRows() throws IOException {
         if (kept() < applied()) {
-            handle.steps().at(Step.BEFORE_FLUSH);
+            context.steps().at(Step.BEFORE_FLUSH);
             generation().keepRows(options.databases());
-            handle.steps().at(Step.AFTER_FLUSH);
+            context.steps().at(Step.AFTER_FLUSH);
         }
     }
 
     /** Returns the WAL offset from which a restart would replay, or -1. */
     public long kept() {
         Image image = generation().image();
-        return image == null ? handle.keyspace().durableOffset() : image.offset();
+        return image == null ? context.keyspace().durableOffset() : image.offset();
     }
 
     /**
@@ -164,7 +164,7 @@ public final class ActiveGeneration {
         RollbackPoints points = generation().rollbackPoints();
         Wal wal = wal();
         if (points != null && wal != null) {
-            points.keep(keyspace(), isShort ? Long.MAX_VALUE : wal.start(), reached(wal), options, handle.steps());
+            points.keep(keyspace(), isShort ? Long.MAX_VALUE : wal.start(), reached(wal), options, context.steps());
         }
     }
 
@@ -175,7 +175,7 @@ public final class ActiveGeneration {
         if (replica) {
             return applied();
         }
-        return handle.isFollowed() ? Pin.lastReplica(wal.pins()) : -1;
+        return context.isFollowed() ? Pin.lastReplica(wal.pins()) : -1;
     }
 
     /** Returns the free space of the data directory's file system in bytes. */

@@ -253,7 +253,7 @@ public final class Generation implements Closeable {
     /** Validates the store and the WAL read-only. Opening either modifies its files, so both are checked first. */
     public static void examine(DataDirectory data, EngineOptions options, String name) throws IOException {
         requirePart(data, data.store(name)); // RocksDB would create a missing store
-        try (RowView rows = RocksRowStore.look(data.store(name), options.rocks())) {
+        try (RowView rows = RocksRowStore.openReadOnly(data.store(name), options.rocks())) {
             AppliedState state = Keyspace.readState(rows, options.databases());
             if (state != null) {
                 requireFit(data, options, name, data.store(name), state);
@@ -508,7 +508,7 @@ public final class Generation implements Closeable {
      * Creates a new generation from what a restart would find: the persisted rows and the whole WAL. The caller replays
      * from the applied offset.
      */
-    public Generation again(DataDirectory data, EngineOptions options) throws IOException {
+    public Generation reopen(DataDirectory data, EngineOptions options) throws IOException {
         Wal wal = Objects.requireNonNull(keyspace.wal(), "WAL is required");
         long end = wal.end();
         Generation made = another(data, options, end, wal.streamDbAt(end), wal.identity(), name -> {

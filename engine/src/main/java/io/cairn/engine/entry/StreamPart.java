@@ -115,10 +115,10 @@ public sealed interface StreamPart {
      * The settings of idempotent producers, whose message IDs are tracked so that a retry is not added twice.
      *
      * @param durationSeconds how long a message ID is tracked
-     * @param most the maximum number of IDs tracked per producer
+     * @param max the maximum number of IDs tracked per producer
      * @param count the number of producers
      */
-    record Producers(long durationSeconds, long most, long count) implements StreamPart {}
+    record Producers(long durationSeconds, long max, long count) implements StreamPart {}
 
     /** A producer and the number of its tracked messages. */
     record Producer(byte[] name, long messages) implements StreamPart {}

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  * <p><i>Confined to the owning batch's thread.</i>
  */
 final class BatchCommit implements Commit {
-    private final EngineContext handle;
+    private final EngineContext context;
     private final int owner;
     private final BatchEffects log;
     private final MetaOverlay metas;
@@ -28,7 +28,7 @@ final class BatchCommit implements Commit {
 
     /** Creates the commit for the given components of the batch with ID {@code owner}. */
     BatchCommit(
-            EngineContext handle,
+            EngineContext context,
             int owner,
             BatchEffects log,
             MetaOverlay metas,
@@ -36,7 +36,7 @@ final class BatchCommit implements Commit {
             DroppedVersions trash,
             BatchLayout layout,
             BatchEvents events) {
-        this.handle = handle;
+        this.context = context;
         this.owner = owner;
         this.log = log;
         this.metas = metas;
@@ -51,11 +51,11 @@ final class BatchCommit implements Commit {
         serves = true;
     }
 
-    /** Serializes the batch's current changes. {@code alone} means that the batch runs in exclusive mode. */
-    Commit of(Keyspace current, long replayed, long now, boolean alone) {
+    /** Serializes the batch's current changes. {@code isExclusive} means that the batch runs in exclusive mode. */
+    Commit of(Keyspace current, long replayed, long now, boolean isExclusive) {
         replayedTo = replayed;
         nowMillis = now;
-        exclusive = alone;
+        exclusive = isExclusive;
         RowBatch into = rows;
         if (into == null || store != current.store()) {
             store = current.store();
@@ -63,7 +63,7 @@ final class BatchCommit implements Commit {
             rows = into;
         }
         metas.writeTo(into, trash, entry -> isFlushed(current.state(), entry));
-        elements.drainTo(into, handle.watches().listeners());
+        elements.drainTo(into, context.watches().listeners());
         trash.writeTo(into, layout.emptied(current.state()));
         return this;
     }
@@ -106,12 +106,12 @@ final class BatchCommit implements Commit {
 
     @Override
     public boolean isPrimary() {
-        return handle.primary();
+        return context.primary();
     }
 
     @Override
     public StepObserver steps() {
-        return handle.steps();
+        return context.steps();
     }
 
     @Override
@@ -122,16 +122,16 @@ final class BatchCommit implements Commit {
 
     @Override
     public void begins() {
-        handle.publishing = owner;
+        context.publishing = owner;
     }
 
     @Override
     public void ends() {
-        metas.tell(handle.watches());
-        ChangeListener elsewhere = serves ? ChangeListener.NONE : handle.changes();
-        metas.tell(elsewhere);
-        layout.tell(elsewhere);
-        handle.publishing = 0;
+        metas.notifyChanges(context.watches());
+        ChangeListener elsewhere = serves ? ChangeListener.NONE : context.changes();
+        metas.notifyChanges(elsewhere);
+        layout.notifyChanges(elsewhere);
+        context.publishing = 0;
     }
 
     @Override

@@ -16,14 +16,14 @@ import org.slf4j.LoggerFactory;
 public final class BatchEvents {
     private static final Logger LOG = LoggerFactory.getLogger(BatchEvents.class);
 
-    private final EngineContext handle;
+    private final EngineContext context;
     private final List<Announcement> queued = new ArrayList<>();
     private int wanted;
     private int expired;
     private int addedExpires;
 
-    BatchEvents(EngineContext handle) {
-        this.handle = handle;
+    BatchEvents(EngineContext context) {
+        this.context = context;
     }
 
     /** Returns whether events of this class are enabled. */
@@ -62,7 +62,7 @@ public final class BatchEvents {
     }
 
     void begin() {
-        wanted = handle.wantedEvents();
+        wanted = context.wantedEvents();
     }
 
     /** Returns the number of queued announcements. */
@@ -85,14 +85,14 @@ public final class BatchEvents {
 
     /** Publishes the announcements. Called after the commit, while the stripes are still held. */
     void committed(long offset, long replayedTo) {
-        handle.expired(expired);
+        context.expired(expired);
         expired = 0;
         if (queued.isEmpty()) {
             return;
         }
-        if (replayedTo < 0 || replayedTo > handle.announcedTo()) {
+        if (replayedTo < 0 || replayedTo > context.announcedTo()) {
             try {
-                handle.announcements().announce(queued, offset);
+                context.announcements().announce(queued, offset);
             } catch (RuntimeException | Error e) {
                 // The commit has succeeded and must not be reported as failed.
                 LOG.error("failed to notify subscribers", e);

@@ -103,7 +103,7 @@ final class BatchLayout implements UndoLog.Layout {
     }
 
     /** Notifies the listener if anything changed. */
-    void tell(ChangeListener listener) {
+    void notifyChanges(ChangeListener listener) {
         if (pending != null) {
             listener.changedAll();
         }

@@ -6,14 +6,14 @@ package io.cairn.engine.keyspace;
  * <p><i>Confined to the batch's thread.</i>
  */
 public final class BatchMode {
-    private final EngineContext handle;
+    private final EngineContext context;
     private long nowMillis;
     private boolean stream;
     private boolean importing;
     private boolean quiet;
 
-    BatchMode(EngineContext handle) {
-        this.handle = handle;
+    BatchMode(EngineContext context) {
+        this.context = context;
     }
 
     void clock(long millis) {
@@ -34,7 +34,7 @@ public final class BatchMode {
 
     /** Whether a command that sets this expiry time deletes the key or field instead, because the time has passed. */
     public boolean expiresImmediately(long expireAtMillis) {
-        return expireAtMillis <= nowMillis && !stream && !handle.importMode();
+        return expireAtMillis <= nowMillis && !stream && !context.importMode();
     }
 
     /** Whether a key has expired, and is therefore invisible to commands. */
@@ -72,18 +72,18 @@ public final class BatchMode {
 
     /** Sets whether subsequent reads leave the keys' LRU and LFU state unchanged. */
     public void quiet(boolean now) {
-        quiet = now || handle.usageForm().changesOnly();
+        quiet = now || context.usageForm().changesOnly();
     }
 
     /** Returns whether a read-only command may update a key as a side effect, such as to cache a result. */
     public boolean mayWrite() {
-        return stream || handle.primary() && handle.writeError() == null;
+        return stream || context.primary() && context.writeError() == null;
     }
 
     /**
      * Returns whether commands that change no data are logged for replicas, which starts once a replica has connected.
      */
     public boolean mayLogMessage() {
-        return mayWrite() && (stream || handle.isFollowed());
+        return mayWrite() && (stream || context.isFollowed());
     }
 }

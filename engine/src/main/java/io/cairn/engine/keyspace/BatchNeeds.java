@@ -117,15 +117,15 @@ public final class BatchNeeds {
         long needed = heapBytes + changedBytes;
         long max = maxHeapBytes();
         if (needed > max && !force) {
-            throw new StorageException("ERR too much is changed at once: the heap has room for " + (max >> 20)
-                    + " MB of changes. Do it in several steps");
+            throw new StorageException("ERR write batch too large: the heap limit is " + (max >> 20)
+                    + " MB of changes. Split it into smaller steps");
         }
         if (!batch.mayWaitForDisk()) {
             throw WouldBlockException.INSTANCE;
         }
         long more = changedBytes - coveredBytes + SMALL_BYTES;
         if (needed > givenHeapBytes || force) {
-            if (!batch.handle().sharedHeap().take(more, force)) {
+            if (!batch.context().sharedHeap().take(more, force)) {
                 throw new WouldBlockException(new Heap(needed + SMALL_BYTES));
             }
             sharedBytes += more;
@@ -181,7 +181,7 @@ public final class BatchNeeds {
      */
     public void requireExclusive() {
         if (!batch.isExclusive()) {
-            throw new WouldBlockException(Need.Place.ALONE);
+            throw new WouldBlockException(Need.Place.EXCLUSIVE);
         }
     }
 
@@ -203,8 +203,7 @@ public final class BatchNeeds {
         }
         long max = maxHeapBytes();
         if (needed > max) {
-            throw new StorageException(
-                    "OOM the heap has room for " + max + " bytes of large values, which is not enough");
+            throw new StorageException("OOM heap budget exceeded: the limit is " + max + " bytes of large values");
         }
         throw new WouldBlockException(new Heap(needed));
     }
@@ -224,18 +223,18 @@ public final class BatchNeeds {
         heapBytes = left;
     }
 
-    /** Reserves heap for exactly {@code pieces} small elements, as {@link #requireHeap} does. */
-    public void requireHeapForPieces(long pieces) {
-        requireHeap(pieces * Gathered.PIECE_BYTES);
+    /** Reserves heap for exactly {@code chunks} small elements, as {@link #requireHeap} does. */
+    public void requireHeapForChunks(long chunks) {
+        requireHeap(chunks * HeapReservation.CHUNK_BYTES);
     }
 
     /** Starts an incremental reservation for an expected number of small elements. */
-    public Gathered gather(long pieces) {
-        return new Gathered(this, pieces);
+    public HeapReservation gather(long chunks) {
+        return new HeapReservation(this, chunks);
     }
 
     long maxHeapBytes() {
-        return batch.handle().maxHeapBytes();
+        return batch.context().maxHeapBytes();
     }
 
     /**
@@ -246,7 +245,7 @@ public final class BatchNeeds {
     }
 
     /** Sets the heap that each of the following commands may use for large values. */
-    public void giveHeap(long bytes) {
+    public void grantHeap(long bytes) {
         givenHeapBytes = bytes;
         heapBytes = 0;
     }
@@ -255,7 +254,7 @@ public final class BatchNeeds {
         endUnit();
         changedBytes = 0;
         if (sharedBytes > 0) {
-            batch.handle().sharedHeap().giveBack(sharedBytes);
+            batch.context().sharedHeap().giveBack(sharedBytes);
             sharedBytes = 0;
         }
         heapBytes = 0;

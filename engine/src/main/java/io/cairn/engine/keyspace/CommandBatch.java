@@ -32,9 +32,15 @@ import org.jspecify.annotations.Nullable;
 public final class CommandBatch {
     /** A savepoint taken before a command, for {@link #rollback}. */
     public record Mark(
-            long cycle, int undo, BatchEffects.Mark log, int allocated, long told, long changedBytes, long heldBytes) {}
+            long cycle,
+            int undo,
+            BatchEffects.Mark log,
+            int allocated,
+            long eventCount,
+            long changedBytes,
+            long heldBytes) {}
 
-    private final EngineContext handle;
+    private final EngineContext context;
     private final int owner;
     private final KeyspaceAccess access;
     private final BatchMode mode;
@@ -62,16 +68,16 @@ public final class CommandBatch {
      * Creates a batch for one thread. On event loops, which must not block, reads that need the disk throw
      * WouldBlockException.
      */
-    public CommandBatch(EngineContext handle, boolean mayWaitForDisk) {
-        this.handle = handle;
-        this.owner = handle.newOwner(mayWaitForDisk);
-        this.access = new KeyspaceAccess(handle, owner, mayWaitForDisk);
-        this.mode = new BatchMode(handle);
+    public CommandBatch(EngineContext context, boolean mayWaitForDisk) {
+        this.context = context;
+        this.owner = context.newOwner(mayWaitForDisk);
+        this.access = new KeyspaceAccess(context, owner, mayWaitForDisk);
+        this.mode = new BatchMode(context);
         this.rowAccess = new RowAccess(access, mode, rows, metas, undo, trash, wants);
-        this.held = new HeldStripes(handle, owner);
-        this.isolation = new Isolation(this, handle.latestReadMicros);
-        this.events = new BatchEvents(handle);
-        this.changes = new BatchCommit(handle, owner, log, metas, rows, trash, layout, events);
+        this.held = new HeldStripes(context, owner);
+        this.isolation = new Isolation(this, context.latestReadMicros);
+        this.events = new BatchEvents(context);
+        this.changes = new BatchCommit(context, owner, log, metas, rows, trash, layout, events);
     }
 
     // ---- life cycle
@@ -101,16 +107,16 @@ public final class CommandBatch {
      */
     public long commit() {
         if (!access.isOpen()) {
-            return handle.keyspace().state().offset();
+            return context.keyspace().state().offset();
         }
         Keyspace current = current();
         long offset;
         try {
             if (isDirty()) {
                 current.commit(changes.of(current, replayedTo, mode.nowMillis(), access.isExclusive()));
-                handle.counted(log.changes());
+                context.counted(log.changes());
             } else {
-                metas.tell(handle.watches()); // even an LTRIM that trims nothing counts as a modification
+                metas.notifyChanges(context.watches()); // even an LTRIM that trims nothing counts as a modification
                 events.committed(current.state().offset(), replayedTo);
             }
             offset = current.state().offset();
@@ -134,7 +140,7 @@ public final class CommandBatch {
 
     private void end() {
         if (!rows.of(Family.SYSTEM).isEmpty()) {
-            handle.systemChanged(); // whether or not the batch committed
+            context.systemChanged(); // whether or not the batch committed
         }
         clear();
         held.release();
@@ -163,23 +169,23 @@ public final class CommandBatch {
         }
         commit();
         access.lockExclusive();
-        runAlone(nowMillis, work);
+        runExclusively(nowMillis, work);
     }
 
     /**
      * Like {@link #exclusively}, but waits only briefly for other batches. If one is long-running, returns it without
      * running {@code work}.
      */
-    public @Nullable Obstacle tryExclusively(long nowMillis, Runnable work) {
+    public @Nullable BlockingBatch tryExclusively(long nowMillis, Runnable work) {
         commit();
-        Obstacle obstacle = access.tryLockExclusive();
-        if (obstacle == null) {
-            runAlone(nowMillis, work);
+        BlockingBatch blockingBatch = access.tryLockExclusive();
+        if (blockingBatch == null) {
+            runExclusively(nowMillis, work);
         }
-        return obstacle;
+        return blockingBatch;
     }
 
-    private void runAlone(long nowMillis, Runnable work) {
+    private void runExclusively(long nowMillis, Runnable work) {
         try {
             begin(nowMillis);
             work.run();
@@ -199,7 +205,7 @@ public final class CommandBatch {
             return false;
         }
         commit();
-        handle.keyspaceLock.runUnlocked(work);
+        context.keyspaceLock.runUnlocked(work);
         begin(mode.nowMillis());
         return true;
     }
@@ -245,12 +251,12 @@ public final class CommandBatch {
 
     /** Thresholds of packed encodings. */
     public Limits limits() {
-        return handle.limits();
+        return context.limits();
     }
 
     /** Returns the context with the current keyspace and the engine's settings. */
-    public EngineContext handle() {
-        return handle;
+    public EngineContext context() {
+        return context;
     }
 
     /** Returns the announcements that the batch publishes when it commits. */
@@ -314,7 +320,7 @@ public final class CommandBatch {
      * Like {@link #lockAll}, but waits only briefly, and hardly at all on event loops. Returns null on success, or the
      * long-running batch that holds a stripe.
      */
-    public @Nullable Obstacle tryLockAll(List<DbKey> keys) {
+    public @Nullable BlockingBatch tryLockAll(List<DbKey> keys) {
         return access.isExclusive() ? null : held.tryTakeAll(hashes(keys), access.isOnEventLoop());
     }
 
@@ -324,21 +330,21 @@ public final class CommandBatch {
      *
      * @return a long-running batch that prevents it, or null if the stripes are held
      */
-    public @Nullable Obstacle tryLockAllKeys(long nowMillis) {
+    public @Nullable BlockingBatch tryLockAllKeys(long nowMillis) {
         commit();
-        Obstacle obstacle = held.awaitOwnerOfAll();
-        if (obstacle == null) {
-            obstacle = handle.keyspaceLock.tryLockAlone();
+        BlockingBatch blockingBatch = held.awaitOwnerOfAll();
+        if (blockingBatch == null) {
+            blockingBatch = context.keyspaceLock.tryLockExclusively();
         }
-        if (obstacle == null) {
+        if (blockingBatch == null) {
             try {
                 begin(nowMillis);
                 held.takeEveryStripe();
             } finally {
-                handle.keyspaceLock.unlockAlone();
+                context.keyspaceLock.unlockExclusively();
             }
         }
-        return obstacle;
+        return blockingBatch;
     }
 
     boolean holdsAllKeys() {
@@ -431,7 +437,7 @@ public final class CommandBatch {
         MetaOverlay.Entry entry = load(db, key);
         if (entry.row != null && mode.isHidden(entry.row)) {
             change(entry, null);
-            log.effect(db, handle.expireCommand(), key);
+            log.effect(db, context.expireCommand(), key);
             events.expired(db, key);
         }
         return entry;
@@ -566,7 +572,7 @@ public final class CommandBatch {
         undo.rollback(to.undo());
         log.rollback(to.log());
         trash.rollback(to.allocated());
-        events.rollback(to.told());
+        events.rollback(to.eventCount());
         wants.rollback(to.changedBytes(), to.heldBytes());
     }
 

@@ -76,9 +76,9 @@ final class CountedCursor implements RowCursor {
     }
 
     @Override
-    public Pick pick(byte[] low, byte[] high, int index, int most) {
+    public Pick pick(byte[] low, byte[] high, int index, int max) {
         each.run();
-        return rows.pick(low, high, index, most);
+        return rows.pick(low, high, index, max);
     }
 
     @Override

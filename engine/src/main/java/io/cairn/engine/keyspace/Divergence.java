@@ -81,7 +81,7 @@ public final class Divergence {
     }
 
     /** Records that a command is being skipped. */
-    public void passOver(long offset, String command, String reason) {
+    public void skip(long offset, String command, String reason) {
         errors.increment();
         String oneLine = reason.replaceAll("\\s+", " ");
         if (first == null) {

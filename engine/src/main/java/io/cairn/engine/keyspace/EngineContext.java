@@ -333,12 +333,12 @@ public final class EngineContext {
      * Runs {@code work} while no batch is in progress. Calls may be nested, also within this thread's exclusive batch.
      * Intended for role and keyspace changes, it {@link #preempt preempts} long-running work.
      */
-    public void alone(Runnable work) {
-        preempt(keyspaceLock::lockAlone);
+    public void exclusively(Runnable work) {
+        preempt(keyspaceLock::lockExclusively);
         try {
             work.run();
         } finally {
-            keyspaceLock.unlockAlone();
+            keyspaceLock.unlockExclusively();
         }
     }
 
@@ -389,9 +389,9 @@ public final class EngineContext {
         void run() throws E;
     }
 
-    /** Whether the calling thread is in {@link #alone} or in an exclusive batch. */
-    public boolean isAlone() {
-        return keyspaceLock.isAlone();
+    /** Whether the calling thread is in {@link #exclusively} or in an exclusive batch. */
+    public boolean isExclusive() {
+        return keyspaceLock.isExclusive();
     }
 
     int newOwner(boolean mayWaitForDisk) {

@@ -17,16 +17,16 @@ final class HeldStripes {
     private static final int INITIAL = 64;
     private static final int KEPT = 1 << 16;
 
-    private final EngineContext handle;
+    private final EngineContext context;
     private final Stripes stripes;
     private final int owner;
     private int[] held = new int[INITIAL];
     private int count;
     private boolean holdsAll;
 
-    HeldStripes(EngineContext handle, int owner) {
-        this.handle = handle;
-        this.stripes = handle.stripes;
+    HeldStripes(EngineContext context, int owner) {
+        this.context = context;
+        this.stripes = context.stripes;
         this.owner = owner;
     }
 
@@ -52,9 +52,9 @@ final class HeldStripes {
      * @param onLoop whether the caller is an event loop
      */
     @Nullable
-    Obstacle tryTakeAll(int[] hashes, boolean onLoop) {
+    BlockingBatch tryTakeAll(int[] hashes, boolean onLoop) {
         int missed = takeEach(hashes, onLoop ? this::awaitShortly : stripe -> await(stripe, POOL_TIMEOUT_NANOS));
-        return missed < 0 ? null : handle.keyspaceLock.obstacle(stripes.owner(missed));
+        return missed < 0 ? null : context.keyspaceLock.blockingBatch(stripes.owner(missed));
     }
 
     /**
@@ -63,17 +63,17 @@ final class HeldStripes {
      * @return that batch if it still owns them, or null
      */
     @Nullable
-    Obstacle awaitOwnerOfAll() {
+    BlockingBatch awaitOwnerOfAll() {
         if (stripes.ownerOfAll() != 0) {
             long began = System.nanoTime();
-            handle.sleepers.sleepUntil(
+            context.sleepers.sleepUntil(
                     0,
                     () -> stripes.ownerOfAll() == 0
                             ? 0
                             : Math.max(0, POOL_TIMEOUT_NANOS - (System.nanoTime() - began)));
         }
         int other = stripes.ownerOfAll();
-        return other == 0 ? null : handle.keyspaceLock.obstacle(other);
+        return other == 0 ? null : context.keyspaceLock.blockingBatch(other);
     }
 
     /** Takes every stripe. The caller holds the keyspace lock exclusively. */
@@ -117,7 +117,7 @@ final class HeldStripes {
             return true;
         }
         LoopAttempt attempt = new LoopAttempt(stripe);
-        handle.sleepers.sleepUntil(stripe, attempt);
+        context.sleepers.sleepUntil(stripe, attempt);
         return attempt.taken;
     }
 
@@ -138,7 +138,7 @@ final class HeldStripes {
                 return 0;
             }
             int other = stripes.owner(stripe);
-            if (other == 0 || !handle.waitsForDisk(other)) {
+            if (other == 0 || !context.waitsForDisk(other)) {
                 return Long.MAX_VALUE; // the owner wakes this thread when it commits
             }
             long now = System.nanoTime();
@@ -153,7 +153,7 @@ final class HeldStripes {
     private boolean await(int stripe, long maxNanos) {
         if (!take(stripe)) {
             long began = System.nanoTime();
-            handle.sleepers.sleepUntil(
+            context.sleepers.sleepUntil(
                     stripe, () -> take(stripe) ? 0 : Math.max(0, maxNanos - (System.nanoTime() - began)));
         }
         return stripes.owner(stripe) == owner;
@@ -166,10 +166,10 @@ final class HeldStripes {
     /** Waits while the batch that holds the hash's stripe publishes its commit. */
     @SuppressWarnings("ThreadPriorityCheck") // the owner only needs the CPU to finish its commit
     void awaitPublication(int hash) {
-        int other = handle.publishing;
+        int other = context.publishing;
         if (other != 0 && other != owner) {
             int stripe = Stripes.of(hash);
-            while (handle.publishing == other && stripes.owner(stripe) == other) {
+            while (context.publishing == other && stripes.owner(stripe) == other) {
                 Thread.yield();
             }
         }
@@ -183,7 +183,7 @@ final class HeldStripes {
             stripes.ownerOfAll(0);
         }
         if (count > 0 || holdsAll) {
-            handle.sleepers.wake(stripes);
+            context.sleepers.wake(stripes);
         }
         count = 0;
         holdsAll = false;

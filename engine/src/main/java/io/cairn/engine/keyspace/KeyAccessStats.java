@@ -11,15 +11,15 @@ import org.jspecify.annotations.Nullable;
  * <p><i>Confined to the batch's thread.</i>
  */
 public final class KeyAccessStats {
-    private final EngineContext handle;
+    private final EngineContext context;
     private final CommandBatch batch;
     private final @Nullable KeyUsage usage;
 
     /** Creates a view of the statistics of a batch's keyspace. */
     public KeyAccessStats(CommandBatch batch) {
-        this.handle = batch.handle();
+        this.context = batch.context();
         this.batch = batch;
-        this.usage = handle.keyspace().store().usage();
+        this.usage = context.keyspace().store().usage();
     }
 
     /** Returns whether statistics are available. */
@@ -29,7 +29,7 @@ public final class KeyAccessStats {
 
     /** Returns whether the statistics are access frequencies (LFU) rather than last access times (LRU). */
     public boolean isFrequency() {
-        return handle.usageForm().frequency();
+        return context.usageForm().frequency();
     }
 
     /** Seconds since the key was used. */

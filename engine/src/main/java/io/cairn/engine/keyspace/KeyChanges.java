@@ -37,7 +37,7 @@ public final class KeyChanges implements AutoCloseable {
     /** Starts to collect the changes of a database. */
     public static KeyChanges follow(CommandBatch batch, int db, Visitor visitor) {
         KeyChanges changes = new KeyChanges(batch, db, visitor);
-        batch.handle().watches().keyListeners.add(changes.listener);
+        batch.context().watches().keyListeners.add(changes.listener);
         return changes;
     }
 
@@ -58,7 +58,7 @@ public final class KeyChanges implements AutoCloseable {
     }
 
     private boolean stop() {
-        return batch.handle().watches().keyListeners.remove(listener);
+        return batch.context().watches().keyListeners.remove(listener);
     }
 
     @Override

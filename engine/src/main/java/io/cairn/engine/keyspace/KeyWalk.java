@@ -78,7 +78,7 @@ public final class KeyWalk implements AutoCloseable {
     }
 
     /** Moves to the first key after the given one, which need not exist. */
-    public void seekBehind(byte[] key) {
+    public void seekAfter(byte[] key) {
         int of = batch.hasSlots() ? KeySlot.of(key) : spaces.nextSetBit(0);
         if (!spaces.get(of)) {
             seekToSlot(of);

@@ -566,8 +566,8 @@ public final class Keyspace implements AutoCloseable {
     }
 
     /** Appends part of a unit that is too large to buffer, see {@link Wal#appendPart}. */
-    public void receivePart(ByteBuffer part, long moreAtLeast) {
-        toLog(log -> log.appendPart(part, moreAtLeast));
+    public void receivePart(ByteBuffer part, long minRemaining) {
+        toLog(log -> log.appendPart(part, minRemaining));
     }
 
     /** Completes the parts as one record. */

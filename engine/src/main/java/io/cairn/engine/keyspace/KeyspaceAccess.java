@@ -9,31 +9,31 @@ import org.jspecify.annotations.Nullable;
  * <p><i>Confined to the batch's thread.</i>
  */
 final class KeyspaceAccess {
-    private final EngineContext handle;
+    private final EngineContext context;
     private final int owner;
     private final boolean mayWaitForDisk;
     private @Nullable Keyspace keyspace;
     private boolean open;
     private boolean exclusive;
 
-    KeyspaceAccess(EngineContext handle, int owner, boolean mayWaitForDisk) {
-        this.handle = handle;
+    KeyspaceAccess(EngineContext context, int owner, boolean mayWaitForDisk) {
+        this.context = context;
         this.owner = owner;
         this.mayWaitForDisk = mayWaitForDisk;
     }
 
     void open() {
         if (!exclusive) {
-            handle.keyspaceLock.enter(owner);
+            context.keyspaceLock.enter(owner);
         }
         open = true;
-        keyspace = handle.keyspace();
+        keyspace = context.keyspace();
     }
 
     void close() {
         open = false;
         if (!exclusive) {
-            handle.keyspaceLock.leave(owner);
+            context.keyspaceLock.leave(owner);
         }
     }
 
@@ -43,23 +43,23 @@ final class KeyspaceAccess {
 
     /** Enters exclusive mode, waiting as long as necessary. The batch must not be open. */
     void lockExclusive() {
-        handle.keyspaceLock.lockAlone();
+        context.keyspaceLock.lockExclusively();
         exclusive = true;
     }
 
     /** Like {@link #lockExclusive}, but waits only briefly. Returns null on success, or the batch that prevents it. */
     @Nullable
-    Obstacle tryLockExclusive() {
-        Obstacle obstacle = handle.keyspaceLock.tryLockAlone();
-        if (obstacle == null) {
+    BlockingBatch tryLockExclusive() {
+        BlockingBatch blockingBatch = context.keyspaceLock.tryLockExclusively();
+        if (blockingBatch == null) {
             exclusive = true;
         }
-        return obstacle;
+        return blockingBatch;
     }
 
     void unlockExclusive() {
         exclusive = false;
-        handle.keyspaceLock.unlockAlone();
+        context.keyspaceLock.unlockExclusively();
     }
 
     boolean isExclusive() {

@@ -49,7 +49,7 @@ final class KeyspaceLock {
     private final ReentrantLock order = new ReentrantLock(true); // queues the threads that want exclusive access
     private volatile @Nullable Thread closer; // the thread that has closed the gate
     private long timeoutNanos = MIN_TIMEOUT_NANOS; // guarded by order
-    private volatile @Nullable Obstacle longRunning; // the last long-running batch found
+    private volatile @Nullable BlockingBatch longRunning; // the last long-running batch found
     private int atGate; // guarded by this
     private int owed; // waiting batches that must enter before the gate closes again; guarded by this
     private int guests; // guarded by guestsLock
@@ -118,7 +118,7 @@ final class KeyspaceLock {
 
     /** Acquires the shared lock for a thread that has no batch. */
     void enter() {
-        if (!isAlone()) {
+        if (!isExclusive()) {
             synchronized (guestsLock) {
                 if (guests++ == 0) {
                     enter(GUESTS);
@@ -129,7 +129,7 @@ final class KeyspaceLock {
 
     /** Ends an {@link #enter()}. */
     void leave() {
-        if (!isAlone()) {
+        if (!isExclusive()) {
             synchronized (guestsLock) {
                 if (--guests == 0) {
                     leave(GUESTS);
@@ -171,32 +171,34 @@ final class KeyspaceLock {
      * Returns a handle for waiting on a batch that holds needed keys. It is over immediately if the batch has just
      * ended.
      */
-    Obstacle obstacle(int owner) {
-        return new Obstacle(this, owner, counted(owner) - 1 | 1, System.nanoTime());
+    BlockingBatch blockingBatch(int owner) {
+        return new BlockingBatch(this, owner, counted(owner) - 1 | 1, System.nanoTime());
     }
 
     // ---- exclusive
 
     /** Returns whether the calling thread holds the lock exclusively. */
-    boolean isAlone() {
+    boolean isExclusive() {
         return closer == Thread.currentThread();
     }
 
     /** Acquires the exclusive lock, which is reentrant. */
-    void lockAlone() {
-        for (Obstacle obstacle = tryLockAlone(); obstacle != null; obstacle = tryLockAlone()) {
-            obstacle.awaitEnd();
+    void lockExclusively() {
+        for (BlockingBatch blockingBatch = tryLockExclusively();
+                blockingBatch != null;
+                blockingBatch = tryLockExclusively()) {
+            blockingBatch.awaitEnd();
         }
     }
 
     /** Waits briefly for the exclusive lock. Returns null on success, or the long-running batch that prevented it. */
     @Nullable
-    Obstacle tryLockAlone() {
-        Obstacle found = null;
+    BlockingBatch tryLockExclusively() {
+        BlockingBatch found = null;
         order.lock();
         try {
             if (order.getHoldCount() == 1) {
-                Obstacle known = longRunning;
+                BlockingBatch known = longRunning;
                 found = known != null && !known.isOver() ? known : close();
             }
         } finally {
@@ -207,8 +209,8 @@ final class KeyspaceLock {
         return found;
     }
 
-    /** Ends a {@link #lockAlone} or a {@link #tryLockAlone} that returned null. */
-    void unlockAlone() {
+    /** Ends a {@link #lockExclusively} or a {@link #tryLockExclusively} that returned null. */
+    void unlockExclusively() {
         if (order.getHoldCount() == 1) {
             open();
         }
@@ -219,13 +221,13 @@ final class KeyspaceLock {
     void runUnlocked(Runnable work) {
         int holds = order.getHoldCount();
         for (int i = 0; i < holds; i++) {
-            unlockAlone();
+            unlockExclusively();
         }
         try {
             work.run();
         } finally {
             for (int i = 0; i < holds; i++) {
-                lockAlone();
+                lockExclusively();
             }
         }
     }
@@ -233,7 +235,7 @@ final class KeyspaceLock {
     /**
      * Closes the gate and waits for the batches inside. On a timeout, reopens it and returns the long-running batch.
      */
-    private @Nullable Obstacle close() {
+    private @Nullable BlockingBatch close() {
         synchronized (this) {
             await(() -> owed > 0);
             closer = Thread.currentThread();
@@ -258,7 +260,7 @@ final class KeyspaceLock {
         open();
         timeoutNanos = Math.min(2 * timeoutNanos, MAX_TIMEOUT_NANOS);
         long now = System.nanoTime();
-        Obstacle found = new Obstacle(this, inside, entry - 1 | 1, now + OPEN_SHARE * (now - closedNanos));
+        BlockingBatch found = new BlockingBatch(this, inside, entry - 1 | 1, now + OPEN_SHARE * (now - closedNanos));
         longRunning = found;
         return found;
     }

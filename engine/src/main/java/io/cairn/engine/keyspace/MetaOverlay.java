@@ -172,7 +172,7 @@ final class MetaOverlay {
     }
 
     /** Notifies an active listener of every touched key. */
-    void tell(ChangeListener listener) {
+    void notifyChanges(ChangeListener listener) {
         if (!listener.listens()) {
             return;
         }
@@ -340,7 +340,7 @@ final class MetaOverlay {
     }
 
     /** Notifies the watchers, if any, of the modified keys. */
-    void tell(Watches watches) {
+    void notifyChanges(Watches watches) {
         if (watches.none()) {
             return;
         }
@@ -348,7 +348,7 @@ final class MetaOverlay {
         for (int i = 0; i < size; i++) {
             Entry entry = ordered[i];
             if (entry.touched()) {
-                watches.tell(
+                watches.notifyChanges(
                         entry.db, entry.key, entry.row == null ? Watches.Watcher::deleted : Watches.Watcher::modified);
                 modified.add(entry.key);
             }
@@ -358,6 +358,6 @@ final class MetaOverlay {
                 }
             }
         }
-        watches.tellOfAll(modified);
+        watches.notifyKeys(modified);
     }
 }

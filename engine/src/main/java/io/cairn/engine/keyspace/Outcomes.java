@@ -20,7 +20,7 @@ final class Outcomes {
 
     void committed(long offset) {
         if (!waiting.isEmpty()) {
-            tell(outcome -> outcome.committed(offset));
+            notifyChanges(outcome -> outcome.committed(offset));
         }
     }
 
@@ -29,11 +29,11 @@ final class Outcomes {
         if (!waiting.isEmpty()) {
             StorageException failure =
                     cause instanceof StorageException known ? known : new StorageException("ERR internal error", cause);
-            tell(outcome -> outcome.failed(failure));
+            notifyChanges(outcome -> outcome.failed(failure));
         }
     }
 
-    private void tell(Consumer<Outcome> news) {
+    private void notifyChanges(Consumer<Outcome> news) {
         List<Outcome> callbacks = List.copyOf(waiting);
         waiting.clear();
         callbacks.forEach(news);

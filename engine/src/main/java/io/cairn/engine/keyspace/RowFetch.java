@@ -12,7 +12,7 @@ public final class RowFetch {
     private static final int MAX_KEYS = 32;
     private static final byte[] NO_KEY = new byte[0];
 
-    private final EngineContext handle;
+    private final EngineContext context;
     private Keyspace keyspace;
     private int db;
     private int namespace; // of the last key
@@ -22,14 +22,14 @@ public final class RowFetch {
     private int seen; // keeps the JIT from eliminating the reads
 
     /** Creates a prefetcher for the current keyspace. */
-    public RowFetch(EngineContext handle) {
-        this.handle = handle;
-        this.keyspace = handle.keyspace();
+    public RowFetch(EngineContext context) {
+        this.context = context;
+        this.keyspace = context.keyspace();
     }
 
     /** Starts an empty set of keys in the given database. */
     public void begin(int db) {
-        keyspace = handle.keyspace();
+        keyspace = context.keyspace();
         this.db = db;
         count = 0;
         last = NO_KEY;
@@ -61,7 +61,7 @@ public final class RowFetch {
     public void run() {
         if (count > 1) {
             for (int i = 0; i < count; i++) {
-                seen += handle.stripes.owner(Stripes.of(hashes[i]));
+                seen += context.stripes.owner(Stripes.of(hashes[i]));
             }
             seen += keyspace.store().touchMetas(namespace, hashes, count);
         }

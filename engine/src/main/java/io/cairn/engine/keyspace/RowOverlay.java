@@ -169,7 +169,7 @@ final class RowOverlay {
         return to == null ? map.tailMap(from, true) : map.subMap(from, true, to, false);
     }
 
-    void tell(Watches.Listener listener) {
+    void notifyChanges(Watches.Listener listener) {
         for (int i = 0; i < changes.size(); i++) {
             listener.written(family, changes.key(i));
         }

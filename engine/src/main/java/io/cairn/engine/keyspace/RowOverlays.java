@@ -73,8 +73,8 @@ final class RowOverlays {
 
     void drainTo(RowBatch batch, List<Watches.Listener> listeners) {
         if (!listeners.isEmpty()) {
-            listeners.forEach(rows::tell);
-            listeners.forEach(scores::tell);
+            listeners.forEach(rows::notifyChanges);
+            listeners.forEach(scores::notifyChanges);
         }
         rows.drainTo(batch);
         scores.drainTo(batch);

@@ -146,13 +146,13 @@ public final class Watches {
     }
 
     /** Notifies the observers of all keys. */
-    void tellOfAll(List<byte[]> keys) {
+    void notifyKeys(List<byte[]> keys) {
         if (!keys.isEmpty()) {
             ofAllKeys.forEach(observer -> observer.modified(keys));
         }
     }
 
-    void tell(int db, byte[] key, Consumer<Watcher> news) {
+    void notifyChanges(int db, byte[] key, Consumer<Watcher> news) {
         Set<Watcher> all = watchers.get(key(db, key));
         if (all != null) {
             all.forEach(news);
@@ -166,7 +166,7 @@ public final class Watches {
     }
 
     /** Notifies each key's watchers as {@code news} decides, when whole databases change. */
-    void tellAll(News news) {
+    void notifyWatchers(News news) {
         observers.forEach(Observer::flushed);
         watchers.forEach((key, all) -> {
             Consumer<Watcher> ofKey = news.of(key.db(), key.bytes());

@@ -179,7 +179,7 @@ public final class WholeDatabases {
         }
         long keys = used.stream().mapToLong(this::keys).sum();
         if (!used.isEmpty()) {
-            batch.handle().watches().tellAll(this::lost);
+            batch.context().watches().notifyWatchers(this::lost);
             used.stream().forEach(change()::renew);
         }
         return keys;
@@ -207,7 +207,7 @@ public final class WholeDatabases {
         if (!batch.mode().isStreaming()) {
             abortImports();
         }
-        batch.handle().watches().tellAll((of, key) -> of == db ? lost(db, key) : null);
+        batch.context().watches().notifyWatchers((of, key) -> of == db ? lost(db, key) : null);
         if (batch.hasSlots()) {
             inUse().stream().forEach(change()::renew);
         } else {
@@ -217,7 +217,7 @@ public final class WholeDatabases {
 
     /** Swaps two databases. */
     public void swap(int one, int other) {
-        batch.handle().watches().tellAll((db, key) -> {
+        batch.context().watches().notifyWatchers((db, key) -> {
             boolean comes = db == one && isAlive(other, key) || db == other && isAlive(one, key);
             return comes ? Watches.Watcher::modified : db == one || db == other ? lost(db, key) : null;
         });
@@ -237,7 +237,7 @@ public final class WholeDatabases {
     private BitSet renew(BitSet slots) {
         BitSet dropped = inUse();
         dropped.and(slots);
-        batch.handle().watches().tellAll((db, key) -> dropped.get(KeySlot.of(key)) ? lost(db, key) : null);
+        batch.context().watches().notifyWatchers((db, key) -> dropped.get(KeySlot.of(key)) ? lost(db, key) : null);
         if (!dropped.isEmpty()) {
             dropped.stream().forEach(change()::renew);
         }
@@ -251,7 +251,7 @@ public final class WholeDatabases {
     public void lose(BitSet slots) {
         change().imports = layout.imports(state()).withLost(slots);
         if (!batch.mode().isStreaming()) {
-            batch.logOutOfBand(SlotNote.lost(slots));
+            batch.logOutOfBand(SlotControlRecord.lost(slots));
         }
     }
 

@@ -38,7 +38,7 @@ public final class Collector {
 
     private record Key(byte[] metaKey, byte[] row) {}
 
-    private final EngineContext handle;
+    private final EngineContext context;
 
     // A run of consecutive deleted versions that may still occupy disk space: its store, the range [first, end) and its
     // size.
@@ -50,8 +50,8 @@ public final class Collector {
     private final LongAdder collections = new LongAdder(); // number collected so far
     private volatile int marksFound; // by the current run, or by the last one if it left work
 
-    public Collector(EngineContext handle) {
-        this.handle = handle;
+    public Collector(EngineContext context) {
+        this.context = context;
     }
 
     /** Returns the number of collections whose rows have been deleted. May be called from any thread. */
@@ -69,7 +69,7 @@ public final class Collector {
 
     /** Collects some garbage; returns whether there may be more. */
     public boolean runOnce() {
-        Keyspace keyspace = handle.keyspace();
+        Keyspace keyspace = context.keyspace();
         if (keyspace.failure() != null) {
             return false;
         }
@@ -104,7 +104,7 @@ public final class Collector {
     }
 
     private void collectVersions(Keyspace keyspace, List<byte[]> marks) {
-        handle.steps().at(Step.BEFORE_COLLECT);
+        context.steps().at(Step.BEFORE_COLLECT);
         long[] bytes = new long[marks.size()];
         keyspace.maintain(batch -> {
             List<RowRange> large = new ArrayList<>();
@@ -144,7 +144,7 @@ public final class Collector {
 
     private void reclaimCollected() {
         RowStore store = collected;
-        if (store != null && store == handle.keyspace().store()) {
+        if (store != null && store == context.keyspace().store()) {
             byte[] from = SystemRows.versionStart(first);
             byte[] to = SystemRows.versionStart(end);
             store.reclaim(Family.ROWS, from, to, collectedBytes);

@@ -66,7 +66,7 @@ public final class Evictor {
     private static final long SLICE_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
     private static final int KEY_BYTES = 112;
 
-    private final EngineContext handle;
+    private final EngineContext context;
     private final LongAdder evicted = new LongAdder();
     private final List<PendingFree> pending = new ArrayList<>(); // guarded by itself
     private volatile long pendingBytes;
@@ -76,8 +76,8 @@ public final class Evictor {
     private final AtomicLong totalExceededMillis = new AtomicLong();
     private long lastExceededAtMillis = -1; // confined to the janitor
 
-    public Evictor(EngineContext handle) {
-        this.handle = handle;
+    public Evictor(EngineContext context) {
+        this.context = context;
     }
 
     /** Replaces the settings. */
@@ -117,13 +117,13 @@ public final class Evictor {
     public boolean isRefusing() {
         Settings now = settings;
         return now.maxBytes() > 0
-                && (now.order() == Order.NONE || failing || handle.importMode())
-                && handle.primary()
+                && (now.order() == Order.NONE || failing || context.importMode())
+                && context.primary()
                 && excessBytes() > 0;
     }
 
     private long excessBytes() {
-        KeyUsage usage = handle.keyspace().store().usage();
+        KeyUsage usage = context.keyspace().store().usage();
         return usage == null ? 0 : usage.bytes() - pendingBytes - settings.maxBytes();
     }
 
@@ -152,8 +152,8 @@ public final class Evictor {
     /** Evicts a bounded number of keys. The batch must be begun and still empty, and the caller commits it. */
     public void relieve(CommandBatch batch) {
         Settings now = settings;
-        KeyUsage usage = handle.keyspace().store().usage();
-        if (now.order() == Order.NONE || usage == null || !handle.expiresAndEvicts() || handle.failure() != null) {
+        KeyUsage usage = context.keyspace().store().usage();
+        if (now.order() == Order.NONE || usage == null || !context.expiresAndEvicts() || context.failure() != null) {
             return;
         }
         settle(usage);
@@ -180,7 +180,7 @@ public final class Evictor {
 
     /** Returns whether any key is eligible, even if it is locked now or is being evicted by another batch. */
     private boolean isAnythingLeft(Settings now) {
-        AppliedState state = handle.keyspace().state();
+        AppliedState state = context.keyspace().state();
         return IntStream.range(0, state.databases()).anyMatch(db -> eligible(state, db, now) > 0);
     }
 
@@ -199,7 +199,7 @@ public final class Evictor {
     private long delete(CommandBatch batch, Candidate candidate, Settings now, KeyUsage usage) {
         int db = candidate.db();
         byte[] key = candidate.key();
-        if (handle.keyspace().state().isArriving(key) || !batch.tryLock(db, key)) {
+        if (context.keyspace().state().isArriving(key) || !batch.tryLock(db, key)) {
             return 0;
         }
         byte[] row = batch.write(db, key); // deletes the key if it has expired
@@ -212,7 +212,7 @@ public final class Evictor {
         batch.effect(db, now.unlink() ? UNLINK : DEL, key);
         batch.events().notify(Event.EVICTED, "evicted", db, key);
         batch.endUnit();
-        handle.changedAside(db, key);
+        context.changedAside(db, key);
         long elements = MetaRow.inRows(row) ? usage.bytesOf(MetaRow.version(row)) : 0;
         if (elements > 0) {
             synchronized (pending) {
@@ -229,7 +229,7 @@ public final class Evictor {
         if (now.order() == Order.SOONEST_EXPIRY) {
             return expiring(batch, SystemRows.EMPTY, KEYS_MAX);
         }
-        AppliedState state = handle.keyspace().state();
+        AppliedState state = context.keyspace().state();
         ThreadLocalRandom random = ThreadLocalRandom.current();
         Candidate best = null;
         long bestScore = Long.MIN_VALUE;
@@ -292,7 +292,7 @@ public final class Evictor {
 
     private List<Candidate> expiring(CommandBatch batch, byte[] from, int max) {
         List<Candidate> found = new ArrayList<>();
-        AppliedState state = handle.keyspace().state();
+        AppliedState state = context.keyspace().state();
         try (RowCursor cursor = batch.rows().cursor(Family.EXPIRES, from, null)) {
             for (cursor.seekToFirst(); cursor.valid() && found.size() < max; cursor.next()) {
                 Candidate candidate = candidate(state, cursor.key());

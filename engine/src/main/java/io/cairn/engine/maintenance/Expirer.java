@@ -42,10 +42,10 @@ import org.jspecify.annotations.Nullable;
  * <p><i>Thread-safe.</i> Only the janitor calls {@link #runOnce()}.
  */
 final class Expirer {
-    private static final int LOOKED_UP_PER_TURN = 1 << 14;
+    private static final int LOOKUPS_PER_ITERATION = 1 << 14;
 
     /** Limits the queued entries to about a thirtieth of the heap. */
-    private static final int LOOKED_UP_MAX =
+    private static final int MAX_LOOKUPS =
             (int) Math.min(1 << 18, Runtime.getRuntime().maxMemory() >> 12);
 
     private static final int KEYS_PER_TURN = 256;
@@ -62,15 +62,15 @@ final class Expirer {
     private static final int MAX_FIELDS = 16_384;
     private static final long TURN_NANOS = TimeUnit.MILLISECONDS.toNanos(8);
 
-    private record Due(long atMillis, int namespace, boolean ofFields, byte[] key) {}
+    private record ExpiredKey(long atMillis, int namespace, boolean ofFields, byte[] key) {}
 
-    private static final Comparator<Due> BY_NAME =
-            Comparator.comparingInt(Due::namespace).thenComparing(Due::key, Arrays::compareUnsigned);
+    private static final Comparator<ExpiredKey> BY_NAME =
+            Comparator.comparingInt(ExpiredKey::namespace).thenComparing(ExpiredKey::key, Arrays::compareUnsigned);
 
-    private final EngineContext handle;
+    private final EngineContext context;
     private final CommandBatch batch;
     private final LongSupplier wallMillis;
-    private final Queue<Due> keys = new ConcurrentLinkedQueue<>();
+    private final Queue<ExpiredKey> keys = new ConcurrentLinkedQueue<>();
     private final AtomicInteger keysLeft = new AtomicInteger();
     private volatile boolean behind;
     private volatile long nextMillis;
@@ -79,9 +79,9 @@ final class Expirer {
 
     // ---- confined to the janitor thread
 
-    private final List<Due> found = new ArrayList<>(); // expired keys that are not yet sorted and queued
+    private final List<ExpiredKey> found = new ArrayList<>(); // expired keys that are not yet sorted and queued
     private long dueSinceMillis; // expiry time of the first key queued since the queue was last empty
-    private final Deque<Due> hashes = new ArrayDeque<>();
+    private final Deque<ExpiredKey> hashes = new ArrayDeque<>();
     private byte[] from = SystemRows.EMPTY; // where the index scan resumes
     private boolean isAllLookedUp = true;
     private int fieldsPerBatch = 2048;
@@ -89,9 +89,9 @@ final class Expirer {
     private long version; // version of the hash that the previous batch worked on
     private byte @Nullable [] upTo; // the position that it reached in that hash
 
-    Expirer(EngineContext handle, LongSupplier wallMillis) {
-        this.handle = handle;
-        this.batch = new CommandBatch(handle, true);
+    Expirer(EngineContext context, LongSupplier wallMillis) {
+        this.context = context;
+        this.batch = new CommandBatch(context, true);
         this.wallMillis = wallMillis;
     }
 
@@ -121,14 +121,14 @@ final class Expirer {
      */
     void help(CommandBatch helping) {
         int max = 2 * helping.events().takeAddedExpires();
-        if (handle.expiresAndEvicts() && handle.failure() == null) {
+        if (context.expiresAndEvicts() && context.failure() == null) {
             deleteKeys(helping, max, null);
         }
     }
 
     /** Deletes some expired keys and hash fields, and returns whether there may be more. */
     boolean runOnce() {
-        if (!handle.expiresAndEvicts() || handle.failure() != null) {
+        if (!context.expiresAndEvicts() || context.failure() != null) {
             behind = false;
             nextMillis = Long.MAX_VALUE;
             return false;
@@ -136,19 +136,19 @@ final class Expirer {
         nextMillis = 0;
         long now = wallMillis.getAsLong();
         try {
-            if (keysLeft.get() <= LOOKED_UP_MAX / 2 && hashes.size() <= LOOKED_UP_PER_TURN) {
+            if (keysLeft.get() <= MAX_LOOKUPS / 2 && hashes.size() <= LOOKUPS_PER_ITERATION) {
                 batch.begin(now);
                 lookUp(now);
                 batch.commit();
-                if (isAllLookedUp || found.size() >= LOOKED_UP_MAX / 2) {
+                if (isAllLookedUp || found.size() >= MAX_LOOKUPS / 2) {
                     enqueueFound();
                 }
             }
             batch.begin(now);
-            if (!handle.expiresAndEvicts()) {
+            if (!context.expiresAndEvicts()) {
                 return false; // the node became a replica or was paused after the previous batch
             }
-            List<Due> stale = new ArrayList<>();
+            List<ExpiredKey> stale = new ArrayList<>();
             deleteKeys(batch, KEYS_PER_TURN, stale);
             behind = keysLeft.get() > 0 && now - dueSinceMillis > BEHIND_MILLIS;
             deleteFields(now, stale);
@@ -178,7 +178,7 @@ final class Expirer {
         try (RowCursor cursor = batch.rows().cursor(Family.EXPIRES, from, end)) {
             for (cursor.seekToFirst(); cursor.valid(); cursor.next()) {
                 byte[] row = cursor.key();
-                if (seen++ == LOOKED_UP_PER_TURN) {
+                if (seen++ == LOOKUPS_PER_ITERATION) {
                     from = row;
                     isAllLookedUp = false;
                     return;
@@ -205,11 +205,11 @@ final class Expirer {
         int namespace = entry.getInt();
         byte[] key = new byte[entry.remaining()];
         entry.get(key);
-        if (handle.keyspace().state().isArriving(key)) {
+        if (context.keyspace().state().isArriving(key)) {
             return; // the slot's current owner decides on expiry and may still write the key
         }
         boolean ofFields = (namespace & SystemRows.OF_FIELDS) != 0;
-        Due due = new Due(atMillis, namespace & ~SystemRows.OF_FIELDS, ofFields, key);
+        ExpiredKey due = new ExpiredKey(atMillis, namespace & ~SystemRows.OF_FIELDS, ofFields, key);
         (ofFields ? hashes : found).add(due);
     }
 
@@ -221,7 +221,7 @@ final class Expirer {
         if (keysLeft.get() == 0) {
             dueSinceMillis = found.get(0).atMillis();
         }
-        if (handle.keyspace().store().durable()) {
+        if (context.keyspace().store().durable()) {
             found.sort(BY_NAME);
         }
         keysLeft.addAndGet(found.size());
@@ -232,10 +232,10 @@ final class Expirer {
     // ---- keys
 
     /** Deletes up to {@code max} queued keys. Outdated index entries are added to {@code stale} if it is not null. */
-    private void deleteKeys(CommandBatch deleting, int max, @Nullable List<Due> stale) {
-        AppliedState state = handle.keyspace().state();
+    private void deleteKeys(CommandBatch deleting, int max, @Nullable List<ExpiredKey> stale) {
+        AppliedState state = context.keyspace().state();
         for (int i = 0; i < max; i++) {
-            Due entry = keys.poll();
+            ExpiredKey entry = keys.poll();
             if (entry == null) {
                 return;
             }
@@ -249,7 +249,7 @@ final class Expirer {
                     deleting.endUnit();
                     expiredKeys.increment();
                     if (deleting != batch) {
-                        handle.changedAside(db, entry.key());
+                        context.changedAside(db, entry.key());
                     }
                 } else if (stale != null) {
                     stale.add(entry);
@@ -264,12 +264,12 @@ final class Expirer {
 
     // ---- hash fields
 
-    private void deleteFields(long now, List<Due> stale) {
+    private void deleteFields(long now, List<ExpiredKey> stale) {
         fieldsLeft = fieldsPerBatch;
         long startNanos = System.nanoTime();
-        AppliedState state = handle.keyspace().state();
+        AppliedState state = context.keyspace().state();
         for (int i = 0; i < KEYS_PER_TURN && fieldsLeft > 0 && !hashes.isEmpty(); i++) {
-            Due entry = hashes.remove();
+            ExpiredKey entry = hashes.remove();
             int db = state.database(entry.namespace(), entry.key());
             if (db >= 0 && !batch.tryLock(db, entry.key())) {
                 continue;
@@ -279,7 +279,7 @@ final class Expirer {
             if (row == null || MetaRow.fieldsExpireAtMillis(row) != entry.atMillis()) {
                 stale.add(entry);
             }
-            if (row != null && areFieldsDue(row, now)) {
+            if (row != null && hasExpiredFields(row, now)) {
                 deleteFields(new DbKey(db, entry.key()), row, now);
                 requeue(entry, batch.readStored(db, entry.key()), now);
             }
@@ -292,9 +292,9 @@ final class Expirer {
     }
 
     /** Puts the hash at the head of the queue if it still has expired fields. */
-    private void requeue(Due entry, byte @Nullable [] left, long now) {
-        if (left != null && areFieldsDue(left, now)) {
-            hashes.addFirst(new Due(MetaRow.fieldsExpireAtMillis(left), entry.namespace(), true, entry.key()));
+    private void requeue(ExpiredKey entry, byte @Nullable [] left, long now) {
+        if (left != null && hasExpiredFields(left, now)) {
+            hashes.addFirst(new ExpiredKey(MetaRow.fieldsExpireAtMillis(left), entry.namespace(), true, entry.key()));
         }
     }
 
@@ -310,7 +310,7 @@ final class Expirer {
         long count = Hashes.count(row);
         if (inRows && !resumes && count > fieldsLeft && Hashes.areAllExpired(batch, row, now)) {
             batch.set(key.db(), key.key(), null); // its rows are garbage-collected in the background
-            batch.effect(key.db(), handle.expireCommand(), key.key());
+            batch.effect(key.db(), context.expireCommand(), key.key());
             notifyExpired(key, count);
             return;
         }
@@ -334,7 +334,7 @@ final class Expirer {
         expiredFields.add(fields);
     }
 
-    private static boolean areFieldsDue(byte[] row, long now) {
+    private static boolean hasExpiredFields(byte[] row, long now) {
         long at = MetaRow.fieldsExpireAtMillis(row);
         return at != MetaRow.NO_EXPIRY && at <= now;
     }
@@ -343,9 +343,9 @@ final class Expirer {
      * Removes index entries whose key no longer exists or has a different expiry time. The batch holds the keys'
      * stripes, so the entries cannot be added again concurrently.
      */
-    private void drop(List<Due> stale) {
-        handle.keyspace().maintain(rowBatch -> {
-            for (Due entry : stale) {
+    private void drop(List<ExpiredKey> stale) {
+        context.keyspace().maintain(rowBatch -> {
+            for (ExpiredKey entry : stale) {
                 byte[] key = entry.ofFields()
                         ? SystemRows.fieldsExpiry(entry.atMillis(), entry.namespace(), entry.key())
                         : SystemRows.expiry(entry.atMillis(), entry.namespace(), entry.key());

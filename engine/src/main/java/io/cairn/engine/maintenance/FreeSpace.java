@@ -19,7 +19,7 @@ import org.slf4j.LoggerFactory;
 final class FreeSpace {
     private static final Logger LOG = LoggerFactory.getLogger(FreeSpace.class);
 
-    private final EngineContext handle;
+    private final EngineContext context;
     private final EngineOptions options;
     private final LongSupplier usableBytes;
     private final Reclaimer reclaimer = new Reclaimer();
@@ -27,8 +27,8 @@ final class FreeSpace {
     private volatile long seenBytes = -1;
     private boolean isRefusing; // confined to the thread that calls check()
 
-    FreeSpace(EngineContext handle, EngineOptions options, LongSupplier usableBytes) {
-        this.handle = handle;
+    FreeSpace(EngineContext context, EngineOptions options, LongSupplier usableBytes) {
+        this.context = context;
         this.options = options;
         this.usableBytes = usableBytes;
         this.minFreeBytes = options.minFreeBytes();
@@ -49,7 +49,7 @@ final class FreeSpace {
      * space to receive its deletions.
      */
     long minFreeBytes() {
-        return handle.primary() ? minFreeBytes : minFreeBytes / 2;
+        return context.primary() ? minFreeBytes : minFreeBytes / 2;
     }
 
     /** Returns the bytes that can be written before the disk is nearly full, or a negative number if it already is. */
@@ -81,7 +81,7 @@ final class FreeSpace {
         long min = minFreeBytes();
         long enough = enough(min);
         if (usable < min || isRefusing && usable < enough) {
-            handle.writeError(Refusal.DISK_NEARLY_FULL.text() + ": " + (usable >> 20)
+            context.writeError(Refusal.DISK_NEARLY_FULL.text() + ": " + (usable >> 20)
                     + " MB are left in " + options.directory() + ", " + (enough >> 20)
                     + " MB are needed, as set by min-free-disk-bytes. Deletions are accepted; other writes resume"
                     + " automatically when there is space.");
@@ -95,10 +95,10 @@ final class FreeSpace {
             isRefusing = true;
         } else if (isRefusing) {
             isRefusing = false;
-            handle.writeError(null);
+            context.writeError(null);
             LOG.info("writes accepted again usable_bytes={}", usable);
         }
-        Keyspace keyspace = handle.keyspace();
+        Keyspace keyspace = context.keyspace();
         if (isRefusing && !options.memory() && keyspace.failure() == null) {
             reclaimer.check(keyspace);
         }

@@ -45,7 +45,7 @@ public final class Janitor {
 
     private final ActiveGeneration active;
     private final Evictor evictor;
-    private final EngineContext handle;
+    private final EngineContext context;
     private final LongSupplier wallMillis;
     private final FreeSpace space;
     private final Expirer expirer;
@@ -60,23 +60,23 @@ public final class Janitor {
     private volatile boolean expires = true;
     private volatile boolean closed;
 
-    public Janitor(ActiveGeneration active, Evictor evictor, EngineContext handle, EngineOptions options) {
+    public Janitor(ActiveGeneration active, Evictor evictor, EngineContext context, EngineOptions options) {
         this.active = active;
         this.evictor = evictor;
-        this.handle = handle;
+        this.context = context;
         this.wallMillis = options.wallMillis();
-        space = new FreeSpace(handle, options, active::usableBytes);
-        expirer = new Expirer(handle, options.wallMillis());
-        ttlStatistics = new TtlStatistics(handle);
-        evicting = new CommandBatch(handle, true);
-        collector = new Collector(handle);
-        LogRetentionTask retention = new LogRetentionTask(active, handle, options, space);
-        deletions = new Task("janitor", () -> IDLE_MILLIS, handle, this::deleteKeys);
+        space = new FreeSpace(context, options, active::usableBytes);
+        expirer = new Expirer(context, options.wallMillis());
+        ttlStatistics = new TtlStatistics(context);
+        evicting = new CommandBatch(context, true);
+        collector = new Collector(context);
+        LogRetentionTask retention = new LogRetentionTask(active, context, options, space);
+        deletions = new Task("janitor", () -> IDLE_MILLIS, context, this::deleteKeys);
         others = List.of(
-                new Task("log-retention", () -> IDLE_MILLIS, handle, () -> retain(retention)),
+                new Task("log-retention", () -> IDLE_MILLIS, context, () -> retain(retention)),
                 deletions,
-                new Task("garbage", () -> IDLE_MILLIS, handle, this::collect));
-        watch = new Task("free-space", this::delayMillis, handle, this::checkAndWake);
+                new Task("garbage", () -> IDLE_MILLIS, context, this::collect));
+        watch = new Task("free-space", this::delayMillis, context, this::checkAndWake);
         all = Stream.concat(Stream.of(watch), others.stream()).toList();
     }
 
@@ -100,7 +100,7 @@ public final class Janitor {
 
     /** Returns the number of keys deleted by expiry since the start. */
     public long expiredKeys() {
-        return handle.expiredKeys();
+        return context.expiredKeys();
     }
 
     /** The part of {@link #expiredKeys()} that active expiry deleted. */
@@ -181,7 +181,7 @@ public final class Janitor {
 
     private long delayMillis() {
         boolean isWritten =
-                !handle.primary() || !handle.keyspace().state().imports().isEmpty() || ttlStatistics.isScanning();
+                !context.primary() || !context.keyspace().state().imports().isEmpty() || ttlStatistics.isScanning();
         long untilDue = expirer.nextMillis() - wallMillis.getAsLong();
         return isWritten ? TICK_MILLIS : Math.max(TICK_MILLIS, Math.min(period.getAsLong(), untilDue));
     }
@@ -197,15 +197,15 @@ public final class Janitor {
 
     private boolean retain(LogRetentionTask retention) throws IOException {
         retention.runOnce();
-        handle.keyspace().store().usableBytes(active.usableBytes());
+        context.keyspace().store().usableBytes(active.usableBytes());
         return false;
     }
 
     /** Returns whether there is more to delete. */
     private boolean deleteKeys() {
-        KeyUsage usage = handle.keyspace().store().usage();
+        KeyUsage usage = context.keyspace().store().usage();
         if (usage != null) {
-            usage.clock().at(wallMillis.getAsLong(), handle.usageForm());
+            usage.clock().at(wallMillis.getAsLong(), context.usageForm());
         }
         boolean hasMoreToExpire = runSlice(() -> expires && expirer.runOnce());
         boolean hasMoreToEvict = runSlice(() -> evictor.runOnce(evicting, wallMillis.getAsLong()));
@@ -220,7 +220,7 @@ public final class Janitor {
     private boolean runSlice(BooleanSupplier step) {
         long until = System.nanoTime() + SLICE_NANOS;
         for (int done = 1; step.getAsBoolean(); done++) {
-            while (!closed && handle.keyspace().isBehind() && System.nanoTime() - until < 0) {
+            while (!closed && context.keyspace().isBehind() && System.nanoTime() - until < 0) {
                 LockSupport.parkNanos(this, BEHIND_NANOS); // throttled like client writes, and no longer
             }
             if (closed || done >= MIN_STEPS && System.nanoTime() - until >= 0) {
@@ -232,7 +232,7 @@ public final class Janitor {
 
     private boolean collect() throws IOException {
         try {
-            if (handle.failure() == null) {
+            if (context.failure() == null) {
                 active.maintainRollbackPoints(space.isBelow(ROLLBACK_SPACE_FACTOR));
             }
         } catch (StoreFullException e) {
@@ -244,7 +244,7 @@ public final class Janitor {
     public void close() {
         closed = true;
         all.forEach(task -> task.thread.stop());
-        handle.keyspace().store().cancelCompactions();
+        context.keyspace().store().cancelCompactions();
         all.forEach(task -> task.thread.join());
     }
 
@@ -258,20 +258,20 @@ public final class Janitor {
     static final class Task {
         final PeriodicTask thread;
         private final String name;
-        private final EngineContext handle;
+        private final EngineContext context;
         private final Round round;
         private volatile long offset = -1; // applied offset at the start of the last round
         private @Nullable String lastFailure; // a persistent failure is logged only once
 
-        Task(String name, LongSupplier delayMillis, EngineContext handle, Round round) {
+        Task(String name, LongSupplier delayMillis, EngineContext context, Round round) {
             this.name = name;
-            this.handle = handle;
+            this.context = context;
             this.round = round;
             thread = new PeriodicTask(name, delayMillis, this::run);
         }
 
         private boolean run() {
-            Keyspace keyspace = handle.keyspace();
+            Keyspace keyspace = context.keyspace();
             offset = keyspace.state().offset();
             try {
                 boolean hasMore = round.run();
@@ -282,7 +282,7 @@ public final class Janitor {
                 LOG.debug("background task is waiting for disk space", e);
             } catch (IOException | RuntimeException | Error e) { // an out-of-memory condition may be transient
                 // A failure is expected if the keyspace has been replaced.
-                if (handle.keyspace() == keyspace && !e.toString().equals(lastFailure)) {
+                if (context.keyspace() == keyspace && !e.toString().equals(lastFailure)) {
                     LOG.error("background task failed; will retry thread={}", name, e);
                     lastFailure = e.toString();
                 }
@@ -292,7 +292,7 @@ public final class Janitor {
 
         /** Starts the next round if anything has been written since the last one started. */
         void wakeIfWritten() {
-            if (handle.keyspace().state().offset() != offset) {
+            if (context.keyspace().state().offset() != offset) {
                 thread.wake();
             }
         }

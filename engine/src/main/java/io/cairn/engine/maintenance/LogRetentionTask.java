@@ -32,7 +32,7 @@ final class LogRetentionTask {
     private static final long EARLY_MILLIS = TimeUnit.SECONDS.toMillis(10);
 
     private final ActiveGeneration active;
-    private final EngineContext handle;
+    private final EngineContext context;
     private final EngineOptions options;
     private final FreeSpace space;
     private long flushedMillis;
@@ -41,16 +41,16 @@ final class LogRetentionTask {
     private boolean isRetaining = true;
     private volatile boolean isKeeping = true;
 
-    LogRetentionTask(ActiveGeneration active, EngineContext handle, EngineOptions options, FreeSpace space) {
+    LogRetentionTask(ActiveGeneration active, EngineContext context, EngineOptions options, FreeSpace space) {
         this.active = active;
-        this.handle = handle;
+        this.context = context;
         this.options = options;
         this.space = space;
         this.flushedMillis = options.wallMillis().getAsLong();
     }
 
     void runOnce() throws IOException {
-        Keyspace keyspace = handle.keyspace();
+        Keyspace keyspace = context.keyspace();
         Wal wal = keyspace.wal();
         if (wal == null || wal.failure() != null) {
             return;
@@ -85,7 +85,7 @@ final class LogRetentionTask {
             wal.retain(options.wallMillis().getAsLong(), space.missingBytes());
             isRetaining = true;
         } catch (IOException e) {
-            if (handle.keyspace() != keyspace) {
+            if (context.keyspace() != keyspace) {
                 return; // the keyspace was replaced and its WAL closed
             }
             if (wal.failure() != null) {
@@ -99,13 +99,13 @@ final class LogRetentionTask {
     }
 
     private void flush(Keyspace keyspace) {
-        handle.steps().at(Step.BEFORE_FLUSH);
+        context.steps().at(Step.BEFORE_FLUSH);
         try {
             keyspace.flush();
         } catch (StoreFullException e) {
             LOG.debug("flush and WAL trimming are waiting for disk space", e);
         }
-        handle.steps().at(Step.AFTER_FLUSH);
+        context.steps().at(Step.AFTER_FLUSH);
     }
 
     /** An image contains all rows however few have changed, so one is written only once per retention size of WAL. */

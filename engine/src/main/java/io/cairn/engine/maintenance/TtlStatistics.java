@@ -21,7 +21,7 @@ final class TtlStatistics {
     private static final int PAUSE_FACTOR = 9;
     private static final long MIN_PAUSE_MILLIS = 900;
 
-    private final EngineContext handle;
+    private final EngineContext context;
     private final CommandBatch batch;
     private volatile long[] dueMillis = new long[0]; // average expiry time per database; 0 if no key has a TTL
     private volatile long[] hashes = new long[0]; // hashes with expiring fields per database
@@ -37,9 +37,9 @@ final class TtlStatistics {
     private long endedMillis;
     private volatile boolean isScanning;
 
-    TtlStatistics(EngineContext handle) {
-        this.handle = handle;
-        this.batch = new CommandBatch(handle, true);
+    TtlStatistics(EngineContext context) {
+        this.context = context;
+        this.batch = new CommandBatch(context, true);
     }
 
     /** Returns the average TTL in milliseconds of a database's expiring keys, or 0 if there are none. */
@@ -61,7 +61,7 @@ final class TtlStatistics {
 
     /** Continues the scan, or starts one if the pause is over. */
     void runOnce(long nowMillis) {
-        long written = handle.keyspace().state().offset();
+        long written = context.keyspace().state().offset();
         if (!isScanning) {
             long pauseMillis = Math.max(MIN_PAUSE_MILLIS, PAUSE_FACTOR * (endedMillis - beganMillis));
             if (written == offset || Math.abs(nowMillis - endedMillis) < pauseMillis) {
@@ -80,7 +80,7 @@ final class TtlStatistics {
     }
 
     private void walk(long nowMillis) {
-        AppliedState state = handle.keyspace().state();
+        AppliedState state = context.keyspace().state();
         if (from.length == 0) {
             from = ByteBuffer.allocate(Long.BYTES).putLong(nowMillis).array();
             sums = new double[state.databases()];

@@ -87,7 +87,7 @@ public final class DirectoryLoad implements LoadSteps, Closeable {
     private final DataDirectory data;
     private final EngineOptions options;
     private final long keepNanos;
-    private final EngineContext handle = new EngineContext();
+    private final EngineContext context = new EngineContext();
     private final boolean isResumed;
     private Note note;
     private @Nullable Loader loader; // set during the key phase
@@ -113,7 +113,7 @@ public final class DirectoryLoad implements LoadSteps, Closeable {
         this.state = stored == null
                 ? AppliedState.empty(LogIdentity.of(options.newId().get()), options.databases(), options.slots(), 0, -1)
                 : stored;
-        handle.limits(options.limits());
+        context.limits(options.limits());
     }
 
     /**
@@ -205,7 +205,7 @@ public final class DirectoryLoad implements LoadSteps, Closeable {
         if (!Files.exists(data.store(name).resolve("CURRENT"))) {
             return null;
         }
-        try (RowView rows = RocksRowStore.look(data.store(name), options.rocks())) {
+        try (RowView rows = RocksRowStore.openReadOnly(data.store(name), options.rocks())) {
             return Keyspace.readState(rows, options.databases());
         }
     }
@@ -249,8 +249,8 @@ public final class DirectoryLoad implements LoadSteps, Closeable {
     }
 
     /** Returns the context in which the commands are executed. */
-    public EngineContext handle() {
-        return handle;
+    public EngineContext context() {
+        return context;
     }
 
     // ---- loading
@@ -363,9 +363,9 @@ public final class DirectoryLoad implements LoadSteps, Closeable {
             state = stored;
             store = rows;
             Keyspace keyspace = new Keyspace(rows, null, stored);
-            handle.keyspace(keyspace);
-            Collector collector = new Collector(handle);
-            readInput(() -> load.run(new CommandBatch(handle, true), () -> {
+            context.keyspace(keyspace);
+            Collector collector = new Collector(context);
+            readInput(() -> load.run(new CommandBatch(context, true), () -> {
                 while (collector.runOnce()) {
                     // Repeat until no garbage is left.
                 }

@@ -43,7 +43,7 @@ import org.jspecify.annotations.Nullable;
  * </pre>
  *
  * <p>{@link #open} locks a directory that is empty or holds an interrupted restore. The caller copies the files into
- * {@link #folder}, opens them with {@link #rows}, executes commands through {@link #handle} and calls {@link #finish}.
+ * {@link #directory}, opens them with {@link #rows}, executes commands through {@link #context} and calls {@link #finish}.
  * No server can start on the directory before that. If the process exits earlier, the same sequence resumes the
  * restore.
  *
@@ -59,7 +59,7 @@ public final class DirectoryRestore implements Closeable {
     private static final String LOST_AND_FOUND = "lost+found";
 
     /** What an earlier attempt left behind. */
-    public enum Left {
+    public enum Leftover {
         /** Nothing: the directory was empty. */
         NOTHING,
         /** Unusable files, which have been deleted. */
@@ -72,18 +72,18 @@ public final class DirectoryRestore implements Closeable {
     private final EngineOptions options;
     private final String what;
     private final String generation;
-    private final Left left;
-    private final EngineContext handle = new EngineContext();
+    private final Leftover left;
+    private final EngineContext context = new EngineContext();
     private @Nullable RowStore store;
 
-    private DirectoryRestore(DataDirectory data, EngineOptions options, String what, String generation, Left left) {
+    private DirectoryRestore(DataDirectory data, EngineOptions options, String what, String generation, Leftover left) {
         this.data = data;
         this.options = options;
         this.what = what;
         this.generation = generation;
         this.left = left;
-        handle.limits(options.limits());
-        handle.primary(false); // commands that failed on the original node must fail here too
+        context.limits(options.limits());
+        context.primary(false); // commands that failed on the original node must fail here too
     }
 
     /**
@@ -139,7 +139,7 @@ public final class DirectoryRestore implements Closeable {
             if (!generation.isEmpty()
                     && note.equals(FORMAT + generation + RUNNING + what)
                     && Files.isDirectory(data.store(generation))) {
-                return new DirectoryRestore(data, options, what, generation, Left.ROWS);
+                return new DirectoryRestore(data, options, what, generation, Leftover.ROWS);
             }
             data.write(FILE, FORMAT + "- copying\n"); // first, so that the files a crash leaves are recognized
             data.announceFirst();
@@ -147,7 +147,8 @@ public final class DirectoryRestore implements Closeable {
             String made = data.newGeneration();
             Files.createDirectories(data.store(made));
             data.write(FILE, FORMAT + made + COPYING + what);
-            return new DirectoryRestore(data, options, what, made, note.isEmpty() ? Left.NOTHING : Left.USELESS);
+            return new DirectoryRestore(
+                    data, options, what, made, note.isEmpty() ? Leftover.NOTHING : Leftover.USELESS);
         } catch (IOException | RuntimeException e) {
             data.close();
             throw e;
@@ -164,15 +165,15 @@ public final class DirectoryRestore implements Closeable {
     }
 
     /** Returns what an earlier attempt left behind. */
-    public Left left() {
+    public Leftover left() {
         return left;
     }
 
     /**
      * Returns the directory into which the caller must copy and sync the checkpoint's files, unless they are
-     * {@link Left#ROWS already present}.
+     * {@link Leftover#ROWS already present}.
      */
-    public Path folder() {
+    public Path directory() {
         return data.store(generation);
     }
 
@@ -180,7 +181,7 @@ public final class DirectoryRestore implements Closeable {
      * Returns the space available for a restore in bytes. It includes the files of an earlier attempt, since those are
      * either reused or deleted first.
      */
-    public static long roomBytes(Path root) throws IOException {
+    public static long spaceBytes(Path root) throws IOException {
         return usableBytes(root) + (Files.exists(root.resolve(FILE)) ? bytes(root) : 0);
     }
 
@@ -206,36 +207,36 @@ public final class DirectoryRestore implements Closeable {
     public AppliedState rows() throws IOException {
         // Commands since the last flush are executed again, so their effects must not be recovered from the journal.
         String noBoot = UUID.randomUUID().toString();
-        Path image = folder().resolve(Image.FILE);
-        if (left != Left.ROWS && Files.exists(image)) {
+        Path image = directory().resolve(Image.FILE);
+        if (left != Leftover.ROWS && Files.exists(image)) {
             Path aside = data.temporary(generation + ".image");
             Files.move(image, aside);
-            try (RowStore loaded = RocksRowStore.open(folder(), options.rocks(), noBoot)) {
+            try (RowStore loaded = RocksRowStore.open(directory(), options.rocks(), noBoot)) {
                 Image.load(aside, loaded);
                 loaded.flush();
             }
             Files.delete(aside);
         }
-        DataDirectory.syncDirectory(folder());
-        RowStore opened = RocksRowStore.open(folder(), options.rocks(), noBoot);
+        DataDirectory.syncDirectory(directory());
+        RowStore opened = RocksRowStore.open(directory(), options.rocks(), noBoot);
         store = opened;
         AppliedState state = Keyspace.readState(opened, options.databases());
         if (state == null) {
             throw new IOException("the restored files have no applied state: they are not a Cairn data store");
         }
-        handle.keyspace(new Keyspace(opened, null, state));
+        context.keyspace(new Keyspace(opened, null, state));
         data.write(FILE, FORMAT + generation + RUNNING + what);
         return state;
     }
 
     /** Returns the context in which commands are executed. */
-    public EngineContext handle() {
-        return handle;
+    public EngineContext context() {
+        return context;
     }
 
     /** Frees the rows that commands have deleted. Call it periodically. */
     public void collect() {
-        Collector collector = new Collector(handle);
+        Collector collector = new Collector(context);
         while (collector.runOnce()) {
             // Repeat until no garbage is left.
         }
@@ -243,16 +244,16 @@ public final class DirectoryRestore implements Closeable {
 
     /** Makes the commands executed so far durable. */
     public void keep() {
-        handle.keyspace().store().flush();
+        context.keyspace().store().flush();
     }
 
     /** Marks the rows as not resumable: after an interruption the restore starts from the beginning. */
-    public void beginsAgain() throws IOException {
+    public void restart() throws IOException {
         data.write(FILE, FORMAT + generation + COPYING + what);
     }
 
     /** Receives keys and hash fields with their expiry times. */
-    public interface Due {
+    public interface ExpiryListener {
         /** Receives a key. */
         void key(int db, byte[] key, long dueMillis) throws IOException;
 
@@ -264,10 +265,10 @@ public final class DirectoryRestore implements Closeable {
      * Reports the keys and hash fields that expire in {@code (afterMillis, toMillis]}. It reads from a checkpoint, so
      * the callback may modify the data.
      */
-    public void forEachExpired(long afterMillis, long toMillis, Due due) throws IOException {
-        AppliedState state = handle.keyspace().state();
+    public void forEachExpired(long afterMillis, long toMillis, ExpiryListener listener) throws IOException {
+        AppliedState state = context.keyspace().state();
         byte[] to = SystemRows.expiry(toMillis == Long.MAX_VALUE ? toMillis : toMillis + 1, 0, SystemRows.EMPTY);
-        try (RowView frozen = handle.keyspace().store().checkpoint(data.checkpoint("due"));
+        try (RowView frozen = context.keyspace().store().checkpoint(data.checkpoint("due"));
                 RowCursor cursor = frozen.cursor(Family.EXPIRES, SystemRows.EMPTY, to, ReadOptions.DISK)) {
             for (cursor.seekToFirst(); cursor.valid(); cursor.next()) {
                 ByteBuffer entry = ByteBuffer.wrap(cursor.key());
@@ -278,11 +279,12 @@ public final class DirectoryRestore implements Closeable {
                 entry.get(key);
                 int db = state.database(ofKey, key);
                 if (db >= 0 && namespace == ofKey && atMillis > afterMillis) {
-                    due.key(db, key, atMillis);
+                    listener.key(db, key, atMillis);
                 } else if (db >= 0 && namespace != ofKey) { // the entry has only the earliest field's time
                     byte[] row = frozen.get(Family.META, SystemRows.meta(ofKey, key), ReadOptions.DISK);
                     if (row != null) {
-                        StoredValues.drain(db, key, row, frozen, new ExpiringFieldFilter(due, afterMillis, toMillis));
+                        StoredValues.drain(
+                                db, key, row, frozen, new ExpiringFieldFilter(listener, afterMillis, toMillis));
                     }
                 }
             }
@@ -292,7 +294,7 @@ public final class DirectoryRestore implements Closeable {
     /** Completes the data directory under a new replication ID and returns the number of keys. */
     public long finish() throws IOException {
         collect();
-        Keyspace keyspace = handle.keyspace();
+        Keyspace keyspace = context.keyspace();
         AppliedState state = keyspace.state();
         LogIdentity own = LogIdentity.of(options.newId().get());
         keyspace.setPosition(Math.max(1, state.offset()), -1); // offset 0 always denotes the empty keyspace

@@ -12,14 +12,14 @@ import java.io.InputStream;
  * <p><i>Confined to the calling thread.</i>
  */
 final class ExpiringFieldFilter implements EntrySink {
-    private final DirectoryRestore.Due due;
+    private final DirectoryRestore.ExpiryListener listener;
     private final long afterMillis;
     private final long toMillis;
     private int db;
     private byte[] key = {};
 
-    ExpiringFieldFilter(DirectoryRestore.Due due, long afterMillis, long toMillis) {
-        this.due = due;
+    ExpiringFieldFilter(DirectoryRestore.ExpiryListener listener, long afterMillis, long toMillis) {
+        this.listener = listener;
         this.afterMillis = afterMillis;
         this.toMillis = toMillis;
     }
@@ -33,7 +33,7 @@ final class ExpiringFieldFilter implements EntrySink {
     @Override
     public void timedPair(byte[] field, byte[] value, long fieldExpireAtMillis) throws IOException {
         if (fieldExpireAtMillis > afterMillis && fieldExpireAtMillis <= toMillis) {
-            due.field(db, key, field, fieldExpireAtMillis);
+            listener.field(db, key, field, fieldExpireAtMillis);
         }
     }
 

@@ -44,7 +44,7 @@ public final class DirectoryOpener {
     private final DataDirectory data;
     private final EngineOptions options;
     private final @Nullable String examined;
-    private final EngineContext handle;
+    private final EngineContext context;
     private final CommandBatch batch;
     private final CommandExecutor executor;
     private final SnapshotSource seed;
@@ -57,14 +57,14 @@ public final class DirectoryOpener {
             DataDirectory data,
             EngineOptions options,
             @Nullable String examined,
-            EngineContext handle,
+            EngineContext context,
             CommandBatch batch,
             CommandExecutor executor,
             SnapshotSource seed) {
         this.data = data;
         this.options = options;
         this.examined = examined;
-        this.handle = handle;
+        this.context = context;
         this.batch = batch;
         this.executor = executor;
         this.seed = seed;
@@ -86,13 +86,13 @@ public final class DirectoryOpener {
             generation = Generation.open(
                     data, options, current.generation(), current.generation().equals(examined));
         }
-        handle.keyspace(generation.keyspace());
+        context.keyspace(generation.keyspace());
         try {
             requireMode(generation.keyspace().state());
             SlotConversion.deleteCopies(generation.keyspace());
             long replayed = replay(generation.keyspace(), current != null && current.replica());
             generation = inSlots(generation);
-            handle.keyspace(generation.keyspace());
+            context.keyspace(generation.keyspace());
             data.deleteLeftovers(generation.name());
             LOG.info(
                     "recovered generation={} id={} offset={} replayed_bytes={} lag_bytes={} millis={}",
@@ -215,7 +215,7 @@ public final class DirectoryOpener {
         return new Loader(
                 store,
                 AppliedState.empty(log.identity(), options.databases(), options.slots(), 0, -1),
-                handle.limits());
+                context.limits());
     }
 
     private SnapshotSource.@Nullable Position load(Loader loader, ExaminedLog log, boolean logHasAll)

@@ -19,7 +19,7 @@ import org.slf4j.LoggerFactory;
  * stream to the WAL as it arrives, and this class executes it.
  *
  * <p>A command that cannot be executed is never skipped. The applier <em>stops</em> at it: the rows and the applied
- * offset stay unchanged and reads continue. It resumes only after {@link #again} or when the keyspace is replaced.
+ * offset stay unchanged and reads continue. It resumes only after {@link #resume} or when the keyspace is replaced.
  *
  * <p>{@link #start} runs it on the {@code applier} thread until {@link #close}. A simulation calls {@link #runOnce}
  * instead, always from the same thread. On a primary the applier is idle.
@@ -77,7 +77,7 @@ public final class Applier {
     private static final long CHUNK_BYTES = 2 << 20;
     private static final int MAX_MEMORY_FAILURES = 10;
 
-    private final EngineContext handle;
+    private final EngineContext context;
     private final CommandBatch batch;
     private final CommandExecutor executor;
     private final StreamApplier.Control control = new Control();
@@ -91,8 +91,8 @@ public final class Applier {
     private @Nullable String lastReason; // last disk error logged; confined to the applier thread
     private int memoryFailures; // consecutive OutOfMemoryErrors, which may be transient
 
-    public Applier(EngineContext handle, CommandBatch batch, CommandExecutor executor) {
-        this.handle = handle;
+    public Applier(EngineContext context, CommandBatch batch, CommandExecutor executor) {
+        this.context = context;
         this.batch = batch;
         this.executor = executor;
     }
@@ -109,7 +109,7 @@ public final class Applier {
 
     /** Returns the number of stream bytes that are in the WAL but not yet applied. */
     public long lagBytes() {
-        return handle.primary() ? 0 : handle.keyspace().lagBytes();
+        return context.primary() ? 0 : context.keyspace().lagBytes();
     }
 
     /** Signals that the WAL has new data. */
@@ -118,7 +118,7 @@ public final class Applier {
     }
 
     /** Resumes after a stop: retries the failed unit, or continues with the new keyspace if it was replaced. */
-    public void again() {
+    public void resume() {
         synchronized (progress) {
             stop = null;
         }
@@ -127,13 +127,13 @@ public final class Applier {
 
     /** Stops at the applied offset because the next command in the stream cannot be executed. */
     public void stop(String command, String reason) {
-        stop(handle.keyspace(), command, reason);
+        stop(context.keyspace(), command, reason);
     }
 
     private void stop(Keyspace at, String command, String reason) {
         Stop found = new Stop(at.state().offset(), command, reason);
         synchronized (progress) {
-            if (handle.keyspace() != at) {
+            if (context.keyspace() != at) {
                 return; // the failure does not concern the replacement keyspace
             }
             stop = found;
@@ -154,16 +154,16 @@ public final class Applier {
 
     /** Applies about {@code maxBytes} of the WAL and returns whether the caller should call again immediately. */
     public boolean runOnce(long maxBytes) {
-        if (closed || stop != null || handle.primary()) {
+        if (closed || stop != null || context.primary()) {
             closeReplay();
             return false;
         }
-        Keyspace keyspace = handle.keyspace();
+        Keyspace keyspace = context.keyspace();
         if (keyspace.wal() == null || keyspace.lagBytes() == 0) {
             return false;
         }
         try {
-            handle.steps().at(Step.BEFORE_APPLY);
+            context.steps().at(Step.BEFORE_APPLY);
             boolean more = replay(keyspace).applyChunk(maxBytes);
             memoryFailures = 0;
             lastReason = null;
@@ -191,7 +191,7 @@ public final class Applier {
             LOG.debug("the data disk is full; waiting to apply the replication stream", e);
         } catch (IOException | RuntimeException | Error e) {
             closeReplay();
-            if (handle.keyspace() != keyspace || handle.primary()) {
+            if (context.keyspace() != keyspace || context.primary()) {
                 return true; // the WAL was replaced and its files were deleted
             }
             if (keyspace.failure() != null || isDiskError(e)) {
@@ -257,7 +257,7 @@ public final class Applier {
         @Override
         public boolean isCurrent(long applied) {
             Replay current = replay;
-            return !handle.primary() && current != null && current.isOf(handle.keyspace());
+            return !context.primary() && current != null && current.isOf(context.keyspace());
         }
     }
 
@@ -286,7 +286,7 @@ public final class Applier {
     }
 
     private long delayMillis() {
-        return handle.primary() ? IDLE_MILLIS : PERIOD_MILLIS;
+        return context.primary() ? IDLE_MILLIS : PERIOD_MILLIS;
     }
 
     /** Stops the thread after its current chunk. The rest of the WAL is replayed at the next start. */

@@ -17,7 +17,7 @@ public interface CommandExecutor {
     void execute(CommandBatch batch, int db, byte[][] args);
 
     /** Returns whether a replica skips a known command that fails instead of stopping at it. */
-    default boolean passesOverErrors() {
+    default boolean skipsErrors() {
         return false;
     }
 

@@ -1,6 +1,6 @@
 package io.cairn.engine.replay;
 
-import io.cairn.engine.keyspace.SlotNote;
+import io.cairn.engine.keyspace.SlotControlRecord;
 import io.cairn.engine.resp.ProtocolException;
 
 /**
@@ -51,7 +51,7 @@ enum ControlCommand {
         if (args.length == 0) {
             return NONE;
         }
-        return SlotNote.isOne(args) ? OTHER : of(args[0], args[0].length);
+        return SlotControlRecord.isOne(args) ? OTHER : of(args[0], args[0].length);
     }
 
     private static boolean is(byte[] name, ControlCommand verb) {
@@ -98,7 +98,7 @@ enum ControlCommand {
      * replication history.
      */
     static boolean isClusterInternal(byte[][] args) {
-        return isWord(args[0], "cluster") || SlotNote.isOne(args);
+        return isWord(args[0], "cluster") || SlotControlRecord.isOne(args);
     }
 
     private static boolean isWord(byte[] name, String lowerCase) {

@@ -21,7 +21,7 @@ import org.slf4j.LoggerFactory;
 public final class ReplicaLogWriter {
     private static final Logger LOG = LoggerFactory.getLogger(ReplicaLogWriter.class);
 
-    private final EngineContext handle;
+    private final EngineContext context;
     private final Applier applier;
     private final Runnable logged;
     private final BooleanSupplier isCurrent;
@@ -32,12 +32,12 @@ public final class ReplicaLogWriter {
      * @param logged called after each appended record
      */
     public ReplicaLogWriter(
-            EngineContext handle,
+            EngineContext context,
             Applier applier,
             Runnable logged,
             BooleanSupplier isCurrent,
             LongSupplier wallMillis) {
-        this.handle = handle;
+        this.context = context;
         this.applier = applier;
         this.logged = logged;
         this.isCurrent = isCurrent;
@@ -52,7 +52,7 @@ public final class ReplicaLogWriter {
      * @throws StorageException if the append fails; none of the units is in the WAL then
      */
     public void append(ByteBuffer units, int dbAfter) {
-        handle.shared(() -> current().receive(units, dbAfter, wallMillis.getAsLong()));
+        context.shared(() -> current().receive(units, dbAfter, wallMillis.getAsLong()));
         logged.run();
         applier.wake();
     }
@@ -60,19 +60,19 @@ public final class ReplicaLogWriter {
     /**
      * Writes part of a unit that is too large to buffer. It stays invisible until {@link #complete}.
      *
-     * @param moreAtLeast the number of bytes that are known to follow
+     * @param minRemaining the number of bytes that are known to follow
      */
-    public void part(ByteBuffer part, long moreAtLeast) {
-        handle.shared(() -> {
+    public void part(ByteBuffer part, long minRemaining) {
+        context.shared(() -> {
             Keyspace keyspace = keyspaceForParts();
             partsOf = keyspace;
-            keyspace.receivePart(part, moreAtLeast);
+            keyspace.receivePart(part, minRemaining);
         });
     }
 
     /** Appends the parts as one record. */
     public void complete(int dbAfter) {
-        handle.shared(() -> keyspaceForParts().completeParts(dbAfter, wallMillis.getAsLong()));
+        context.shared(() -> keyspaceForParts().completeParts(dbAfter, wallMillis.getAsLong()));
         partsOf = null;
         logged.run();
         applier.wake();
@@ -82,7 +82,7 @@ public final class ReplicaLogWriter {
     public void drop() {
         Keyspace keyspace = partsOf;
         partsOf = null;
-        if (keyspace != null && keyspace == handle.keyspace()) {
+        if (keyspace != null && keyspace == context.keyspace()) {
             try {
                 keyspace.dropParts();
             } catch (StorageException e) {
@@ -93,7 +93,7 @@ public final class ReplicaLogWriter {
 
     /** Returns the number of bytes that are in the WAL but not yet applied. */
     public long lagBytes() {
-        return handle.keyspace().lagBytes();
+        return context.keyspace().lagBytes();
     }
 
     /**
@@ -113,6 +113,6 @@ public final class ReplicaLogWriter {
         if (!isCurrent.getAsBoolean()) {
             throw new StreamEndedException();
         }
-        return handle.keyspace();
+        return context.keyspace();
     }
 }

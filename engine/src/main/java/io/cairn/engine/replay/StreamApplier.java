@@ -3,7 +3,7 @@ package io.cairn.engine.replay;
 import io.cairn.engine.keyspace.CommandBatch;
 import io.cairn.engine.keyspace.DbKey;
 import io.cairn.engine.keyspace.Divergence;
-import io.cairn.engine.keyspace.SlotNote;
+import io.cairn.engine.keyspace.SlotControlRecord;
 import io.cairn.engine.resp.ProtocolException;
 import io.cairn.engine.resp.RequestDecoder;
 import io.cairn.engine.rows.StorageException;
@@ -197,7 +197,7 @@ public final class StreamApplier {
         boolean exclusive = false;
         for (int i = 0; i < unit.size(); i++) {
             byte[][] args = unit.get(i).args();
-            exclusive |= SlotNote.isOne(args) || executor.isExclusive(args);
+            exclusive |= SlotControlRecord.isOne(args) || executor.isExclusive(args);
         }
         if (exclusive) {
             commit(nowMillis);
@@ -229,7 +229,7 @@ public final class StreamApplier {
     private void begin(long nowMillis) {
         boolean wasOpen = batch.isOpen();
         if (!wasOpen) {
-            batch.handle().keyspace().awaitRows();
+            batch.context().keyspace().awaitRows();
         }
         batch.begin(nowMillis); // each unit runs with its record's timestamp
         if (!wasOpen) {
@@ -251,12 +251,12 @@ public final class StreamApplier {
             CommandBatch.Mark before = batch.mark();
             try {
                 requireDatabase(command.db());
-                if (!SlotNote.isOne(command.args())) {
+                if (!SlotControlRecord.isOne(command.args())) {
                     executor.execute(batch, command.db(), command.args());
-                } else if (SlotNote.isOfLost(command.args())) {
-                    batch.whole().lose(SlotNote.slots(command.args()));
+                } else if (SlotControlRecord.isOfLost(command.args())) {
+                    batch.whole().lose(SlotControlRecord.slots(command.args()));
                 } else {
-                    batch.whole().dropSlots(SlotNote.slots(command.args()));
+                    batch.whole().dropSlots(SlotControlRecord.slots(command.args()));
                 }
             } catch (StorageException | WouldBlockException e) {
                 throw e; // the engine's own failure, not the command's
@@ -266,7 +266,7 @@ public final class StreamApplier {
                 }
                 batch.rollback(before);
                 divergence()
-                        .passOver(
+                        .skip(
                                 applied,
                                 UnitFailedException.printable(command.args()[0]),
                                 String.valueOf(e.getMessage()));
@@ -279,11 +279,11 @@ public final class StreamApplier {
     }
 
     private Divergence divergence() {
-        return batch.handle().keyspace().divergence();
+        return batch.context().keyspace().divergence();
     }
 
     private boolean skipsErrors() {
-        return divergence().first() != null || !batch.handle().primary() && executor.passesOverErrors();
+        return divergence().first() != null || !batch.context().primary() && executor.skipsErrors();
     }
 
     private void requireDatabase(int selected) {

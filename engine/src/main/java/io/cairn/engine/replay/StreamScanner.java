@@ -58,7 +58,7 @@ public final class StreamScanner {
     }
 
     /** Returns a lower bound on the bytes still missing from the current unit. */
-    public int moreAtLeast() {
+    public int minRemaining() {
         return decoder.missingBytes();
     }
 }

@@ -289,7 +289,7 @@ public final class RequestDecoder {
         }
         int lineEnd = newline > at && window[newline - 1] == '\r' ? newline - 1 : newline;
         heapBytes = (long) ARG_BYTES + lineEnd - at;
-        List<byte[]> words = Words.split(window, at, lineEnd);
+        List<byte[]> words = ArgumentSplitter.split(window, at, lineEnd);
         if (words == null) {
             throw new ProtocolException("unbalanced quotes in request");
         }

@@ -73,7 +73,7 @@ public final class BatchRows implements RowBatch {
         // SYSTEM rows are small and are added after the WAL append, when the commit must no longer fail.
         if (bytes > bytesMax && family != Family.SYSTEM) {
             clear();
-            throw new StorageException("ERR too much is changed at once: the rows of one commit would have more than "
+            throw new StorageException("ERR write batch too large: the rows of one commit would have more than "
                     + (bytesMax >> 20) + " MB");
         }
         of(family).add(hash, namespace, key, row);

@@ -14,7 +14,7 @@ public interface Need {
         /** A batch that holds the locks of all keys. Other batches may still read without locks. */
         ALL_KEYS,
         /** An exclusive batch, during which no other batch runs. */
-        ALONE
+        EXCLUSIVE
     }
 
     /** Other work must finish first. No thread is blocked while waiting. */

@@ -18,7 +18,7 @@ public enum Refusal {
     STORAGE_FAILURE("MISCONF Cairn has stopped accepting writes after a storage failure"),
     SAVE_FAILED("MISCONF Redis is configured to save RDB snapshots"),
     MAXMEMORY("OOM command not allowed when used memory > 'maxmemory'"),
-    HEAP("OOM the heap has room"),
+    HEAP("OOM heap budget exceeded"),
     TOO_FEW_REPLICAS("NOREPLICAS "),
     READ_ONLY_REPLICA("READONLY "),
     STALE_REPLICA("MASTERDOWN "),

@@ -137,9 +137,9 @@ public interface RowStore extends RowView, RowSink {
      * Frees the disk space of a dropped range, if it is large enough to be worthwhile. The range must never be read
      * again.
      *
-     * @param bytesAtLeast a known lower bound on the size of the range
+     * @param minBytes a known lower bound on the size of the range
      */
-    default void reclaim(Family family, byte[] from, byte[] to, long bytesAtLeast) {}
+    default void reclaim(Family family, byte[] from, byte[] to, long minBytes) {}
 
     /** Reports the usable disk space, so that background compactions can be sized to fit. */
     default void usableBytes(long bytes) {}

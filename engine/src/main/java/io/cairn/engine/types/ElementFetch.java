@@ -31,7 +31,7 @@ public final class ElementFetch {
 
     private static final byte[] NO_KEY = new byte[0];
 
-    private final EngineContext handle;
+    private final EngineContext context;
     private final byte[][] elements = new byte[MAX_ELEMENTS][];
     private final int[] hashes = new int[MAX_ELEMENTS];
     private int db;
@@ -40,8 +40,8 @@ public final class ElementFetch {
     private int seen; // keeps the JIT from eliminating the reads
 
     /** Creates a prefetcher for the current keyspace. */
-    public ElementFetch(EngineContext handle) {
-        this.handle = handle;
+    public ElementFetch(EngineContext context) {
+        this.context = context;
     }
 
     /** Starts an empty set of elements in the given database. */
@@ -81,7 +81,7 @@ public final class ElementFetch {
     }
 
     private void prefetch() {
-        Keyspace keyspace = handle.keyspace();
+        Keyspace keyspace = context.keyspace();
         RowStore store = keyspace.store();
         int namespace = keyspace.state().namespace(db, key);
         byte[] meta = store.peekPrefix(KeyHash.of(namespace, key), namespace, key, META_BYTES);

@@ -25,8 +25,8 @@ public final class RowReads {
     private final List<Runnable> reads = new ArrayList<>();
 
     /** Creates an empty list of reads for the current keyspace. */
-    public RowReads(EngineContext handle) {
-        keyspace = handle.keyspace();
+    public RowReads(EngineContext context) {
+        keyspace = context.keyspace();
     }
 
     /** Adds the meta row of a key. */

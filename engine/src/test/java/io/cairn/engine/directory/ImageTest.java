@@ -72,13 +72,13 @@ class ImageTest {
     }
 
     private void write(Engine engine, String key, String value) {
-        CommandBatch batch = new CommandBatch(engine.handle(), true);
+        CommandBatch batch = new CommandBatch(engine.context(), true);
         commands.run(batch, System.currentTimeMillis(), 0, "SET", key, value);
         batch.commit();
     }
 
     private static @Nullable String read(Engine engine, String key) {
-        CommandBatch batch = new CommandBatch(engine.handle(), true);
+        CommandBatch batch = new CommandBatch(engine.context(), true);
         batch.begin(System.currentTimeMillis());
         byte[] row = batch.read(0, key.getBytes(US_ASCII));
         String value = row == null ? null : new String(Strings.value(batch, row), US_ASCII);

@@ -31,9 +31,9 @@ class CommandBatchTest {
     private static final long NOW = 1_000_000;
 
     private final MemoryRowStore store = new MemoryRowStore();
-    private final EngineContext handle = new EngineContext();
+    private final EngineContext context = new EngineContext();
     private Keyspace keyspace = newKeyspace();
-    private CommandBatch batch = new CommandBatch(handle, true);
+    private CommandBatch batch = new CommandBatch(context, true);
 
     private Keyspace newKeyspace() {
         return new Keyspace(store, null, AppliedState.empty(LogIdentity.of("a".repeat(40)), 4, 0, -1));
@@ -42,8 +42,8 @@ class CommandBatchTest {
     @BeforeEach
     void open() {
         keyspace = newKeyspace();
-        handle.keyspace(keyspace);
-        batch = new CommandBatch(handle, true);
+        context.keyspace(keyspace);
+        batch = new CommandBatch(context, true);
     }
 
     private static byte[] bytes(String text) {
@@ -76,7 +76,7 @@ class CommandBatchTest {
     @Test
     void seesItsOwnWritesBeforeOthersDo() {
         set(0, "k", row("v", MetaRow.NO_EXPIRY));
-        CommandBatch other = new CommandBatch(handle, true);
+        CommandBatch other = new CommandBatch(context, true);
         other.begin(NOW);
         assertNotNull(batch.read(0, bytes("k")));
         assertNull(other.read(0, bytes("k")));
@@ -96,7 +96,7 @@ class CommandBatchTest {
 
     @Test
     void refusesMoreChangesAtOnceThanTheHeapHasRoomFor() {
-        handle.maxHeapBytes(8 << 20);
+        context.maxHeapBytes(8 << 20);
         int most = (8 << 20) / 100;
         for (int step = 0; step < 3; step++) {
             batch.begin(NOW);
@@ -194,7 +194,7 @@ class CommandBatchTest {
         assertArrayEquals(bytes("one"), batch.rows().getAndKeep(element, false));
         batch.commit();
 
-        CommandBatch other = new CommandBatch(handle, true);
+        CommandBatch other = new CommandBatch(context, true);
         other.begin(NOW);
         other.rows().put(Family.ROWS, element, bytes("three"));
         other.endUnit();
@@ -409,7 +409,7 @@ class CommandBatchTest {
     void tellsWatchersOfKeysThatWereModified() {
         AtomicInteger told = new AtomicInteger();
         Watches.Watcher watcher = told::incrementAndGet;
-        handle.watches().add(0, bytes("a"), watcher);
+        context.watches().add(0, bytes("a"), watcher);
         set(0, "b", row("v", MetaRow.NO_EXPIRY));
         batch.commit();
         assertEquals(0, told.get());
@@ -418,7 +418,7 @@ class CommandBatchTest {
         assertEquals(1, told.get());
         batch.exclusively(NOW, () -> batch.whole().flush(0));
         assertEquals(2, told.get());
-        handle.watches().remove(0, bytes("a"), watcher);
+        context.watches().remove(0, bytes("a"), watcher);
         set(0, "a", row("v", MetaRow.NO_EXPIRY));
         batch.commit();
         assertEquals(2, told.get());
@@ -427,11 +427,11 @@ class CommandBatchTest {
     @Test
     void tellsListenersOfRowsBeforeTheStripeIsFree() {
         List<String> told = new ArrayList<>();
-        CommandBatch other = new CommandBatch(handle, true);
+        CommandBatch other = new CommandBatch(context, true);
         other.begin(NOW);
         Watches.Listener listener = (family, row) -> told.add(
                 family + " " + new String(row, StandardCharsets.US_ASCII) + " " + other.tryLock(0, bytes("a")));
-        handle.watches().listen(listener);
+        context.watches().listen(listener);
         set(0, "a", row("v", MetaRow.NO_EXPIRY));
         batch.rows().put(Family.ROWS, bytes("put"), bytes("1"));
         batch.rows().delete(Family.SCORES, bytes("gone"));
@@ -440,7 +440,7 @@ class CommandBatchTest {
         assertEquals(List.of("ROWS put false", "SCORES gone false"), told);
         assertTrue(other.tryLock(0, bytes("a")));
         other.commit();
-        handle.watches().ignore(listener);
+        context.watches().ignore(listener);
         set(0, "a", row("w", MetaRow.NO_EXPIRY));
         batch.rows().put(Family.ROWS, bytes("put"), bytes("2"));
         batch.commit();
@@ -453,7 +453,7 @@ class CommandBatchTest {
         set(0, "a", row("v", MetaRow.NO_EXPIRY));
         batch.commit();
         AtomicInteger told = new AtomicInteger();
-        handle.watches().add(0, bytes("a"), told::incrementAndGet);
+        context.watches().add(0, bytes("a"), told::incrementAndGet);
         set(0, "b", row("v", MetaRow.NO_EXPIRY));
         CommandBatch.Mark mark = batch.mark();
         assertTrue(batch.tryLock(0, bytes("a")));
@@ -518,7 +518,7 @@ class CommandBatchTest {
                     return method.invoke(store, args);
                 });
         keyspace = new Keyspace(failing, null, AppliedState.empty(LogIdentity.of("a".repeat(40)), 4, 0, -1));
-        handle.keyspace(keyspace);
+        context.keyspace(keyspace);
         set(0, "k", row("v", MetaRow.NO_EXPIRY));
         assertThrows(StorageException.class, batch::commit);
         assertNotNull(keyspace.failure());

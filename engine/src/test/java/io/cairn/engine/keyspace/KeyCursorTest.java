@@ -15,13 +15,13 @@ import org.junit.jupiter.api.Test;
 
 /** A cursor over keys, with what the batch has not committed yet. */
 class KeyCursorTest {
-    private final EngineContext handle = new EngineContext();
+    private final EngineContext context = new EngineContext();
     private final CommandBatch batch;
 
     KeyCursorTest() {
         AppliedState state = AppliedState.empty(LogIdentity.of("f".repeat(40)), 16, 0, -1);
-        handle.keyspace(new Keyspace(new MemoryRowStore(), null, state));
-        batch = new CommandBatch(handle, true);
+        context.keyspace(new Keyspace(new MemoryRowStore(), null, state));
+        batch = new CommandBatch(context, true);
         batch.begin(1);
     }
 

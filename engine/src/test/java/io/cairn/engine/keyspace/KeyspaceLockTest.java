@@ -46,10 +46,10 @@ final class KeyspaceLockTest {
             }));
             tasks.add(start(() -> {
                 for (int i = 0; i < ROUNDS; i++) {
-                    keyspaceLock.lockAlone();
+                    keyspaceLock.lockExclusively();
                     assertEquals(0, inside.get());
                     changes[0]++;
-                    keyspaceLock.unlockAlone();
+                    keyspaceLock.unlockExclusively();
                 }
                 return null;
             }));
@@ -65,35 +65,38 @@ final class KeyspaceLockTest {
         int lasting = keyspaceLock.newOwner();
         int other = keyspaceLock.newOwner();
         keyspaceLock.enter(lasting);
-        Obstacle obstacle = start(keyspaceLock::tryLockAlone).get();
-        assertNotNull(obstacle);
-        assertEquals(lasting, obstacle.owner());
+        BlockingBatch blockingBatch = start(keyspaceLock::tryLockExclusively).get();
+        assertNotNull(blockingBatch);
+        assertEquals(lasting, blockingBatch.owner());
         start(() -> {
                     keyspaceLock.enter(other); // would wait for ever if the gate were still closed
                     keyspaceLock.leave(other);
                     return null;
                 })
                 .get();
-        assertSame(obstacle, start(keyspaceLock::tryLockAlone).get(), "nobody closes the gate again while it lasts");
-        assertFalse(obstacle.isOver());
+        assertSame(
+                blockingBatch,
+                start(keyspaceLock::tryLockExclusively).get(),
+                "nobody closes the gate again while it lasts");
+        assertFalse(blockingBatch.isOver());
         keyspaceLock.leave(lasting);
-        while (!obstacle.isOver()) {
+        while (!blockingBatch.isOver()) {
             LockSupport.parkNanos(100_000);
         }
-        assertNull(start(keyspaceLock::tryLockAlone).get());
+        assertNull(start(keyspaceLock::tryLockExclusively).get());
     }
 
     @Test
     void aLaterTurnOfTheSameOwnerIsAnother() {
         int owner = keyspaceLock.newOwner();
         keyspaceLock.enter(owner);
-        Obstacle obstacle = keyspaceLock.obstacle(owner);
-        assertFalse(obstacle.isOver());
+        BlockingBatch blockingBatch = keyspaceLock.blockingBatch(owner);
+        assertFalse(blockingBatch.isOver());
         keyspaceLock.leave(owner);
         keyspaceLock.enter(owner);
-        assertTrue(obstacle.isOver());
+        assertTrue(blockingBatch.isOver());
         keyspaceLock.leave(owner);
-        assertTrue(keyspaceLock.obstacle(owner).isOver());
+        assertTrue(keyspaceLock.blockingBatch(owner).isOver());
     }
 
     @Test
@@ -116,7 +119,7 @@ final class KeyspaceLockTest {
         int owner = keyspaceLock.newOwner();
         CountDownLatch alone = new CountDownLatch(1);
         AtomicInteger entered = new AtomicInteger();
-        keyspaceLock.lockAlone();
+        keyspaceLock.lockExclusively();
         FutureTask<Void> waiting = start(() -> {
             alone.countDown();
             keyspaceLock.enter(owner);
@@ -128,27 +131,27 @@ final class KeyspaceLockTest {
         while (!keyspaceLock.hasWaiting()) {
             LockSupport.parkNanos(100_000);
         }
-        keyspaceLock.unlockAlone();
-        keyspaceLock.lockAlone();
+        keyspaceLock.unlockExclusively();
+        keyspaceLock.lockExclusively();
         assertEquals(1, entered.get());
-        keyspaceLock.unlockAlone();
+        keyspaceLock.unlockExclusively();
         waiting.get();
     }
 
     @Test
     void theOneWhoIsAloneMayEnterAndBeAloneTwice() {
         int owner = keyspaceLock.newOwner();
-        keyspaceLock.lockAlone();
-        keyspaceLock.lockAlone();
+        keyspaceLock.lockExclusively();
+        keyspaceLock.lockExclusively();
         keyspaceLock.enter(owner);
         keyspaceLock.enter();
         keyspaceLock.leave();
         keyspaceLock.leave(owner);
-        keyspaceLock.unlockAlone();
-        assertTrue(keyspaceLock.isAlone());
-        keyspaceLock.runUnlocked(() -> assertFalse(keyspaceLock.isAlone()));
-        assertTrue(keyspaceLock.isAlone());
-        keyspaceLock.unlockAlone();
-        assertFalse(keyspaceLock.isAlone());
+        keyspaceLock.unlockExclusively();
+        assertTrue(keyspaceLock.isExclusive());
+        keyspaceLock.runUnlocked(() -> assertFalse(keyspaceLock.isExclusive()));
+        assertTrue(keyspaceLock.isExclusive());
+        keyspaceLock.unlockExclusively();
+        assertFalse(keyspaceLock.isExclusive());
     }
 }

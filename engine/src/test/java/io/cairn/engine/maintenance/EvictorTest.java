@@ -36,7 +36,7 @@ class EvictorTest {
     void theJanitorEvictsWhereNobodyWrites() throws IOException {
         EngineOptions options = EngineOptions.defaults(directory).inMemory(false);
         try (Engine engine = Engine.open(options, commands, SnapshotSource.NONE)) {
-            CommandBatch batch = new CommandBatch(engine.handle(), true);
+            CommandBatch batch = new CommandBatch(engine.context(), true);
             for (int i = 0; i < 5000; i++) {
                 commands.run(batch, NOW, 0, "SET", "key" + i, "v".repeat(100));
                 batch.commit();
@@ -56,8 +56,8 @@ class EvictorTest {
     void refusesOnlyWhenNoKeyIsLeftNotWhenTheLastIsInUse(Evictor.Order order) throws IOException {
         EngineOptions options = EngineOptions.defaults(directory).inMemory(false);
         try (Engine engine = Engine.open(options, commands, SnapshotSource.NONE)) {
-            CommandBatch batch = new CommandBatch(engine.handle(), true);
-            CommandBatch other = new CommandBatch(engine.handle(), true);
+            CommandBatch batch = new CommandBatch(engine.context(), true);
+            CommandBatch other = new CommandBatch(engine.context(), true);
             commands.run(batch, NOW, 0, "SET", "goes", "v", "PXAT", "9000000");
             batch.commit();
             commands.run(batch, NOW, 0, "SET", "stays", "v");

@@ -42,8 +42,8 @@ class ExpirerTest {
     @ValueSource(booleans = {false, true})
     void whoAddsKeysDeletesSomeWhenTheJanitorFallsBehind(boolean memory) throws IOException {
         try (Engine engine = open(memory)) {
-            Expirer expirer = new Expirer(engine.handle(), clock::get);
-            CommandBatch batch = new CommandBatch(engine.handle(), false);
+            Expirer expirer = new Expirer(engine.context(), clock::get);
+            CommandBatch batch = new CommandBatch(engine.context(), false);
             AppliedState state = engine.keyspace().state();
             int perMilli = 50;
             long most = 0;
@@ -69,7 +69,7 @@ class ExpirerTest {
                 assertTrue(state.keys(0) > 0);
             }
             assertEquals(0, state.keys(0));
-            assertEquals(3000L * perMilli, engine.handle().expiredKeys());
+            assertEquals(3000L * perMilli, engine.context().expiredKeys());
             assertFalse(expirer.isBehind());
         }
     }
@@ -78,8 +78,8 @@ class ExpirerTest {
     @ValueSource(booleans = {false, true})
     void keysDoNotWaitForTheFieldsOfALargeHash(boolean memory) throws IOException {
         try (Engine engine = open(memory)) {
-            Expirer expirer = new Expirer(engine.handle(), clock::get);
-            CommandBatch batch = new CommandBatch(engine.handle(), true);
+            Expirer expirer = new Expirer(engine.context(), clock::get);
+            CommandBatch batch = new CommandBatch(engine.context(), true);
             byte[] large = "large".getBytes(US_ASCII);
             batch.begin(clock.get());
             assertTrue(batch.tryLock(0, large));
@@ -99,7 +99,7 @@ class ExpirerTest {
             batch.commit();
             clock.addAndGet(10);
             assertTrue(expirer.runOnce());
-            assertEquals(1, engine.handle().expiredKeys());
+            assertEquals(1, engine.context().expiredKeys());
             assertTrue(expirer.expiredFields() < 60_000);
             while (expirer.runOnce()) {
                 // one piece after another
@@ -113,8 +113,8 @@ class ExpirerTest {
     @ValueSource(booleans = {false, true})
     void leavesKeysThatAreInUseForLater(boolean memory) throws IOException {
         try (Engine engine = open(memory)) {
-            Expirer expirer = new Expirer(engine.handle(), clock::get);
-            CommandBatch batch = new CommandBatch(engine.handle(), true);
+            Expirer expirer = new Expirer(engine.context(), clock::get);
+            CommandBatch batch = new CommandBatch(engine.context(), true);
             set(batch, "used", 1);
             set(batch, "free", 1);
             batch.commit();

@@ -84,7 +84,7 @@ class JanitorTest {
     }
 
     private void run(Engine engine, String... words) {
-        CommandBatch batch = new CommandBatch(engine.handle(), true);
+        CommandBatch batch = new CommandBatch(engine.context(), true);
         commands.run(batch, clock.get(), 0, words);
         batch.commit();
     }
@@ -106,9 +106,9 @@ class JanitorTest {
         clock.addAndGet(200);
         await("the key goes", () -> engine.janitor().expiredKeys() == before + 1);
         engine.janitor().minFreeBytes(MORE_THAN_ANY_DISK_HAS);
-        await("writes are refused", () -> engine.handle().writeError() != null);
+        await("writes are refused", () -> engine.context().writeError() != null);
         engine.janitor().minFreeBytes(0);
-        await("writes are accepted", () -> engine.handle().writeError() == null);
+        await("writes are accepted", () -> engine.context().writeError() == null);
     }
 
     @Test
@@ -154,7 +154,7 @@ class JanitorTest {
     void roundsGoOnAfterAnError() throws Exception {
         try (Engine engine = open(1)) {
             CountDownLatch begun = new CountDownLatch(3);
-            Janitor.Task rounds = new Janitor.Task("test-rounds", () -> 1, engine.handle(), () -> {
+            Janitor.Task rounds = new Janitor.Task("test-rounds", () -> 1, engine.context(), () -> {
                 begun.countDown();
                 throw new StackOverflowError("of a test");
             });
@@ -170,7 +170,7 @@ class JanitorTest {
         try (Engine engine = open(1)) {
             Semaphore begun = new Semaphore(0);
             Janitor.Task rounds =
-                    new Janitor.Task("test-rounds", () -> TimeUnit.DAYS.toMillis(1), engine.handle(), () -> {
+                    new Janitor.Task("test-rounds", () -> TimeUnit.DAYS.toMillis(1), engine.context(), () -> {
                         begun.release();
                         return false;
                     });

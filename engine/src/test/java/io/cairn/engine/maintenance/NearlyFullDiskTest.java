@@ -66,7 +66,7 @@ class NearlyFullDiskTest {
     void theLogGivesWayAsFarAsNobodyNeedsIt() throws IOException {
         try (Engine engine = open()) {
             Wal wal = Objects.requireNonNull(engine.wal());
-            CommandBatch batch = new CommandBatch(engine.handle(), true);
+            CommandBatch batch = new CommandBatch(engine.context(), true);
             for (int i = 0; i < 40; i++) {
                 run(batch, "SET", "key" + i, "v".repeat(1000));
             }
@@ -89,18 +89,18 @@ class NearlyFullDiskTest {
     @Test
     void keysExpireAndWritesComeBackByThemselves() throws IOException {
         try (Engine engine = open()) {
-            CommandBatch batch = new CommandBatch(engine.handle(), true);
+            CommandBatch batch = new CommandBatch(engine.context(), true);
             run(batch, "SET", "key", "v", "PXAT", "1000100");
             engine.janitor().minFreeBytes(MORE_THAN_ANY_DISK_HAS);
             engine.janitor().tick();
-            assertNotNull(engine.handle().writeError());
-            assertNull(engine.handle().failure());
+            assertNotNull(engine.context().writeError());
+            assertNull(engine.context().failure());
             clock.set(1_000_200);
             engine.janitor().tick();
             assertEquals(1, engine.janitor().expiredKeys());
             engine.janitor().minFreeBytes(0);
             engine.janitor().tick();
-            assertNull(engine.handle().writeError());
+            assertNull(engine.context().writeError());
         }
     }
 
@@ -108,17 +108,17 @@ class NearlyFullDiskTest {
     void tellsWhatIsLeftNowAndWhenWritesComeBack() throws IOException {
         AtomicLong usable = new AtomicLong(30L << 20);
         try (Engine engine = open()) {
-            FreeSpace space = new FreeSpace(engine.handle(), engine.options(), usable::get);
+            FreeSpace space = new FreeSpace(engine.context(), engine.options(), usable::get);
             space.minFreeBytes(40L << 20);
             for (long left : new long[] {30, 7, 44}) {
                 usable.set(left << 20);
                 space.check();
-                String error = String.valueOf(engine.handle().writeError());
+                String error = String.valueOf(engine.context().writeError());
                 assertTrue(error.contains(" " + left + " MB are left") && error.contains(" 45 MB are needed"), error);
             }
             usable.set(45L << 20);
             space.check();
-            assertNull(engine.handle().writeError());
+            assertNull(engine.context().writeError());
         }
     }
 
@@ -127,7 +127,7 @@ class NearlyFullDiskTest {
     void oldLogGoesAlsoWhileRowsCannotBeWritten() throws IOException {
         try (Engine engine = open()) {
             Wal wal = Objects.requireNonNull(engine.wal());
-            CommandBatch batch = new CommandBatch(engine.handle(), true);
+            CommandBatch batch = new CommandBatch(engine.context(), true);
             for (int i = 0; i < 20; i++) {
                 run(batch, "SET", "key" + i, "v".repeat(1000));
             }
@@ -135,7 +135,7 @@ class NearlyFullDiskTest {
             wal.sync();
             failing = true;
             assertThrows(StorageException.class, () -> run(batch, "SET", "key", "v"));
-            assertNotNull(engine.handle().failure());
+            assertNotNull(engine.context().failure());
             wal.retention(4096, 0);
             engine.janitor().tick();
             assertTrue(wal.start() > 0);

@@ -61,8 +61,8 @@ class NewRowsTest {
     /** A store in use. */
     private static final class Running {
         final RocksRowStore store;
-        final EngineContext handle = new EngineContext();
-        final Collector collector = new Collector(handle);
+        final EngineContext context = new EngineContext();
+        final Collector collector = new Collector(context);
         final CommandBatch batch;
 
         Running(Path directory) {
@@ -75,8 +75,8 @@ class NewRowsTest {
                 store.write(first);
                 store.flush();
             }
-            handle.keyspace(new Keyspace(store, null, state));
-            batch = new CommandBatch(handle, true);
+            context.keyspace(new Keyspace(store, null, state));
+            batch = new CommandBatch(context, true);
             batch.begin(1);
         }
 
@@ -157,7 +157,7 @@ class NewRowsTest {
     @Test
     void copiesMoreThanTheHeapHasRoomFor() {
         Running running = new Running(directory.resolve("rows"));
-        running.handle.maxHeapBytes(2 << 20);
+        running.context.maxHeapBytes(2 << 20);
         for (int i = 0; i < KEYS; i++) {
             storeSet(running, new Random(i));
             storeSortedSet(running, new Random(i + 1));

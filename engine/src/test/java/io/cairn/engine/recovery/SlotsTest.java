@@ -96,7 +96,7 @@ class SlotsTest {
                 EngineOptions::randomId,
                 Limits.DEFAULT);
         Engine engine = Engine.open(inSlots ? options.inSlots() : options, COMMANDS, SnapshotSource.NONE);
-        batch = new CommandBatch(engine.handle(), true);
+        batch = new CommandBatch(engine.context(), true);
         return engine;
     }
 
@@ -131,7 +131,7 @@ class SlotsTest {
 
     /** All keys in the order of the walk, which agrees with all counts. */
     private List<String> keys(Engine engine) {
-        assertSame(engine.handle(), batch.handle());
+        assertSame(engine.context(), batch.context());
         batch.begin(1_000_000);
         List<String> keys = new ArrayList<>();
         Map<Integer, Long> counts = new TreeMap<>();
@@ -191,7 +191,7 @@ class SlotsTest {
         directory = copy;
         try (Engine engine = open(memory, true)) {
             assertEquals(2, keys(engine).size());
-            Collector collector = new Collector(engine.handle());
+            Collector collector = new Collector(engine.context());
             while (collector.runOnce()) {
                 // some garbage after another
             }
@@ -309,7 +309,7 @@ class SlotsTest {
         try (Engine engine = open(memory, true)) {
             assertEquals(5001, keys(engine).size());
             assertEquals(5000, engine.keyspace().state().expires(0));
-            Collector collector = new Collector(engine.handle());
+            Collector collector = new Collector(engine.context());
             while (collector.runOnce()) {
                 // some garbage after another
             }

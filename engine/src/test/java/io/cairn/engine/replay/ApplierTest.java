@@ -94,7 +94,7 @@ class ApplierTest {
     }
 
     private CommandBatch batch(Engine engine) {
-        return batches.computeIfAbsent(engine, each -> new CommandBatch(each.handle(), true));
+        return batches.computeIfAbsent(engine, each -> new CommandBatch(each.context(), true));
     }
 
     private String value(Engine engine, int db, String key) {
@@ -298,7 +298,7 @@ class ApplierTest {
             assertFalse(engine.applier().runOnce(1000));
             assertNotNull(engine.applier().stopped());
             observer = step -> {};
-            engine.applier().again();
+            engine.applier().resume();
             applyAll(engine);
             assertEquals("1", value(engine, 0, "a"));
         }
@@ -426,7 +426,7 @@ class ApplierTest {
             applyAll(engine);
             requireStopped(engine);
             assertFalse(engine.applier().runOnce(1000), "it stays there");
-            engine.applier().again();
+            engine.applier().resume();
             applyAll(engine);
             requireStopped(engine);
         }

@@ -24,10 +24,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 class StreamApplierTest {
-    private final EngineContext handle = new EngineContext();
+    private final EngineContext context = new EngineContext();
     private final Keyspace keyspace =
             new Keyspace(new MemoryRowStore(), null, AppliedState.empty(LogIdentity.of("a".repeat(40)), 4, 100, -1));
-    private final CommandBatch batch = new CommandBatch(handle, true);
+    private final CommandBatch batch = new CommandBatch(context, true);
     private final List<Long> acknowledged = new ArrayList<>();
     private final List<String> executed = new ArrayList<>();
     private StreamApplier applier = applier();
@@ -66,7 +66,7 @@ class StreamApplierTest {
 
     @BeforeEach
     void open() {
-        handle.keyspace(keyspace);
+        context.keyspace(keyspace);
         applier = applier();
     }
 

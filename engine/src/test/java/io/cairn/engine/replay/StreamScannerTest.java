@@ -101,7 +101,7 @@ class StreamScannerTest {
         StreamScanner scanner = new StreamScanner(0);
         scanner.scan(ByteBuffer.wrap(begun));
         assertEquals(-1, scanner.unitEnd());
-        assertEquals(497, scanner.moreAtLeast());
+        assertEquals(497, scanner.minRemaining());
     }
 
     @ParameterizedTest

@@ -14,8 +14,7 @@ class BatchRowsTest {
         StorageException refused =
                 assertThrows(StorageException.class, () -> batch.put(Family.ROWS, bytes("b"), new byte[600_000]));
         assertEquals(
-                "ERR too much is changed at once: the rows of one commit would have more than 1 MB",
-                refused.getMessage());
+                "ERR write batch too large: the rows of one commit would have more than 1 MB", refused.getMessage());
         assertEquals(0, batch.size());
         batch.put(Family.ROWS, bytes("c"), new byte[1_000_000]);
         // What is logged must be followed by its applied state.

@@ -39,7 +39,7 @@ class MergedCursorTest {
             store.flush();
             walk(store, random);
         }
-        try (RowView reopened = RocksRowStore.look(directory.resolve("rows"), RocksOptions.small())) {
+        try (RowView reopened = RocksRowStore.openReadOnly(directory.resolve("rows"), RocksOptions.small())) {
             try (RowCursor cursor = reopened.cursor(Family.SCORES, new byte[0], null, ReadOptions.DISK)) {
                 cursor.seekToFirst();
                 for (Map.Entry<byte[], byte[]> row : model.entrySet()) {

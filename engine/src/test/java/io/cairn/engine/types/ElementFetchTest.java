@@ -37,7 +37,7 @@ class ElementFetchTest {
     private static final byte[] SET = bytes("set");
 
     @TempDir
-    Path folder;
+    Path directory;
 
     /** The rows that were looked at, by version and hash. */
     private final List<String> looked = new ArrayList<>();
@@ -49,7 +49,7 @@ class ElementFetchTest {
 
     @Test
     void looksAtTheRowsOfElementsOnDisk() {
-        looksAtTheRows(RocksRowStore.open(folder.resolve("rows"), RocksOptions.small()));
+        looksAtTheRows(RocksRowStore.open(directory.resolve("rows"), RocksOptions.small()));
     }
 
     private void looksAtTheRows(RowStore store) {
@@ -58,7 +58,7 @@ class ElementFetchTest {
             long other = fill(bench, bytes("other"), 6000);
             fill(bench, bytes("small"), 300);
             fill(bench, bytes("packed"), 20);
-            ElementFetch fetch = new ElementFetch(handle(store));
+            ElementFetch fetch = new ElementFetch(context(store));
 
             fetch.begin(0);
             fetch.add(SET, bytes("member 1"));
@@ -98,7 +98,7 @@ class ElementFetchTest {
         RowStore store = new MemoryRowStore();
         try (Workbench bench = new Workbench(store, Limits.DEFAULT)) {
             fill(bench, SET, 5000);
-            ElementFetch fetch = new ElementFetch(handle(store));
+            ElementFetch fetch = new ElementFetch(context(store));
             fetch.begin(0);
             for (int i = 0; i < 1000; i++) {
                 fetch.add(SET, bytes("member " + i));
@@ -112,7 +112,7 @@ class ElementFetchTest {
     /** Absent elements need no look at the disk as long as the cache has seen every row of the collection. */
     @Test
     void elementsOfANewCollectionAreKnownToBeAbsent() {
-        RocksRowStore store = RocksRowStore.open(folder.resolve("rows"), RocksOptions.small());
+        RocksRowStore store = RocksRowStore.open(directory.resolve("rows"), RocksOptions.small());
         try (Workbench bench = new Workbench(store, Limits.DEFAULT)) {
             fill(bench, SET, 2000);
             HashEdit hash = Hashes.edit(bench.batch, 0, bytes("hash"), bench.row(bytes("hash")));
@@ -165,7 +165,7 @@ class ElementFetchTest {
     }
 
     /** A keyspace over the store that notes what is looked at, if there is something. */
-    private EngineContext handle(RowStore store) {
+    private EngineContext context(RowStore store) {
         RowStore watched = (RowStore) Proxy.newProxyInstance(
                 RowStore.class.getClassLoader(), new Class<?>[] {RowStore.class}, (proxy, method, args) -> {
                     if (method.getName().equals("touchElements")) {
@@ -178,9 +178,9 @@ class ElementFetchTest {
                         throw e.getCause();
                     }
                 });
-        EngineContext handle = new EngineContext();
-        handle.keyspace(new Keyspace(watched, null, AppliedState.empty(LogIdentity.of("f".repeat(40)), 16, 0, -1)));
+        EngineContext context = new EngineContext();
+        context.keyspace(new Keyspace(watched, null, AppliedState.empty(LogIdentity.of("f".repeat(40)), 16, 0, -1)));
         assertEquals(null, watched.get(Family.ROWS, new byte[12], ReadOptions.DISK));
-        return handle;
+        return context;
     }
 }

@@ -44,11 +44,11 @@ public final class FormatPage {
 
     /** The hex dump behind the line, without the remarks behind the bars. */
     private static String documented(String name) throws IOException {
-        Path folder = Path.of("").toAbsolutePath();
-        while (!Files.exists(folder.resolve("docs/formats.md"))) {
-            folder = Objects.requireNonNull(folder.getParent(), "docs/formats.md not found");
+        Path directory = Path.of("").toAbsolutePath();
+        while (!Files.exists(directory.resolve("docs/formats.md"))) {
+            directory = Objects.requireNonNull(directory.getParent(), "docs/formats.md not found");
         }
-        String page = Files.readString(folder.resolve("docs/formats.md"));
+        String page = Files.readString(directory.resolve("docs/formats.md"));
         return Stream.concat(page.lines(), others().lines())
                 .dropWhile(line -> !line.startsWith("Row `" + name + "`"))
                 .dropWhile(line -> !line.startsWith("    "))

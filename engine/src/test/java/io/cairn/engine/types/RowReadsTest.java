@@ -30,18 +30,18 @@ class RowReadsTest {
     private static final int MEMBERS = 5000;
 
     @TempDir
-    Path folder;
+    Path directory;
 
-    private final EngineContext handle = new EngineContext();
+    private final EngineContext context = new EngineContext();
 
     private RowStore open() {
-        RowStore store = RocksRowStore.open(folder.resolve("rows"), RocksOptions.small());
-        handle.keyspace(Workbench.keyspace(store));
+        RowStore store = RocksRowStore.open(directory.resolve("rows"), RocksOptions.small());
+        context.keyspace(Workbench.keyspace(store));
         return store;
     }
 
     private byte[] meta(RowStore store, byte[] key, ReadOptions mode) {
-        int namespace = handle.keyspace().state().namespace(0, key);
+        int namespace = context.keyspace().state().namespace(0, key);
         return store.meta(KeyHash.of(namespace, key), namespace, key, mode);
     }
 
@@ -67,7 +67,7 @@ class RowReadsTest {
         fill();
         try (RowStore store = open()) {
             assertThrows(WouldBlockException.class, () -> meta(store, bytes("key 7"), ReadOptions.MEMORY));
-            RowReads reads = new RowReads(handle);
+            RowReads reads = new RowReads(context);
             reads.key(0, bytes("key 7"));
             reads.key(0, bytes("missing"));
             reads.elements(0, SET, List.of(bytes("member 1"), bytes("member 4999")));
@@ -81,7 +81,7 @@ class RowReadsTest {
             assertNotNull(store.get(Family.ROWS, ElementRows.key(version, bytes("member 4999")), ReadOptions.MEMORY));
             assertTrue(store.stats().get("element_cache_hits") > hits);
 
-            RowReads again = new RowReads(handle);
+            RowReads again = new RowReads(context);
             again.key(0, bytes("key 7"));
             assertEquals(List.of(), again.all());
         }

@@ -30,7 +30,7 @@ public final class Workbench implements AutoCloseable {
 
     public final RowStore store;
     public final CommandBatch batch;
-    private final EngineContext handle = new EngineContext();
+    private final EngineContext context = new EngineContext();
 
     public Workbench(RowStore store, Limits limits) {
         this(store, limits, true);
@@ -50,9 +50,9 @@ public final class Workbench implements AutoCloseable {
 
     private Workbench(RowStore store, Limits limits, boolean mayWaitForDisk) {
         this.store = store;
-        handle.limits(limits);
-        handle.keyspace(keyspace(store));
-        batch = new CommandBatch(handle, mayWaitForDisk);
+        context.limits(limits);
+        context.keyspace(keyspace(store));
+        batch = new CommandBatch(context, mayWaitForDisk);
         batch.begin(NOW);
     }
 
@@ -130,7 +130,7 @@ public final class Workbench implements AutoCloseable {
         if (store instanceof ReluctantStore reluctant && reluctant.openCursors() != 0) {
             throw new AssertionError(reluctant.openCursors() + " cursors were left open");
         }
-        handle.keyspace().close();
+        context.keyspace().close();
     }
 
     /** Writes down what a drain sends. */

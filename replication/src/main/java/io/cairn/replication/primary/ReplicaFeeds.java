@@ -77,7 +77,7 @@ public final class ReplicaFeeds {
         this.snapshots = snapshots;
         this.wallMillis = wallMillis;
         this.checkpoints = new SharedCheckpoints(engine, snapshots);
-        this.batch = new CommandBatch(engine.handle(), true);
+        this.batch = new CommandBatch(engine.context(), true);
         for (Resync.Reason reason : Resync.Reason.values()) {
             decisions.put(reason, new LongAdder());
         }
@@ -149,7 +149,7 @@ public final class ReplicaFeeds {
         }
         count(resync, feed, ids, offset, identity, wal);
         if (!hello.rdbOnly()) {
-            engine.handle().followed();
+            engine.context().followed();
         }
         feeds.add(feed);
         if (!resync.partial() || !startPartialResync(feed, resync, identity, wal)) {
@@ -454,7 +454,7 @@ public final class ReplicaFeeds {
     private void logOutOfBand() {
         batch.begin(wallMillis.getAsLong());
         try {
-            boolean mayLog = engine.handle().primary() && engine.handle().failure() == null;
+            boolean mayLog = engine.context().primary() && engine.context().failure() == null;
             boolean asks = false;
             boolean asksSynced = false;
             for (byte[][] next = outOfBand.poll(); next != null; next = outOfBand.poll()) {

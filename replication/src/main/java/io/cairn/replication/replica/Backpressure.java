@@ -41,7 +41,7 @@ final class Backpressure {
 
     /** Pauses reading if necessary. */
     void begin(@Nullable PeerChannel channel) {
-        boolean noSpace = engine.handle().writeError() != null;
+        boolean noSpace = engine.context().writeError() != null;
         if (!on && (noSpace || engine.applier().lagBytes() > lagBytesMax())) {
             setPaused(channel, true, noSpace ? "disk is nearly full" : "apply lag exceeds the limit");
         }
@@ -51,7 +51,7 @@ final class Backpressure {
     boolean end(@Nullable PeerChannel channel) {
         boolean canResume = on
                 && engine.applier().lagBytes() <= lagBytesMax() / 2
-                && engine.handle().writeError() == null;
+                && engine.context().writeError() == null;
         if (canResume) {
             setPaused(channel, false, "apply lag and free space are within limits");
         }

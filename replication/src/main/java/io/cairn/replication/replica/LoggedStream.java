@@ -93,7 +93,7 @@ final class LoggedStream implements LinkStream {
         append();
         if (!buffer.hasRemaining()) {
             inParts = true;
-            writer.part(buffer.duplicate().flip().limit(scanned), scanner.moreAtLeast());
+            writer.part(buffer.duplicate().flip().limit(scanned), scanner.minRemaining());
             keepFrom(scanned);
         }
     }

@@ -163,7 +163,7 @@ final class SnapshotDownload {
         }
 
         @Override
-        public void hasRoom() {
+        public void hasSpace() {
             onLink(
                     () -> {
                         if (remainingBytes > 0) {

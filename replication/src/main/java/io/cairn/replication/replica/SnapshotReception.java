@@ -27,7 +27,7 @@ final class SnapshotReception implements Runnable {
     /** Callbacks, which run on the snapshot thread. */
     interface Outcome {
         /** The queue can accept more bytes again. */
-        void hasRoom();
+        void hasSpace();
 
         /** All keys are stored durably. {@code rest} holds the bytes that followed the snapshot and its EOF mark. */
         void complete(Staging staging, ByteBuffer rest, long keys, long bytes);
@@ -67,7 +67,7 @@ final class SnapshotReception implements Runnable {
         this.outcome = outcome;
     }
 
-    /** Queues a copy of the bytes. Returns false if the link should stop reading until {@link Outcome#hasRoom}. */
+    /** Queues a copy of the bytes. Returns false if the link should stop reading until {@link Outcome#hasSpace}. */
     boolean offer(ByteBuffer bytes) {
         ByteBuffer copy = ByteBuffer.allocate(bytes.remaining()).put(bytes).flip();
         lock.lock();
@@ -136,7 +136,7 @@ final class SnapshotReception implements Runnable {
     }
 
     private int take(ByteBuffer into) throws IOException {
-        boolean hasRoomAgain = false;
+        boolean hasSpaceAgain = false;
         int taken = 0;
         lock.lock();
         try {
@@ -161,7 +161,7 @@ final class SnapshotReception implements Runnable {
             queuedBytes -= taken;
             if (full && queuedBytes < QUEUE_BYTES / 2) {
                 full = false;
-                hasRoomAgain = true;
+                hasSpaceAgain = true;
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
@@ -169,8 +169,8 @@ final class SnapshotReception implements Runnable {
         } finally {
             lock.unlock();
         }
-        if (hasRoomAgain) {
-            outcome.hasRoom();
+        if (hasSpaceAgain) {
+            outcome.hasSpace();
         }
         return taken;
     }

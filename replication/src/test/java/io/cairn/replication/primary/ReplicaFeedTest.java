@@ -143,7 +143,7 @@ class ReplicaFeedTest {
                 usual.newId(),
                 usual.limits());
         try (Engine engine = Engine.open(options, commands, SnapshotSource.NONE)) {
-            CommandBatch batch = new CommandBatch(engine.handle(), true);
+            CommandBatch batch = new CommandBatch(engine.context(), true);
             for (int i = 0; i < 10; i++) {
                 commands.run(batch, NOW, 0, "SET", "key" + i, "v".repeat(1000));
                 batch.commit();
@@ -185,7 +185,7 @@ class ReplicaFeedTest {
     }
 
     private void write(Engine engine, int bytes) {
-        CommandBatch batch = new CommandBatch(engine.handle(), true);
+        CommandBatch batch = new CommandBatch(engine.context(), true);
         commands.run(batch, NOW, 0, "SET", "key", "v".repeat(bytes));
         batch.commit();
     }
@@ -280,7 +280,7 @@ class ReplicaFeedTest {
         try (Engine engine =
                 Engine.open(EngineOptions.defaults(directory).inMemory(true), commands, SnapshotSource.NONE)) {
             ReplicaFeeds feeds = new ReplicaFeeds(engine, () -> SETTINGS, Runnable::run, () -> NOW);
-            CommandBatch batch = new CommandBatch(engine.handle(), true);
+            CommandBatch batch = new CommandBatch(engine.context(), true);
             commands.run(batch, NOW, 0, "SET", "old", "1");
             batch.commit();
             engine.follow();

@@ -66,7 +66,7 @@ class ReplicaLinkTest {
                 new LinkContext(
                         engine,
                         commands,
-                        new CommandBatch(engine.handle(), true),
+                        new CommandBatch(engine.context(), true),
                         new Network(),
                         onSnapshot::add,
                         () -> settings,
@@ -126,7 +126,7 @@ class ReplicaLinkTest {
     }
 
     private void write() {
-        CommandBatch batch = new CommandBatch(engine.handle(), true);
+        CommandBatch batch = new CommandBatch(engine.context(), true);
         commands.run(batch, clock.get(), 0, "SET", "own", "1");
         batch.commit();
     }
@@ -369,7 +369,7 @@ class ReplicaLinkTest {
     }
 
     private void message() {
-        CommandBatch batch = new CommandBatch(engine.handle(), true);
+        CommandBatch batch = new CommandBatch(engine.context(), true);
         batch.begin(clock.get());
         batch.logOutOfBand("PUBLISH".getBytes(ISO_8859_1), "channel".getBytes(ISO_8859_1), "x".getBytes(ISO_8859_1));
         batch.commit();

@@ -133,7 +133,7 @@ class SnapshotReceptionTest {
         private long keys;
 
         @Override
-        public void hasRoom() {
+        public void hasSpace() {
             // nobody stopped sending
         }
 

@@ -87,7 +87,7 @@ final class SimulatedNode {
         if (followedPort == 0) {
             engine.beginHistory();
         }
-        batch = new CommandBatch(engine.handle(), true);
+        batch = new CommandBatch(engine.context(), true);
         ReplicationSettings settings = new ReplicationSettings(
                 port, null, null, null, 5_000, 1_000, world.random().nextBoolean(), LOG_BYTES_MAX, 4, null, false);
         ReplicaFeeds feeds = new ReplicaFeeds(engine, () -> settings, world::snapshot, world::millis);
@@ -97,7 +97,7 @@ final class SimulatedNode {
                 new LinkContext(
                         engine,
                         commands,
-                        new CommandBatch(engine.handle(), true),
+                        new CommandBatch(engine.context(), true),
                         new Network(),
                         world::snapshot,
                         () -> settings,

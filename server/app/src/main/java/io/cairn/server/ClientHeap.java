@@ -34,12 +34,12 @@ final class ClientHeap {
                 return Math.max(0, datasetBytes(engine) - heap / 4); // a quarter of the heap is reserved for it
             }
         });
-        engine.handle().sharedHeap(all);
+        engine.context().sharedHeap(all);
         configuration.follow(Directives.MAXMEMORY_CLIENTS, value -> {
             long configured = configuration.share(Directives.MAXMEMORY_CLIENTS, heap);
             long bytes = configured > 0 ? configured : defaultBytes;
             all.resize(bytes);
-            engine.handle().maxHeapBytes(bytes);
+            engine.context().maxHeapBytes(bytes);
         });
         return all;
     }

@@ -143,7 +143,7 @@ final class ClientRules implements Clients, Policy {
 
     @Override
     public boolean mustMakeRoom() {
-        return !loading.isUnderWay() && (evictor.isExceeded() || janitor.isExpiryBehind());
+        return !loading.isInProgress() && (evictor.isExceeded() || janitor.isExpiryBehind());
     }
 
     @Override
@@ -158,7 +158,7 @@ final class ClientRules implements Clients, Policy {
 
     @Override
     public boolean isLoading() {
-        return loading.isUnderWay();
+        return loading.isInProgress();
     }
 
     @Override

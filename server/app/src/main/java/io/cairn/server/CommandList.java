@@ -120,7 +120,7 @@ final class CommandList {
     }
 
     private String role() {
-        return parts.engine().handle().primary() ? "master" : "replica";
+        return parts.engine().context().primary() ? "master" : "replica";
     }
 
     private boolean votes() {

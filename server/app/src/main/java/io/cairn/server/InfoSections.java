@@ -42,7 +42,7 @@ final class InfoSections {
                 parts.sessions(),
                 parts.counters(),
                 parts.rates(),
-                engine.handle(),
+                engine.context(),
                 parts.table(),
                 () -> configuration.number(Directives.MAXCLIENTS));
         ServerSection own = new ServerSection(configuration, engine);
@@ -53,7 +53,7 @@ final class InfoSections {
                         .add("total_blocking_keys", parts.waiters().keys().size())
                         .add("total_blocking_keys_on_nokey", parts.waiters().keysNoticingLoss())),
                 memory(),
-                own.persistence(parts.loading(), parts.backups().figuresBehind(parts.saves()::figures)),
+                own.persistence(parts.loading(), parts.backups().infoFieldsAfter(parts.saves()::infoFields)),
                 figures.threads(),
                 figures.stats(stats()),
                 parts.replication().section(),

@@ -145,14 +145,14 @@ public final class Server implements AutoCloseable {
         savePoints = new SavePoints(configuration, saves);
         backups = new BackupService(configuration, engine, Version.text());
         SourceAddress source = new SourceAddress(() -> configuration.text(Directives.SOURCE_ADDRESS));
-        migrate = new MigrateCommand(engine.handle(), source, tls);
+        migrate = new MigrateCommand(engine.context(), source, tls);
         followDiagnostics();
         configuration.follow(Directives.NOTIFY_EVENTS, this::notifyEvents);
         configuration.follow(Directives.TRACKED_KEYS, value -> sessions.enforceTrackingLimit());
         SlotRouter router = null;
         ClusterCommands clusterCommands;
         if (configuration.isYes(ClusterDirectives.ENABLED)) {
-            SlotData slots = new KeyspaceSlots(engine.handle());
+            SlotData slots = new KeyspaceSlots(engine.context());
             ClusterControl control =
                     cluster == null ? Objects.requireNonNull(otherCluster).start(slots) : cluster.control();
             router = new SlotRouter(control, configuration);
@@ -162,14 +162,14 @@ public final class Server implements AutoCloseable {
                     executor,
                     this::table);
             clusterCommands = ClusterCommands.of(control, slots, configuration, moves);
-            engine.handle().announcements(ClusterClients.follow(control, router, waiters, broker));
+            engine.context().announcements(ClusterClients.follow(control, router, waiters, broker));
         } else {
             moves = null;
             clusterCommands = ClusterCommands.disabled();
-            engine.handle().announcements(broker);
+            engine.context().announcements(broker);
         }
         broker.monitored(counters::monitored);
-        engine.handle().pauseCheck(pause::isOn);
+        engine.context().pauseCheck(pause::isOn);
         ClientRules rules = new ClientRules(
                 configuration,
                 sessions,
@@ -183,9 +183,9 @@ public final class Server implements AutoCloseable {
                 router);
         waiters.rights((session, args) -> rules.refusesWoken(session, table().find(args), args));
         CommandRunner calls = new CommandRunner(counters, this::table);
-        Transactions transactions = new Transactions(engine.handle(), calls, rules);
+        Transactions transactions = new Transactions(engine.context(), calls, rules);
         scripts = new Scripts(
-                new ScriptCalls(engine.handle(), rules, calls, this::table),
+                new ScriptCalls(engine.context(), rules, calls, this::table),
                 () -> configuration.number(Directives.LUA_LIMIT),
                 configuration.isYes(Directives.LUA_DEPRECATED_API),
                 Runtime.getRuntime().maxMemory());
@@ -223,13 +223,13 @@ public final class Server implements AutoCloseable {
         table.set(named);
         users.begin();
         scheduler =
-                new Scheduler(engine.handle(), commands, counters, transactions, waiters, pause, scripts::isBusy, (int)
+                new Scheduler(engine.context(), commands, counters, transactions, waiters, pause, scripts::isBusy, (int)
                         configuration.number(Directives.DISK_THREADS));
         LogDurability durability = new LogDurability(engine);
         LoopServices services = new LoopServices(
-                engine.handle(),
+                engine.context(),
                 named,
-                new Admission(commands, engine.handle(), transactions, rules),
+                new Admission(commands, engine.context(), transactions, rules),
                 transactions,
                 waiters,
                 counters,
@@ -283,7 +283,7 @@ public final class Server implements AutoCloseable {
         StreamExecutor executor = new StreamExecutor(
                 new CommandTable(ReplicatedCommands.replayed(broker, FunctionEngine.TRUSTING, succession)),
                 new Counters());
-        configuration.follow(Directives.PROPAGATION_ERRORS, value -> executor.passOverErrors(value.equals("ignore")));
+        configuration.follow(Directives.PROPAGATION_ERRORS, value -> executor.skipErrors(value.equals("ignore")));
         DumpFile dump = new DumpFile(configuration);
         Engine engine = Engine.take(settings.options(), executor, steps);
         Server server;
@@ -312,7 +312,7 @@ public final class Server implements AutoCloseable {
         settings.followLog(engine);
         dump.deleteUnfinished();
         CommandExecutor fileExecutor = FileCommands.executor(
-                engine.handle(), functions -> ReplicatedCommands.replayed(broker, functions, new Succession()));
+                engine.context(), functions -> ReplicatedCommands.replayed(broker, functions, new Succession()));
         new FirstStart(configuration, dump, loading, fileExecutor).load(engine);
         ReplicationService.takeRole(engine, configuration);
         executor.showTo(new AppliedCommands(table(), counters, replication::primaryAddress));
@@ -356,7 +356,7 @@ public final class Server implements AutoCloseable {
     private void notifyEvents(String letters) {
         EventClasses classes = EventClasses.parse(letters);
         broker.events(classes);
-        engine.handle().wantedEvents(classes.wanted());
+        engine.context().wantedEvents(classes.wanted());
     }
 
     /** Applies {@code rename-command} for clients and scripts. The WAL keeps the original names. */
@@ -409,7 +409,7 @@ public final class Server implements AutoCloseable {
         closed = true;
         savePoints.close();
         shutdownSequence.beforeClose();
-        engine.handle().preempt(this::stopServices);
+        engine.context().preempt(this::stopServices);
         engine.close();
         LOG.info("server stopped offset={}", engine.offset());
     }

@@ -98,7 +98,7 @@ final class ServerSection {
             saves.accept(fields);
             loading.progress(fields);
             Wal wal = engine.wal();
-            String error = engine.handle().refusal();
+            String error = engine.context().refusal();
             fields.add("wal_enabled", wal == null ? 0 : 1)
                     .add("aof_enabled", wal == null ? 0 : 1) // The WAL takes the place of the append-only file.
                     .add("aof_last_write_status", error != null ? "err" : "ok")

@@ -36,7 +36,7 @@ final class ShutdownSequence {
     /** Runs SHUTDOWN: saves the RDB file if required, then starts the exit. Without FORCE, a failed save cancels it. */
     void onCommand(@Nullable Boolean save, boolean force) {
         boolean isWanted = save != null ? save : savePoints.savesAtEnd();
-        if (isWanted && !parts.loading().isUnderWay()) {
+        if (isWanted && !parts.loading().isInProgress()) {
             try {
                 saveLast();
             } catch (CommandException e) {
@@ -74,16 +74,16 @@ final class ShutdownSequence {
     void failOver() {
         ClusterService cluster = parts.cluster();
         if (cluster != null
-                && parts.engine().handle().primary()
+                && parts.engine().context().primary()
                 && Succession.name(
-                        cluster.control(), new CommandBatch(parts.engine().handle(), true))) {
+                        cluster.control(), new CommandBatch(parts.engine().context(), true))) {
             parts.replication().lastWrites().awaitOne();
         }
     }
 
     /** Saves the RDB file as {@code shutdown-on-sigterm} and the save points require, unless SHUTDOWN has decided. */
     void beforeClose() {
-        if (isSaveDecided || parts.loading().isUnderWay()) {
+        if (isSaveDecided || parts.loading().isInProgress()) {
             return;
         }
         List<String> options = List.of(
@@ -105,7 +105,7 @@ final class ShutdownSequence {
 
     /** Pauses writes until the exit, or until the save fails, so that the RDB file has every acknowledged write. */
     private void saveLast() {
-        parts.engine().handle().alone(() -> parts.pause().begin(Long.MAX_VALUE, false));
+        parts.engine().context().exclusively(() -> parts.pause().begin(Long.MAX_VALUE, false));
         parts.saves().saveAtEnd();
     }
 }

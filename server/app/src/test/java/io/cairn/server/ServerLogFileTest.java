@@ -23,14 +23,14 @@ class ServerLogFileTest {
     private long millis = 1_000_000;
 
     @TempDir
-    Path folder = Path.of("");
+    Path directory = Path.of("");
 
     private Path file = Path.of("");
     private ServerLogFile log = new ServerLogFile();
 
     @BeforeEach
     void open() throws IOException {
-        file = folder.resolve("server.log");
+        file = directory.resolve("server.log");
         log = Logging.appender(context, file);
     }
 
@@ -53,7 +53,7 @@ class ServerLogFileTest {
 
     @Test
     void goesOnInANewFileWhereThisOneWasMovedAwayOrDeleted() throws IOException {
-        Path moved = folder.resolve("server.log.1");
+        Path moved = directory.resolve("server.log.1");
         line("one");
         Files.move(file, moved);
         line("two");
@@ -80,7 +80,7 @@ class ServerLogFileTest {
     /** Nobody may write there: the log goes on where it was, until that has changed. */
     @Test
     void staysWithTheOldFileWhileTheNewOneCannotBeWritten() throws IOException {
-        Path moved = folder.resolve("server.log.1");
+        Path moved = directory.resolve("server.log.1");
         line("one");
         Files.move(file, moved);
         Files.createDirectory(file);

@@ -242,8 +242,8 @@ final class ProcessIT {
                 RunningServer follower = RunningServer.start("--replicaof", "127.0.0.1 " + port);
                 RawClient replica = follower.connect()) {
             Await.awaitText(",state=online,", () -> client.call("INFO", "replication"));
-            follower.handle()
-                    .alone(
+            follower.context()
+                    .exclusively(
                             () -> { // so it applies nothing, and acknowledges nothing new
                                 try {
                                     client.call("SET", "key", "1");

@@ -67,8 +67,8 @@ final class StreamReader {
 
     private void producers() throws IOException, BadEncodingException {
         StreamPart.Producers producers = new StreamPart.Producers(source.length(), source.length(), source.length());
-        if (producers.durationSeconds() < 1 || producers.durationSeconds() > DURATION_MAX || producers.most() < 1) {
-            throw new BadEncodingException("invalid producer settings: stream tracks " + producers.most()
+        if (producers.durationSeconds() < 1 || producers.durationSeconds() > DURATION_MAX || producers.max() < 1) {
+            throw new BadEncodingException("invalid producer settings: stream tracks " + producers.max()
                     + " messages for " + producers.durationSeconds() + " seconds");
         }
         sink.part(producers);

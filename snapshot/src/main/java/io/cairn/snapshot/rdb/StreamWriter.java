@@ -131,7 +131,7 @@ final class StreamWriter {
         expect(!ended && stateWritten && groups == 0 && isBetween(), part);
         if (part instanceof StreamPart.Producers all) {
             out.number(all.durationSeconds());
-            out.number(all.most());
+            out.number(all.max());
             producers = all.count();
             out.number(producers);
         } else if (part instanceof StreamPart.Producer producer) {

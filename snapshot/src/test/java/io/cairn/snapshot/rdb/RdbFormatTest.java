@@ -38,11 +38,11 @@ class RdbFormatTest {
     }
 
     private static String documented() throws IOException {
-        Path folder = Path.of("").toAbsolutePath();
-        while (!Files.exists(folder.resolve("docs/formats.md"))) {
-            folder = Objects.requireNonNull(folder.getParent(), "docs/formats.md not found");
+        Path directory = Path.of("").toAbsolutePath();
+        while (!Files.exists(directory.resolve("docs/formats.md"))) {
+            directory = Objects.requireNonNull(directory.getParent(), "docs/formats.md not found");
         }
-        return Files.readString(folder.resolve("docs/formats.md"))
+        return Files.readString(directory.resolve("docs/formats.md"))
                 .lines()
                 .dropWhile(line -> !line.startsWith("File `dump.rdb`"))
                 .dropWhile(line -> !line.startsWith("    "))

@@ -130,7 +130,7 @@ final class CompleteCollections {
     }
 
     /** Permanently stops all tracking, because rows of any version may be missing from the cache. */
-    void giveUp() {
+    void abandon() {
         disabled = true;
         any = false;
         uncached.clear();

@@ -45,7 +45,7 @@ public final class KeyFilter implements CommitListener, RowChanges.Visitor {
     }
 
     /** Signals that no more existing keys will be added. Disables the filter unless it is complete. */
-    public void giveUp() {
+    public void abandon() {
         if (!isComplete) {
             layers = DISABLED;
         }

@@ -146,7 +146,7 @@ final class RangeShard {
         byte[] start = from;
         int row = 0;
         do {
-            int end = pieceEnd(rows, row);
+            int end = chunkEnd(rows, row);
             byte[] stop = end == rows.size() ? to : rows.key(end);
             join(ranges, put(ranges, id, start, stop, rows.part(row, end)));
             start = stop;
@@ -158,7 +158,7 @@ final class RangeShard {
         }
     }
 
-    private static int pieceEnd(RowBlock rows, int from) {
+    private static int chunkEnd(RowBlock rows, int from) {
         int end = from;
         for (int bytes = 0; end < rows.size() && end - from < INITIAL_ROWS && bytes < INITIAL_BYTES; end++) {
             bytes += rows.bytes(end);

@@ -345,7 +345,7 @@ public final class RowCache implements CommitListener {
                 int size = RowLog.recordBytes(row.key, row.row);
                 if (size > kind.recordMax) {
                     completeVersions.lacks(row.hash, row.key);
-                } else if (!contents.log.hasRoom(size) && contents.log.segments() >= share()) {
+                } else if (!contents.log.hasSpace(size) && contents.log.segments() >= share()) {
                     return false;
                 } else if (row.row != null && locate(row.hash, row.namespace, row.key) < 0) {
                     insert(row.hash, row.namespace, row.key, row.row, false);
@@ -416,7 +416,7 @@ public final class RowCache implements CommitListener {
             }
             changes.visit(applier);
         } catch (RuntimeException | Error e) {
-            completeVersions.giveUp(); // it is now unknown which rows are missing
+            completeVersions.abandon(); // it is now unknown which rows are missing
             throw e;
         } finally {
             writeLock.unlock();
@@ -544,11 +544,11 @@ public final class RowCache implements CommitListener {
 
     private void reserve(int size) {
         RowLog log = contents.log;
-        if (log.hasRoom(size)) {
+        if (log.hasSpace(size)) {
             return;
         }
         if (log.isExhausted()) {
-            completeVersions.giveUp();
+            completeVersions.abandon();
             for (int stamp = 0; stamp < STAMPS; stamp++) {
                 advance(stamp);
             }
@@ -563,7 +563,7 @@ public final class RowCache implements CommitListener {
         log.nextSegment();
         ByteBuffer next = memory.segment(this, log.segments());
         log.add(next == null ? emptyOldest(true) : next);
-        if (!log.hasRoom(size)) {
+        if (!log.hasSpace(size)) {
             throw new IllegalStateException("no space after recycling a segment");
         }
     }

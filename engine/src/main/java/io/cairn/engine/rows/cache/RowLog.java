@@ -233,7 +233,7 @@ final class RowLog {
     }
 
     /** Whether a record of this size fits into the current segment. */
-    boolean hasRoom(int recordBytes) {
+    boolean hasSpace(int recordBytes) {
         return SEGMENT_BYTES - headOffset >= recordBytes;
     }
 

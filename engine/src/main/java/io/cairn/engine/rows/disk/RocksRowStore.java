@@ -211,7 +211,7 @@ public final class RocksRowStore implements RowStore {
      *
      * @throws CorruptStoreException if files are missing or corrupt
      */
-    public static RowView look(Path directory, RocksOptions options) {
+    public static RowView openReadOnly(Path directory, RocksOptions options) {
         RocksDirectory.validate(directory);
         return RocksCheckpoint.open(directory, options, false);
     }
@@ -409,7 +409,7 @@ public final class RocksRowStore implements RowStore {
         }
         writing.lock();
         try {
-            keys.giveUp();
+            keys.abandon();
         } finally {
             writing.unlock();
         }
@@ -516,8 +516,8 @@ public final class RocksRowStore implements RowStore {
      * on top of it.
      */
     @Override
-    public void reclaim(Family family, byte[] from, byte[] to, long bytesAtLeast) {
-        if (bytesAtLeast >= MIN_RECLAIM_BYTES || writer.bytes(family, from, to) >= MIN_RECLAIM_BYTES) {
+    public void reclaim(Family family, byte[] from, byte[] to, long minBytes) {
+        if (minBytes >= MIN_RECLAIM_BYTES || writer.bytes(family, from, to) >= MIN_RECLAIM_BYTES) {
             flush();
             writer.deleteFiles(new RowRange(family, from, to));
         }

@@ -144,7 +144,7 @@ public final class FieldTimes {
     }
 
     /** The key of a by-time row and the hash of its field. */
-    public record Due(byte[] byTime, int hash) {
+    public record ExpiredField(byte[] byTime, int hash) {
         public byte[] byField(long version) {
             return FieldTimes.byField(version, hash, name());
         }
@@ -163,7 +163,7 @@ public final class FieldTimes {
      *
      * @param next the key of the next by-time row, or null if there is none
      */
-    public record ExpiredFields(List<Due> fields, byte @Nullable [] next) {}
+    public record ExpiredFields(List<ExpiredField> fields, byte @Nullable [] next) {}
 
     /**
      * Returns up to {@code max} expired fields.
@@ -171,14 +171,14 @@ public final class FieldTimes {
      * @param from the key at which to start; no by-time row may precede it
      */
     public static ExpiredFields due(CommandBatch batch, long version, byte[] from, long nowMillis, int max) {
-        List<Due> fields = new ArrayList<>();
+        List<ExpiredField> fields = new ArrayList<>();
         try (RowCursor cursor = batch.rows().cursor(Family.SCORES, from, ElementRows.end(version))) {
             for (cursor.seekToFirst(); cursor.valid(); cursor.next()) {
                 byte[] key = cursor.key();
                 if (fields.size() == max || timeOf(key) > nowMillis || isStub(key) && !fields.isEmpty()) {
                     return new ExpiredFields(fields, key);
                 }
-                fields.add(new Due(
+                fields.add(new ExpiredField(
                         key, isStub(key) ? ByteBuffer.wrap(cursor.value()).getInt() : hashOf(key)));
             }
         }
@@ -194,7 +194,7 @@ public final class FieldTimes {
     }
 
     /** Returns the name of an expired field. For a long field this reads its own row. */
-    public static byte[] fieldOf(CommandBatch batch, long version, Due due) {
+    public static byte[] fieldOf(CommandBatch batch, long version, ExpiredField due) {
         if (!isStub(due.byTime)) {
             return due.name();
         }
@@ -207,7 +207,7 @@ public final class FieldTimes {
     }
 
     /** Counts the expired fields. */
-    public static long countDue(CommandBatch batch, long version, long nowMillis) {
+    public static long countExpired(CommandBatch batch, long version, long nowMillis) {
         long count = 0;
         try (RowCursor cursor = batch.rows()
                 .cursor(Family.SCORES, timesStart(version), byTime(version, nowMillis + 1, ElementRows.NOTHING))) {
@@ -219,7 +219,7 @@ public final class FieldTimes {
     }
 
     /** Returns whether every field that has an expiry has expired. */
-    public static boolean isLastDue(CommandBatch batch, long version, long nowMillis) {
+    public static boolean isLastExpired(CommandBatch batch, long version, long nowMillis) {
         try (RowCursor cursor = batch.rows().cursor(Family.SCORES, timesStart(version), ElementRows.end(version))) {
             cursor.seekToLast();
             return cursor.valid() && at(cursor.key(), TIME_AT) <= nowMillis;
@@ -227,7 +227,7 @@ public final class FieldTimes {
     }
 
     /** Returns the names of all expired fields. */
-    public static Set<ByteBuffer> allDue(CommandBatch batch, long version, long nowMillis) {
+    public static Set<ByteBuffer> allExpired(CommandBatch batch, long version, long nowMillis) {
         Set<ByteBuffer> due = new HashSet<>();
         try (RowCursor cursor = batch.rows()
                 .cursor(Family.SCORES, timesStart(version), byTime(version, nowMillis + 1, ElementRows.NOTHING))) {

@@ -74,10 +74,10 @@ public final class Integers {
         return false;
     }
 
-    /** Returns all values in ascending order, in an array with {@code room} spare elements. */
-    public static long[] values(byte[] row, int room) {
+    /** Returns all values in ascending order, in an array with {@code spare} spare elements. */
+    public static long[] values(byte[] row, int spare) {
         int count = count(row);
-        long[] values = new long[count + room];
+        long[] values = new long[count + spare];
         for (int i = 0; i < count; i++) {
             values[i] = at(row, i);
         }

@@ -1,6 +1,6 @@
 package io.cairn.engine.types.element;
 
-import io.cairn.engine.keyspace.Gathered;
+import io.cairn.engine.keyspace.HeapReservation;
 import io.cairn.engine.keyspace.Limits;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -21,7 +21,7 @@ public final class MemberSet implements Iterable<byte[]> {
     private static final int INITIAL_CAPACITY = 16;
     private static final int FREE = -1;
 
-    private final @Nullable Gathered gathered;
+    private final @Nullable HeapReservation reservation;
     // In insertion order. A removed member leaves a null.
     private byte[] @Nullable [] members = new byte[INITIAL_CAPACITY][];
     private int[] hashes = new int[INITIAL_CAPACITY];
@@ -35,12 +35,12 @@ public final class MemberSet implements Iterable<byte[]> {
 
     /** Creates a set for a small number of members. */
     public MemberSet() {
-        this.gathered = null;
+        this.reservation = null;
     }
 
     /** Creates a set whose members are charged to a heap reservation. */
-    public MemberSet(Gathered gathered) {
-        this.gathered = gathered;
+    public MemberSet(HeapReservation reservation) {
+        this.reservation = reservation;
     }
 
     /** Adds a member and returns false if it was already present. */
@@ -64,8 +64,8 @@ public final class MemberSet implements Iterable<byte[]> {
         }
         members[places++] = member;
         size++;
-        if (gathered != null) {
-            gathered.add(member.length);
+        if (reservation != null) {
+            reservation.add(member.length);
         }
         hadNonInteger = hadNonInteger || !CanonicalInteger.isCanonical(member);
         peakSize = Math.max(peakSize, size);

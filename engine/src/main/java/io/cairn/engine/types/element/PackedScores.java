@@ -145,7 +145,7 @@ public final class PackedScores {
     }
 
     /** Returns whether the member fits. Otherwise the set must move to rows. */
-    public boolean hasRoomFor(byte[] member) {
+    public boolean hasSpaceFor(byte[] member) {
         int body = starts[count] - starts[0] + SCORE_BYTES + Packed.elementBytes(member);
         return Packed.varintBytes(count + 1) + body <= ElementRows.PACKED_BYTES_MAX;
     }

@@ -175,7 +175,7 @@ public final class HashEdit {
 
     /** Removes the earliest expiring fields of a hash in rows without reading their rows. */
     public void remove(FieldTimes.ExpiredFields due) {
-        for (FieldTimes.Due field : due.fields()) {
+        for (FieldTimes.ExpiredField field : due.fields()) {
             batch.rows().delete(Family.SCORES, field.byTime());
             batch.rows().delete(Family.SCORES, field.byField(version));
             batch.rows().delete(Family.ROWS, field.rowKey(version));

@@ -120,7 +120,7 @@ public final class Hashes {
     }
 
     private static Set<ByteBuffer> due(CommandBatch batch, byte[] row) {
-        return FieldTimes.allDue(batch, MetaRow.version(row), batch.nowMillis());
+        return FieldTimes.allExpired(batch, MetaRow.version(row), batch.nowMillis());
     }
 
     /** Returns the number of fields visible to reads. This requires a scan if some have expired. */
@@ -129,7 +129,7 @@ public final class Hashes {
             return count(row);
         }
         if (MetaRow.inRows(row)) {
-            return count(row) - FieldTimes.countDue(batch, MetaRow.version(row), batch.nowMillis());
+            return count(row) - FieldTimes.countExpired(batch, MetaRow.version(row), batch.nowMillis());
         }
         long visible = 0;
         try (ElementCursor all = cursor(batch, row)) {
@@ -167,8 +167,8 @@ public final class Hashes {
     /** Returns whether all fields of a hash in rows have expired. */
     public static boolean areAllExpired(CommandBatch batch, byte[] row, long nowMillis) {
         long version = MetaRow.version(row);
-        return FieldTimes.isLastDue(batch, version, nowMillis)
-                && FieldTimes.countDue(batch, version, nowMillis) == count(row);
+        return FieldTimes.isLastExpired(batch, version, nowMillis)
+                && FieldTimes.countExpired(batch, version, nowMillis) == count(row);
     }
 
     /**
@@ -187,7 +187,7 @@ public final class Hashes {
             CommandBatch batch, int db, byte[] key, byte[] row, long nowMillis, int max, byte @Nullable [] from) {
         HashEdit hash = edit(batch, db, key, row);
         if (!MetaRow.inRows(row)) {
-            List<byte[]> fields = packedDue(row, nowMillis, max);
+            List<byte[]> fields = packedExpired(row, nowMillis, max);
             fields.forEach(hash::remove);
             hash.store();
             return new Removed(fields, null);
@@ -204,7 +204,7 @@ public final class Hashes {
         return new Removed(fields, due.next());
     }
 
-    private static List<byte[]> packedDue(byte[] row, long nowMillis, int max) {
+    private static List<byte[]> packedExpired(byte[] row, long nowMillis, int max) {
         List<byte[]> due = new ArrayList<>();
         Packed packed = new Packed(row, MetaRow.payloadStart(row));
         while (PackedFields.is(row) && packed.next() && due.size() < max) {

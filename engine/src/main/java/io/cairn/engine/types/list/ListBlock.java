@@ -162,18 +162,18 @@ final class ListBlock {
         }
 
         void inline(byte[] from, int start, int end) {
-            room(end - start + 2);
+            ensureCapacity(end - start + 2);
             size = Packed.putVarint(into, size, end - start + 1);
             System.arraycopy(from, start, into, size, end - start);
             size += end - start;
         }
 
         void outside() {
-            room(1);
+            ensureCapacity(1);
             into[size++] = 0;
         }
 
-        private void room(int more) {
+        private void ensureCapacity(int more) {
             if (size + more > into.length) {
                 into = Arrays.copyOf(into, Math.max(into.length * 2, size + more));
             }

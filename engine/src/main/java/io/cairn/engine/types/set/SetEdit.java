@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * <p><i>Confined to the batch's thread.</i>
  */
 public final class SetEdit {
-    private static final int ROOM = 8;
+    private static final int SPARE_CAPACITY = 8;
 
     private final CommandBatch batch;
     private final int db;
@@ -45,14 +45,14 @@ public final class SetEdit {
         this.expireAtMillis = row == null ? MetaRow.NO_EXPIRY : MetaRow.expireAtMillis(row);
         this.encoding = row == null ? Encoding.INTSET : MetaRow.encoding(row);
         if (row == null) {
-            integers = new long[ROOM];
+            integers = new long[SPARE_CAPACITY];
             return;
         }
         count = Sets.count(row);
         if (MetaRow.inRows(row)) {
             version = MetaRow.version(row);
         } else if (Sets.isIntegers(row)) {
-            integers = Integers.values(row, ROOM);
+            integers = Integers.values(row, SPARE_CAPACITY);
         } else {
             packed = new PackedEdit(1, row, MetaRow.payloadStart(row));
         }

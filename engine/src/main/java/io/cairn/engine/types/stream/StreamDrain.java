@@ -155,7 +155,7 @@ public final class StreamDrain {
     }
 
     private void producers(ProducerState state) throws IOException {
-        sink.part(new StreamPart.Producers(state.durationSeconds(), state.most(), state.producers()));
+        sink.part(new StreamPart.Producers(state.durationSeconds(), state.max(), state.producers()));
         long sent = 0;
         byte[] from = StreamRows.start(version, StreamRows.PRODUCER);
         try (RowCursor cursor = cursor(from, StreamRows.end(version, StreamRows.PRODUCER))) {

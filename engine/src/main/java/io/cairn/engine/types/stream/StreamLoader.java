@@ -76,7 +76,7 @@ public final class StreamLoader implements CollectionLoader {
         } else if (part instanceof StreamPart.Claimed claimed) {
             claimed(claimed.id());
         } else if (part instanceof StreamPart.Producers all) {
-            producers = new ProducerState(all.durationSeconds(), all.most(), 0, 0, 0);
+            producers = new ProducerState(all.durationSeconds(), all.max(), 0, 0, 0);
         } else if (part instanceof StreamPart.Producer begun) {
             producer = begun.name();
             producersSeen++;
@@ -86,7 +86,7 @@ public final class StreamLoader implements CollectionLoader {
             message(message);
         } else if (part instanceof StreamPart.Sent sent) {
             producers = new ProducerState(
-                    producers.durationSeconds(), producers.most(), producersSeen, sent.added(), sent.duplicates());
+                    producers.durationSeconds(), producers.max(), producersSeen, sent.added(), sent.duplicates());
         }
     }
 

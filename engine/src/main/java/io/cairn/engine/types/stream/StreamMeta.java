@@ -59,7 +59,7 @@ final class StreamMeta {
         }
         if (!plain) {
             MetaRow.payloadLong(row, PRODUCERS, producers.durationSeconds());
-            MetaRow.payloadLong(row, PRODUCERS + 8, producers.most());
+            MetaRow.payloadLong(row, PRODUCERS + 8, producers.max());
             MetaRow.payloadLong(row, PRODUCERS + 16, producers.producers());
             MetaRow.payloadLong(row, PRODUCERS + 24, producers.added());
             MetaRow.payloadLong(row, PRODUCERS + 32, producers.duplicates());

@@ -133,7 +133,7 @@ public final class StreamProducers {
             byte[] ordered = ordered(name, first);
             StreamId oldest = id(ordered);
             boolean stays =
-                    same == null && producer.next() - first < stream.producers().most() && !isExpired(oldest);
+                    same == null && producer.next() - first < stream.producers().max() && !isExpired(oldest);
             if (stays) {
                 break;
             }
@@ -195,11 +195,11 @@ public final class StreamProducers {
         }
     }
 
-    private List<Producer> producers(byte[] from, long most) {
+    private List<Producer> producers(byte[] from, long max) {
         List<Producer> found = new ArrayList<>();
         byte[] end = StreamRows.end(stream.version, StreamRows.PRODUCER);
         try (RowCursor cursor = stream.batch.rows().cursor(Family.ROWS, from, end)) {
-            for (cursor.seekToFirst(); cursor.valid() && found.size() < most; cursor.next()) {
+            for (cursor.seekToFirst(); cursor.valid() && found.size() < max; cursor.next()) {
                 found.add(Producer.of(StreamRows.groupName(cursor.key()), cursor.value()));
             }
         }
@@ -224,9 +224,9 @@ public final class StreamProducers {
     }
 
     /** Sets the tracking duration and size. If they change, all tracked messages are dropped and true is returned. */
-    public boolean configure(long durationSeconds, long most) {
+    public boolean configure(long durationSeconds, long max) {
         ProducerState before = stream.producers();
-        if (before.durationSeconds() == durationSeconds && before.most() == most) {
+        if (before.durationSeconds() == durationSeconds && before.max() == max) {
             return false;
         }
         if (before.producers() > 0) {
@@ -238,7 +238,7 @@ public final class StreamProducers {
                 }
             }
         }
-        stream.producers(new ProducerState(durationSeconds, most, 0, before.added(), before.duplicates()));
+        stream.producers(new ProducerState(durationSeconds, max, 0, before.added(), before.duplicates()));
         return true;
     }
 }

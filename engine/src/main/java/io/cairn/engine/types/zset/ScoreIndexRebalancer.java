@@ -99,9 +99,9 @@ final class ScoreIndexRebalancer {
     private boolean rebalanceSegment(List<Entry> entries, int at, byte[] from, byte[] to) {
         long count = entries.get(at).count();
         if (count > ScoreIndex.SEGMENT_MAX) {
-            List<Entry> pieces = split(entries.get(at), from, to);
+            List<Entry> chunks = split(entries.get(at), from, to);
             entries.remove(at);
-            entries.addAll(at, pieces);
+            entries.addAll(at, chunks);
             return true;
         }
         if (at + 1 < entries.size() && fits(count, entries.get(at + 1).count())) {
@@ -128,7 +128,7 @@ final class ScoreIndexRebalancer {
 
     /** Splits a segment. The scan is amortized over the insertions that made the segment grow. */
     private List<Entry> split(Entry segment, byte[] from, byte[] to) {
-        List<Entry> pieces = new ArrayList<>();
+        List<Entry> chunks = new ArrayList<>();
         byte[] start = segment.start();
         byte[] upper = to.length == 0 ? ends.to() : ScoreIndex.from(ends, version, to);
         long left = segment.count();
@@ -145,13 +145,13 @@ final class ScoreIndexRebalancer {
                 if (!members.valid()) {
                     throw new StorageException("sorted set of version " + version + " has fewer members than counted");
                 }
-                pieces.add(new Entry(start, ScoreIndex.SEGMENT_MADE, 0));
+                chunks.add(new Entry(start, ScoreIndex.SEGMENT_MADE, 0));
                 start = ScoreNode.startBetween(before, members.key());
                 left -= ScoreIndex.SEGMENT_MADE;
             }
         }
-        pieces.add(new Entry(start, left, 0));
-        return pieces;
+        chunks.add(new Entry(start, left, 0));
+        return chunks;
     }
 
     // ---- nodes

@@ -124,7 +124,7 @@ public final class SortedSetEdit {
         changed = true;
         listpack = listpack && isListpack(batch.limits(), size() + 1, member.length);
         PackedScores small = packed;
-        if (small != null && listpack && small.hasRoomFor(member)) {
+        if (small != null && listpack && small.hasSpaceFor(member)) {
             small.insert(member, score);
             return;
         }

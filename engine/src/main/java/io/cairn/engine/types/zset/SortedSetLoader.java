@@ -75,7 +75,7 @@ final class SortedSetLoader implements CollectionLoader {
         if (listpack && ScoreRows.isNegativeZero(score)) {
             negativeZeroes.add(member);
         }
-        if (!inRows && listpack && packed.hasRoomFor(member)) {
+        if (!inRows && listpack && packed.hasSpaceFor(member)) {
             packed.insert(member, score);
             return;
         }

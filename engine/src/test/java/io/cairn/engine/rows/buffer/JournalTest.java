@@ -186,7 +186,7 @@ class JournalTest {
 
     @Test
     void looksAtTheFlushedRowsAlone() {
-        try (RowView flushed = RocksRowStore.look(rows, RocksOptions.small())) {
+        try (RowView flushed = RocksRowStore.openReadOnly(rows, RocksOptions.small())) {
             assertEquals(0, found(flushed));
         }
         assertEquals(ROWS, found("boot"), "nothing was changed");

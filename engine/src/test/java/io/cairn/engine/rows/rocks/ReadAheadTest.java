@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Timeout;
 class ReadAheadTest {
     private static final long ROW_BYTES = 4 << 10;
     private static final long FIRST = ReadAhead.FIRST_BYTES / ROW_BYTES;
-    private static final long MOST = 8 * FIRST;
+    private static final long MAX_COUNT = 8 * FIRST;
 
     /** Walks that were asked for: from, number of rows. */
     private final BlockingQueue<String> walks = new LinkedBlockingQueue<>();
@@ -30,7 +30,7 @@ class ReadAheadTest {
     private long others = 2;
     private volatile boolean reachesTheLast;
     private volatile boolean fails;
-    private final ReadAhead ahead = new ReadAhead(this::walk, MOST * ROW_BYTES);
+    private final ReadAhead ahead = new ReadAhead(this::walk, MAX_COUNT * ROW_BYTES);
 
     @AfterEach
     void close() {
@@ -116,10 +116,10 @@ class ReadAheadTest {
         assertEquals("1: " + (7 + 4 * FIRST) + " " + 4 * FIRST, walked());
         end();
         miss(1, 7 + 20 * FIRST, 1_000_000);
-        assertEquals("1: " + (7 + 20 * FIRST) + " " + MOST, walked());
+        assertEquals("1: " + (7 + 20 * FIRST) + " " + MAX_COUNT, walked());
         end();
         miss(1, 7 + 40 * FIRST, 1_000_000);
-        assertEquals("1: " + (7 + 40 * FIRST) + " " + MOST, walked());
+        assertEquals("1: " + (7 + 40 * FIRST) + " " + MAX_COUNT, walked());
         reachesTheLast = true;
         end();
         hit(7 + 80 * FIRST, 1_000_000); // nothing more follows

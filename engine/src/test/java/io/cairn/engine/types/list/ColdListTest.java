@@ -33,11 +33,11 @@ class ColdListTest {
     @TempDir
     Path directory;
 
-    private final EngineContext handle = new EngineContext();
+    private final EngineContext context = new EngineContext();
     private int misses;
 
     private void on(RowStore store) {
-        handle.keyspace(Workbench.keyspace(store));
+        context.keyspace(Workbench.keyspace(store));
     }
 
     private RowStore open() {
@@ -61,7 +61,7 @@ class ColdListTest {
     private RowStore openCold() {
         try (RowStore store = open()) {
             on(store);
-            CommandBatch batch = new CommandBatch(handle, true);
+            CommandBatch batch = new CommandBatch(context, true);
             byte[][] items = new byte[1000][];
             for (int i = 0; i < ITEMS; i++) {
                 items[i % items.length] = item(i);
@@ -117,8 +117,8 @@ class ColdListTest {
     private void pops(boolean atHead) throws InterruptedException {
         try (RowStore store = openCold()) {
             on(store);
-            CommandBatch hasty = new CommandBatch(handle, false);
-            CommandBatch patient = new CommandBatch(handle, true);
+            CommandBatch hasty = new CommandBatch(context, false);
+            CommandBatch patient = new CommandBatch(context, true);
             inBatch(patient, ColdListTest::row); // the key itself
             for (int i = 0; i < ITEMS; i++) {
                 byte[] popped = read(
@@ -144,8 +144,8 @@ class ColdListTest {
     void isReadPageByPage() throws InterruptedException {
         try (RowStore store = openCold()) {
             on(store);
-            CommandBatch hasty = new CommandBatch(handle, false);
-            CommandBatch patient = new CommandBatch(handle, true);
+            CommandBatch hasty = new CommandBatch(context, false);
+            CommandBatch patient = new CommandBatch(context, true);
             inBatch(patient, ColdListTest::row);
             for (int from = 0; from < ITEMS; from += PAGE) {
                 int first = from;

@@ -183,7 +183,7 @@ public final class LoadTool implements Callable<Integer> {
             Loading loading = new Loading();
             FileLoad load = new FileLoad(
                     data,
-                    FileCommands.executor(into.handle()),
+                    FileCommands.executor(into.context()),
                     new DumpFile(configuration).readOptions(),
                     new FileLoad.Rules(
                             takesTorn,

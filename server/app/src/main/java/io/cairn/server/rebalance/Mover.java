@@ -139,9 +139,9 @@ final class Mover {
                 MigrationStatus.of(source).stream().map(MigrationStatus::name).collect(Collectors.toSet());
         List<String> command = new ArrayList<>(List.of("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE"));
         for (int first = move.slots().nextSetBit(0); first >= 0; ) {
-            int behind = move.slots().nextClearBit(first);
-            command.addAll(List.of(Integer.toString(first), Integer.toString(behind - 1)));
-            first = move.slots().nextSetBit(behind);
+            int end = move.slots().nextClearBit(first);
+            command.addAll(List.of(Integer.toString(first), Integer.toString(end - 1)));
+            first = move.slots().nextSetBit(end);
         }
         command.addAll(List.of("NODE", move.to()));
         try {

@@ -74,7 +74,7 @@ public final class Archive {
         String text = Files.readString(mark, StandardCharsets.ISO_8859_1); // decodes corrupt bytes too
         Lines.parse(mark, text, KIND, VERSION);
         if (!text.equals(MARK_TEXT)) {
-            throw new DamagedBackupException(mark, "is damaged");
+            throw new CorruptBackupException(mark, "is damaged");
         }
         return new Archive(root);
     }
@@ -195,7 +195,7 @@ public final class Archive {
     Manifest base(Path manifest) throws IOException {
         Manifest base = Manifest.read(manifest);
         if (!base.name().equals(name(manifest))) {
-            throw new DamagedBackupException(manifest, "has the wrong contents: it describes " + base.name());
+            throw new CorruptBackupException(manifest, "has the wrong contents: it describes " + base.name());
         }
         return base;
     }
@@ -204,7 +204,7 @@ public final class Archive {
     LogPart part(String history, Path file) throws IOException {
         LogPart part = LogPart.read(file, LogPart.checksumOf(file));
         if (!part.history().equals(history) || part.from() != LogPart.fromOf(file)) {
-            throw new DamagedBackupException(
+            throw new CorruptBackupException(
                     file, "has the wrong contents: it holds history " + part.history() + " from offset " + part.from());
         }
         return part;
@@ -219,8 +219,8 @@ public final class Archive {
         }
     }
 
-    DamagedBackupException missing(Manifest.RowFile file, Manifest base) {
-        return new DamagedBackupException(rows(file), "is missing: base backup " + base.name() + " needs it");
+    CorruptBackupException missing(Manifest.RowFile file, Manifest base) {
+        return new CorruptBackupException(rows(file), "is missing: base backup " + base.name() + " needs it");
     }
 
     /**

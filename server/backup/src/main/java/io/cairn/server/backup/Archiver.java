@@ -102,7 +102,7 @@ final class Archiver {
         Progress known = null;
         try {
             known = Progress.read(progressFile());
-        } catch (DamagedBackupException e) {
+        } catch (CorruptBackupException e) {
             LOG.warn("the archiving progress is unreadable; starting a new history", e);
         }
         progress = known != null && known.place().equals(destination.place()) ? known : null;
@@ -365,7 +365,7 @@ final class Archiver {
         if (Files.exists(rest())) {
             sendRest();
         }
-        if (wal == null || wal.end() == 0 && !engine.handle().primary()) {
+        if (wal == null || wal.end() == 0 && !engine.context().primary()) {
             return true; // a replica that has no data yet
         }
         Progress known = progress;
@@ -441,7 +441,7 @@ final class Archiver {
     private static @Nullable LogPart intact(Path left) throws IOException {
         try {
             return LogPart.readStaged(left);
-        } catch (DamagedBackupException e) {
+        } catch (CorruptBackupException e) {
             LOG.warn("a staged WAL part is corrupt and will be written again", e);
             return null;
         }

@@ -124,7 +124,7 @@ public final class BackupService implements AutoCloseable {
         Archiver running = archiver;
         if (running != null) {
             Files.createDirectories(workDir);
-            engine.handle().onReplacement(this::replaced);
+            engine.context().onReplacement(this::replaced);
             running.start();
             watch.start();
         }
@@ -360,11 +360,11 @@ public final class BackupService implements AutoCloseable {
     }
 
     /** Appends the backup fields to the Persistence section of INFO. */
-    public Consumer<InfoSection.Fields> figuresBehind(Consumer<InfoSection.Fields> others) {
-        return others.andThen(this::figures);
+    public Consumer<InfoSection.Fields> infoFieldsAfter(Consumer<InfoSection.Fields> others) {
+        return others.andThen(this::infoFields);
     }
 
-    private void figures(InfoSection.Fields fields) {
+    private void infoFields(InfoSection.Fields fields) {
         Archiver running = archiver;
         Progress progress = running == null ? null : running.progress();
         Manifest taken = last;

@@ -40,7 +40,7 @@ public final class Catalog {
 
     private final Archive archive;
     private final List<Timeline> timelines = new ArrayList<>();
-    private final Map<Path, DamagedBackupException> unreadable = new LinkedHashMap<>();
+    private final Map<Path, CorruptBackupException> unreadable = new LinkedHashMap<>();
 
     private Catalog(Archive archive) {
         this.archive = archive;
@@ -89,7 +89,7 @@ public final class Catalog {
                 all.add(reader.read(file));
             } catch (NoSuchFileException e) {
                 // pruned since it was listed
-            } catch (DamagedBackupException e) {
+            } catch (CorruptBackupException e) {
                 unreadable.put(file, e);
             }
         }
@@ -186,12 +186,12 @@ public final class Catalog {
     }
 
     /** The files whose manifest or header is damaged. They are in no timeline. */
-    Map<Path, DamagedBackupException> unreadable() {
+    Map<Path, CorruptBackupException> unreadable() {
         return Collections.unmodifiableMap(unreadable);
     }
 
     /** Fails if any manifest or header is damaged. */
-    public void requireReadable() throws DamagedBackupException {
+    public void requireReadable() throws CorruptBackupException {
         if (!unreadable.isEmpty()) {
             throw unreadable.values().iterator().next();
         }
@@ -199,7 +199,7 @@ public final class Catalog {
 
     /** The error for WAL that is known to have been archived after the end of a timeline, or null. */
     @Nullable
-    DamagedBackupException missingAfter(Timeline timeline) {
+    CorruptBackupException missingAfter(Timeline timeline) {
         if (timeline.history().isEmpty()) {
             return null;
         }
@@ -220,15 +220,15 @@ public final class Catalog {
         return null;
     }
 
-    private DamagedBackupException missing(Timeline timeline, Manifest base) {
+    private CorruptBackupException missing(Timeline timeline, Manifest base) {
         ChainLink anchor = anchor(base, List.of());
         return missing(
                 timeline, anchor, "base backup " + base.name() + " was taken with WAL up to offset " + anchor.offset());
     }
 
     /** Names the part that would join the end of a timeline to a later link. */
-    private DamagedBackupException missing(Timeline timeline, ChainLink next, String evidence) {
-        return new DamagedBackupException(
+    private CorruptBackupException missing(Timeline timeline, ChainLink next, String evidence) {
+        return new CorruptBackupException(
                 archive.root().resolve(Archive.partName(timeline.history(), timeline.to(), next.checksum())),
                 "is missing: " + evidence);
     }

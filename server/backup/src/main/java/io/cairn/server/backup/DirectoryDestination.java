@@ -112,7 +112,7 @@ final class DirectoryDestination implements Destination {
         for (Path file : archive.manifests()) {
             try {
                 max = Math.max(max, Manifest.read(file).lineage().sequence());
-            } catch (DamagedBackupException | NoSuchFileException e) { // must not prevent new backups
+            } catch (CorruptBackupException | NoSuchFileException e) { // must not prevent new backups
                 max = Math.max(max, Moments.ofFileName(Archive.name(file)));
             }
         }

@@ -33,11 +33,11 @@ final class Lines {
     static Lines parse(Path file, String text, String kind, int version) throws IOException {
         String[] lines = text.split("\n", -1);
         if (!lines[0].startsWith(kind + " ")) {
-            throw new DamagedBackupException(file, "is damaged: it does not begin with \"" + kind + "\"");
+            throw new CorruptBackupException(file, "is damaged: it does not begin with \"" + kind + "\"");
         }
         String found = lines[0].substring(kind.length() + 1);
         if (!found.matches("[1-9][0-9]{0,8}")) {
-            throw new DamagedBackupException(file, "is damaged: it has no version");
+            throw new CorruptBackupException(file, "is damaged: it has no version");
         }
         if (Integer.parseInt(found) > version) {
             throw new IOException("file " + file + " has version " + found + ", this Cairn reads up to " + version
@@ -73,7 +73,7 @@ final class Lines {
     String one(String name) throws IOException {
         List<String> found = all(name);
         if (found.size() != 1) {
-            throw new DamagedBackupException(file, "is damaged: it has " + found.size() + " lines \"" + name + "\"");
+            throw new CorruptBackupException(file, "is damaged: it has " + found.size() + " lines \"" + name + "\"");
         }
         return found.get(0);
     }
@@ -87,7 +87,7 @@ final class Lines {
         try {
             return Long.parseLong(text);
         } catch (NumberFormatException e) {
-            throw new DamagedBackupException(file, "is damaged: \"" + text + "\" is not a number", e);
+            throw new CorruptBackupException(file, "is damaged: \"" + text + "\" is not a number", e);
         }
     }
 
@@ -101,7 +101,7 @@ final class Lines {
         try {
             return new LogIdentity(one("id"), formers);
         } catch (IllegalArgumentException e) {
-            throw new DamagedBackupException(file, "is damaged: " + e.getMessage(), e);
+            throw new CorruptBackupException(file, "is damaged: " + e.getMessage(), e);
         }
     }
 

@@ -219,7 +219,7 @@ record LogPart(
         Lines lines = lines(file);
         boolean isOld = lines.version() == 1;
         if (isOld != checksum.equals(ChainLink.UNCHAINED) || lines.number("to") <= lines.number("from")) {
-            throw new DamagedBackupException(file, "is damaged: its head is invalid");
+            throw new CorruptBackupException(file, "is damaged: its head is invalid");
         }
         return new LogPart(
                 file,
@@ -249,12 +249,12 @@ record LogPart(
         byte[] start = in.readNBytes(2 * Integer.BYTES);
         if (start.length < 2 * Integer.BYTES
                 || ByteBuffer.wrap(start).order(ByteOrder.LITTLE_ENDIAN).getInt() != HEAD) {
-            throw new DamagedBackupException(file, "is damaged: bad magic number");
+            throw new CorruptBackupException(file, "is damaged: bad magic number");
         }
         StringBuilder text = new StringBuilder();
         for (int before = 0, next = in.read(); before != '\n' || next != '\n'; before = next, next = in.read()) {
             if (next < 0 || text.length() > BUFFER_BYTES) {
-                throw new DamagedBackupException(file, "is damaged: its head is truncated");
+                throw new CorruptBackupException(file, "is damaged: its head is truncated");
             }
             text.append((char) next);
         }
@@ -268,7 +268,7 @@ record LogPart(
             long raw = lines.number("times");
             long packed = lines.number("packed");
             if (raw < 0 || packed < 0 || raw > MAX_HEAD_BYTES || packed > MAX_HEAD_BYTES) {
-                throw new DamagedBackupException(file, "is damaged: its head is too long");
+                throw new CorruptBackupException(file, "is damaged: its head is too long");
             }
             return RecordTimes.unpack(in.readNBytes((int) packed), (int) raw, from());
         }
@@ -282,7 +282,7 @@ record LogPart(
     /** Verifies the file against its checksums. */
     void check() throws IOException {
         if (!scan(file).equals(checksum()) && end.isChained()) {
-            throw DamagedBackupException.checksumMismatch(file);
+            throw CorruptBackupException.checksumMismatch(file);
         }
     }
 
@@ -291,7 +291,7 @@ record LogPart(
         MessageDigest digest = Sums.digest();
         long length = Files.size(file) - END_BYTES;
         if (length <= 0) {
-            throw new DamagedBackupException(file, "is truncated");
+            throw new CorruptBackupException(file, "is truncated");
         }
         CRC32C crc = new CRC32C();
         byte[] buffer = new byte[BUFFER_BYTES];
@@ -299,17 +299,17 @@ record LogPart(
             for (long left = length; left > 0; ) {
                 int read = in.read(buffer, 0, (int) Math.min(buffer.length, left));
                 if (read < 0) {
-                    throw new DamagedBackupException(file, "is truncated");
+                    throw new CorruptBackupException(file, "is truncated");
                 }
                 crc.update(buffer, 0, read);
                 left -= read;
             }
             ByteBuffer end = ByteBuffer.wrap(in.readNBytes(END_BYTES)).order(ByteOrder.LITTLE_ENDIAN);
             if (end.remaining() < END_BYTES || end.getInt() != END || end.getInt() != Integer.BYTES) {
-                throw new DamagedBackupException(file, "is truncated");
+                throw new CorruptBackupException(file, "is truncated");
             }
             if (end.order(ByteOrder.BIG_ENDIAN).getInt() != (int) crc.getValue()) {
-                throw DamagedBackupException.checksumMismatch(file);
+                throw CorruptBackupException.checksumMismatch(file);
             }
         }
         return checksum(digest);

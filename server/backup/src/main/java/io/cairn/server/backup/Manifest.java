@@ -175,14 +175,14 @@ public record Manifest(
         Lines lines = Lines.parse(file, text, KIND, VERSION);
         int end = text.lastIndexOf(SUM);
         if (end < 0 || !text.substring(end).equals(SUM + Sums.of(text.substring(0, end)) + "\n")) {
-            throw DamagedBackupException.checksumMismatch(file);
+            throw CorruptBackupException.checksumMismatch(file);
         }
         long takenMillis = Instant.parse(lines.one("taken")).toEpochMilli();
         List<RowFile> files = new ArrayList<>();
         for (String line : lines.all("file")) {
             String[] words = line.split(" ", 3);
             if (!words[2].matches("[A-Za-z0-9._-]+") || words[2].startsWith(".")) {
-                throw new DamagedBackupException(file, "lists an invalid file name: " + words[2]);
+                throw new CorruptBackupException(file, "lists an invalid file name: " + words[2]);
             }
             files.add(new RowFile(words[2], words[0], Long.parseLong(words[1])));
         }

@@ -96,7 +96,7 @@ final class RestorePlanner {
         if (target.timeline() > 0 && !timeline.bases().isEmpty()) {
             return; // the user has accepted the timeline as list shows it
         }
-        for (Map.Entry<Path, DamagedBackupException> damaged :
+        for (Map.Entry<Path, CorruptBackupException> damaged :
                 catalog.unreadable().entrySet()) {
             if (mayHide(damaged.getKey(), timeline)) {
                 throw withAdvice(damaged.getValue());

@@ -65,7 +65,7 @@ public final class RestoredData implements Closeable {
     public Exported each(byte[] pattern, Sink sink) throws IOException {
         long keys = 0;
         long expired = 0;
-        CommandBatch batch = new CommandBatch(engine.handle(), true);
+        CommandBatch batch = new CommandBatch(engine.context(), true);
         for (int db = 0; db < engine.keyspace().state().databases(); db++) {
             if (engine.keyspace().state().keys(db) == 0) {
                 continue;

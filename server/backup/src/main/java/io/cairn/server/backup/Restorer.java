@@ -81,7 +81,7 @@ public final class Restorer {
         try (DirectoryRestore restore = DirectoryRestore.open(into, what)) {
             try {
                 return restore(restore, plan, expiring);
-            } catch (DamagedBackupException e) {
+            } catch (CorruptBackupException e) {
                 restore.discard();
                 throw e;
             }
@@ -107,7 +107,7 @@ public final class Restorer {
     }
 
     private static void requireSpace(Manifest base, Path directory) throws IOException {
-        long usable = DirectoryRestore.roomBytes(directory);
+        long usable = DirectoryRestore.spaceBytes(directory);
         if (usable < base.bytes()) {
             throw new IOException("directory " + directory + " has too little free space: " + (usable >> 20)
                     + " MB are free, the base backup needs " + (base.bytes() >> 20) + " MB");
@@ -120,14 +120,14 @@ public final class Restorer {
             case USELESS -> listener.say("restarting an interrupted restore");
             case NOTHING -> {}
         }
-        if (restore.left() != DirectoryRestore.Left.ROWS) {
-            copy(plan.base(), restore.folder());
+        if (restore.left() != DirectoryRestore.Leftover.ROWS) {
+            copy(plan.base(), restore.directory());
         }
         AppliedState state = restore.rows();
         CommandExecutor executor = FileCommands.ofLog();
-        CommandBatch batch = new CommandBatch(restore.handle(), true);
+        CommandBatch batch = new CommandBatch(restore.context(), true);
         run(restore, plan, batch, executor);
-        reportSkipped(restore.handle().keyspace().divergence());
+        reportSkipped(restore.context().keyspace().divergence());
         long offset = state.offset();
         long expired =
                 new Expiry(restore, batch, executor, expiring, plan.momentMillis(), System.currentTimeMillis()).apply();
@@ -141,7 +141,7 @@ public final class Restorer {
                     new FileOutputStream(targetDir.resolve(file.name()).toFile())) {
                 String sum = Sums.copy(source, out, Sums.Pace.FAST);
                 if (!sum.equals(file.sum())) {
-                    throw DamagedBackupException.checksumMismatch(source);
+                    throw CorruptBackupException.checksumMismatch(source);
                 }
                 out.getChannel().force(true);
             }
@@ -150,7 +150,7 @@ public final class Restorer {
 
     private void run(DirectoryRestore restore, RestorePlan plan, CommandBatch batch, CommandExecutor executor)
             throws IOException {
-        AppliedState state = restore.handle().keyspace().state();
+        AppliedState state = restore.context().keyspace().state();
         long from = state.offset();
         StreamApplier applier = new StreamApplier(batch, executor, (offset, isSynced) -> {}, from, state.streamDb());
         long now = 0;
@@ -197,7 +197,7 @@ public final class Restorer {
      *
      * <p><i>Confined to the restoring thread.</i>
      */
-    private static final class Expiry implements DirectoryRestore.Due {
+    private static final class Expiry implements DirectoryRestore.ExpiryListener {
         private final DirectoryRestore restore;
         private final Expiring expiring;
         private final long moment;
@@ -217,13 +217,13 @@ public final class Restorer {
             this.expiring = expiring;
             this.moment = momentMillis;
             this.now = nowMillis;
-            this.position = restore.handle().keyspace().state().offset();
+            this.position = restore.context().keyspace().state().offset();
             this.applier = new StreamApplier(batch, executor, (offset, isSynced) -> {}, position, 0);
         }
 
         /** Returns the number of keys and fields that have expired since the restored time. */
         long apply() throws IOException {
-            restore.beginsAgain();
+            restore.restart();
             try {
                 restore.forEachExpired(moment, expiring == Expiring.SHIFTED ? Long.MAX_VALUE : now, this);
                 applier.commit(moment);

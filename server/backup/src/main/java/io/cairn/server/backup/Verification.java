@@ -74,7 +74,7 @@ public final class Verification {
             for (LogPart part : timeline.parts()) {
                 check(part.file(), part::check);
             }
-            DamagedBackupException missing = catalog.missingAfter(timeline);
+            CorruptBackupException missing = catalog.missingAfter(timeline);
             if (missing != null) {
                 fault(missing);
             }
@@ -107,7 +107,7 @@ public final class Verification {
             }
         } catch (NoSuchFileException e) {
             return false;
-        } catch (DamagedBackupException e) {
+        } catch (CorruptBackupException e) {
             fault(e);
         }
         return true;
@@ -117,7 +117,7 @@ public final class Verification {
         Path stored = archive.rows(file);
         boolean exists = check(stored, () -> {
             if (!Sums.of(stored, Sums.Pace.FAST).equals(file.sum())) {
-                throw DamagedBackupException.checksumMismatch(stored);
+                throw CorruptBackupException.checksumMismatch(stored);
             }
         });
         if (!exists) {

@@ -30,14 +30,14 @@ final class ArchiveTest {
     private static final long GIB = 1L << 30;
 
     @TempDir
-    private Path folder;
+    private Path dir;
 
     private SampleArchive sample;
     private Archive archive;
 
     @BeforeEach
     void makeArchive() throws IOException {
-        sample = new SampleArchive(folder);
+        sample = new SampleArchive(dir);
         archive = sample.archive;
     }
 
@@ -59,14 +59,14 @@ final class ArchiveTest {
     void pruningDeletesNothingIfTheLatestBaseBackupIsIncomplete() throws IOException {
         sample.standalone(TAKEN);
         sample.standalone(TAKEN + 1, SampleArchive.rows("lost"));
-        assertThrows(DamagedBackupException.class, () -> Pruning.run(archive, 1, Long.MAX_VALUE));
+        assertThrows(CorruptBackupException.class, () -> Pruning.run(archive, 1, Long.MAX_VALUE));
         assertEquals(2, archive.manifests().size());
     }
 
     /** Java reports a directory without search permission and a loop of links alike as "does not exist". */
     @Test
     void anInaccessibleDirectoryIsNotReportedAsEmpty() throws IOException {
-        Path loop = Files.createSymbolicLink(folder.resolve("loop"), folder.resolve("loop"));
+        Path loop = Files.createSymbolicLink(dir.resolve("loop"), dir.resolve("loop"));
         assertThrows(FileSystemException.class, () -> Archive.open(loop));
         String reason = IoErrors.reason(new AccessDeniedException("/backup"));
         assertTrue(reason.startsWith("permission denied for /backup: the server runs as user "), reason);
@@ -114,7 +114,7 @@ final class ArchiveTest {
     @Test
     void aFileThatCannotBePutTakesNoRoom() throws IOException {
         DirectoryDestination destination = new DirectoryDestination(archive.root());
-        assertThrows(IOException.class, () -> destination.put(folder, Archive.rowsName(Sums.of("rows")), () -> true));
+        assertThrows(IOException.class, () -> destination.put(dir, Archive.rowsName(Sums.of("rows")), () -> true));
         assertEquals(List.of(), archive.unfinishedRowFiles());
     }
 
@@ -129,7 +129,7 @@ final class ArchiveTest {
     @Test
     void progressIsReadAsItWasWritten() throws IOException {
         Progress progress = Progress.from("/mnt/\u0440\u0435\u0437\u0435\u0440\u0432 \u65e5\u672c", "history", 7, "id");
-        Path file = folder.resolve("progress");
+        Path file = dir.resolve("progress");
         progress.write(file);
         assertEquals(progress, Progress.read(file));
     }
@@ -161,10 +161,10 @@ final class ArchiveTest {
     /** The files of an interrupted restore count as free space, or it could never be resumed. */
     @Test
     void restoresOnlyWhereThereIsRoom() throws IOException {
-        long usable = Files.getFileStore(folder).getUsableSpace();
+        long usable = Files.getFileStore(dir).getUsableSpace();
         sample.standalone(TAKEN, new Manifest.RowFile("000001.sst", "abc", usable + 500 * GIB));
         sample.write("rows/abc", "");
-        Path restored = folder.resolve("restored");
+        Path restored = dir.resolve("restored");
         String refused = refusal(restored);
         assertTrue(refused.contains("has too little free space"), refused);
         assertFalse(Files.exists(restored));

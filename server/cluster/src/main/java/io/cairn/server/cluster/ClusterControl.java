@@ -91,10 +91,10 @@ public interface ClusterControl {
     void migrate(int slot, String toNodeId);
 
     /** Returns whether the migrating state of all slots is durable, at the cost of one volatile read. */
-    boolean remembersMoves();
+    boolean areMigrationsPersisted();
 
     /** Blocks until the migrating state of all slots marked so far is durable. */
-    void rememberMoves();
+    void persistMigrations();
 
     /** SETSLOT IMPORTING: marks the slot as being imported from the given node. */
     void importFrom(int slot, String nodeId);

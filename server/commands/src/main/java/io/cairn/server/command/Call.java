@@ -27,7 +27,7 @@ public final class Call {
     private boolean propagated;
     private long changes = -1;
     private @Nullable BlockRequest waiting;
-    private long againMillis;
+    private long retryMillis;
 
     /** Creates a call. The caller is null for a command from the replication stream or the WAL. */
     public Call(CommandBatch batch, int db, byte[][] args, @Nullable Caller caller) {
@@ -157,13 +157,13 @@ public final class Call {
     }
 
     /** Schedules a retry for the blocked client after the given delay, even if none of its keys changes. */
-    public void again(long millis) {
-        againMillis = millis;
+    public void retryAfter(long millis) {
+        retryMillis = millis;
     }
 
     /** For the dispatcher: the retry delay of the blocked client, or 0 if only a key change wakes it. */
-    public long again() {
-        return againMillis;
+    public long retryAfter() {
+        return retryMillis;
     }
 
     /** Returns a collector for a reply with about {@code expected} elements. */

@@ -44,7 +44,7 @@ public record Command(
         @Nullable Handler handler,
         List<Command> subcommands) {
     /** The form in {@link #logged} for a command that is logged verbatim. */
-    public static final String AS_CALLED = "as it was called";
+    public static final String AS_CALLED = "verbatim";
 
     /** Starts the declaration of a command. */
     public static Builder of(String name, int arity, Handler handler) {

@@ -180,7 +180,7 @@ public record KeySpec(Find find, String keyword, int begin, int last, int step, 
      * The key indices as COMMAND GETKEYS reports them. There are none if the key count exceeds the arguments, and only
      * the first occurrence of a keyword applies.
      */
-    public List<Integer> told(byte[][] args) {
+    public List<Integer> keyPositions(byte[][] args) {
         List<Integer> indices = new ArrayList<>();
         if (isCountRight(args)) {
             collect(args, indices);

@@ -65,18 +65,18 @@ public final class PartialSort<T> {
                 }
                 Collections.swap(items, low++, high--);
             }
-            int behind = start + size;
+            int after = start + size;
             int below = low - equalLow;
             int above = equalHigh - high;
             swapRuns(start, low, Math.min(equalLow - start, below));
-            swapRuns(low, behind, Math.min(above, behind - equalHigh - 1));
+            swapRuns(low, after, Math.min(above, after - equalHigh - 1));
             if (below > 1 && isWanted(start, start + below)) {
                 sort(start, start + below);
             }
-            if (above <= 1 || !isWanted(behind - above, behind)) {
+            if (above <= 1 || !isWanted(after - above, after)) {
                 return;
             }
-            start = behind - above;
+            start = after - above;
             size = above;
         }
         for (int next = start + 1; next < start + size; next++) {

@@ -1,6 +1,6 @@
 package io.cairn.server.command;
 
-import io.cairn.engine.keyspace.Gathered;
+import io.cairn.engine.keyspace.HeapReservation;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -12,11 +12,11 @@ import java.util.List;
 public final class Parts {
     private static final int MAX_INITIAL_CAPACITY = 1 << 16; // there may be fewer elements than expected
 
-    private final Gathered gathered;
+    private final HeapReservation reservation;
     private final List<Reply> list;
 
-    Parts(Gathered gathered, long expected) {
-        this.gathered = gathered;
+    Parts(HeapReservation reservation, long expected) {
+        this.reservation = reservation;
         this.list = new ArrayList<>((int) Math.min(expected, MAX_INITIAL_CAPACITY));
     }
 
@@ -28,9 +28,9 @@ public final class Parts {
 
     private void count(Reply reply) {
         if (reply instanceof Reply.Bulk bulk) {
-            gathered.add(bulk.to() - bulk.from());
+            reservation.add(bulk.to() - bulk.from());
         } else {
-            gathered.add(0);
+            reservation.add(0);
             if (reply instanceof Reply.Array array) {
                 array.items().forEach(this::count);
             }

@@ -29,7 +29,7 @@ public interface Secrets {
     void find(byte[][] args, IntConsumer secret);
 
     /** The {@code count} arguments after each occurrence of the option are secret. */
-    static Secrets behind(String option, int count) {
+    static Secrets after(String option, int count) {
         return (args, secret) -> {
             for (int i = 1; i < args.length; i++) {
                 if (option.equalsIgnoreCase(new String(args[i], StandardCharsets.ISO_8859_1))) {

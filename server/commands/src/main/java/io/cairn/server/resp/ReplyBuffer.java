@@ -6,7 +6,7 @@ import java.util.Queue;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The output buffer of a connection: a sequence of byte chunks ({@link Piece}).
+ * The output buffer of a connection: a sequence of byte chunks ({@link Chunk}).
  *
  * <p>Small replies are appended to the current chunk. A large string becomes a separate chunk without being copied.
  * Positions count the bytes written since the buffer was last empty.
@@ -18,9 +18,9 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ReplyBuffer {
     /** The initial size of a chunk. Chunks of this size can be reused. */
-    public static final int PIECE_BYTES = 16 << 10;
+    public static final int CHUNK_BYTES = 16 << 10;
 
-    private static final int MAX_PIECE_BYTES = 64 << 10;
+    private static final int MAX_CHUNK_BYTES = 64 << 10;
     private static final int SHARED_BYTES = 16 << 10;
     private static final int LONG_BYTES = 20;
     private static final long[] NO_RANGES = new long[0];
@@ -30,7 +30,7 @@ public final class ReplyBuffer {
      *
      * @param owned whether the buffer allocated the array, so that it may be reused once the chunk is sent
      */
-    public record Piece(byte[] bytes, int from, int to, boolean owned) {
+    public record Chunk(byte[] bytes, int from, int to, boolean owned) {
         /** Number of bytes. */
         public int length() {
             return to - from;
@@ -40,7 +40,7 @@ public final class ReplyBuffer {
     private byte[] bytes;
     private int size;
     private long before; // the number of bytes in done
-    private @Nullable Queue<Piece> done;
+    private @Nullable Queue<Chunk> done;
     private long[] uncommitted = NO_RANGES; // ranges of replies to uncommitted writes
     private int uncommittedCount;
 
@@ -76,10 +76,10 @@ public final class ReplyBuffer {
     }
 
     /** Returns all chunks in order. The buffer must be {@link #reset} afterwards. */
-    public Queue<Piece> pieces() {
-        Queue<Piece> all = done == null ? new ArrayDeque<>() : done;
+    public Queue<Chunk> chunks() {
+        Queue<Chunk> all = done == null ? new ArrayDeque<>() : done;
         if (size > 0) {
-            all.add(new Piece(bytes, 0, size, true));
+            all.add(new Chunk(bytes, 0, size, true));
         }
         done = null;
         return all;
@@ -101,7 +101,7 @@ public final class ReplyBuffer {
         int length = to - from;
         if (length >= SHARED_BYTES) {
             seal();
-            pieces0().add(new Piece(source, from, to, false));
+            chunks0().add(new Chunk(source, from, to, false));
             before += length;
             return;
         }
@@ -157,26 +157,26 @@ public final class ReplyBuffer {
         if (bytes.length - size >= more) {
             return;
         }
-        if (size + more <= MAX_PIECE_BYTES) {
-            bytes = Arrays.copyOf(bytes, Math.min(MAX_PIECE_BYTES, Math.max(bytes.length * 2, size + more)));
+        if (size + more <= MAX_CHUNK_BYTES) {
+            bytes = Arrays.copyOf(bytes, Math.min(MAX_CHUNK_BYTES, Math.max(bytes.length * 2, size + more)));
         } else {
             seal();
-            bytes = new byte[MAX_PIECE_BYTES];
+            bytes = new byte[MAX_CHUNK_BYTES];
         }
     }
 
     /** Finishes the current chunk and starts a new one. */
     private void seal() {
         if (size > 0) {
-            pieces0().add(new Piece(bytes, 0, size, false));
+            chunks0().add(new Chunk(bytes, 0, size, false));
             before += size;
-            bytes = new byte[PIECE_BYTES];
+            bytes = new byte[CHUNK_BYTES];
             size = 0;
         }
     }
 
-    private Queue<Piece> pieces0() {
-        Queue<Piece> all = done;
+    private Queue<Chunk> chunks0() {
+        Queue<Chunk> all = done;
         if (all == null) {
             all = new ArrayDeque<>();
             done = all;
@@ -186,8 +186,8 @@ public final class ReplyBuffer {
 
     /** Moves the contents of another buffer to the end of this one. */
     public void append(ReplyBuffer other) {
-        for (Piece piece : other.pieces()) {
-            put(piece.bytes(), piece.from(), piece.to());
+        for (Chunk chunk : other.chunks()) {
+            put(chunk.bytes(), chunk.from(), chunk.to());
         }
     }
 
@@ -225,17 +225,17 @@ public final class ReplyBuffer {
      * @param ranges alternating start and end positions, {@code count} numbers in total
      */
     private void replace(long[] ranges, int count, byte[] replacement) {
-        Queue<Piece> old = pieces();
-        reset(new byte[PIECE_BYTES]);
+        Queue<Chunk> old = chunks();
+        reset(new byte[CHUNK_BYTES]);
         long position = 0;
         int range = 0;
-        for (Piece piece : old) {
-            int at = piece.from();
-            while (at < piece.to()) {
+        for (Chunk chunk : old) {
+            int at = chunk.from();
+            while (at < chunk.to()) {
                 long rangeStart = range < count ? ranges[range] : Long.MAX_VALUE;
                 if (position < rangeStart) {
-                    int keep = (int) Math.min(piece.to() - at, rangeStart - position);
-                    put(piece.bytes(), at, at + keep);
+                    int keep = (int) Math.min(chunk.to() - at, rangeStart - position);
+                    put(chunk.bytes(), at, at + keep);
                     at += keep;
                     position += keep;
                     continue;
@@ -243,7 +243,7 @@ public final class ReplyBuffer {
                 if (position == rangeStart) {
                     put(replacement);
                 }
-                int drop = (int) Math.min(piece.to() - at, ranges[range + 1] - position);
+                int drop = (int) Math.min(chunk.to() - at, ranges[range + 1] - position);
                 at += drop;
                 position += drop;
                 if (position == ranges[range + 1]) {

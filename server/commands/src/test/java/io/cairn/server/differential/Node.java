@@ -54,7 +54,7 @@ public final class Node implements Subject {
     private final Keyspace keyspace;
     private final CommandBatch batch;
     private final Cursors cursors = new Cursors();
-    private final EngineContext handle = new EngineContext();
+    private final EngineContext context = new EngineContext();
     private final Wal wal;
     private int db;
     private int commandsLeft;
@@ -72,9 +72,9 @@ public final class Node implements Subject {
         WalOptions options = WalOptions.defaults().withPolicy(SyncPolicy.NO);
         wal = Wal.open(FsDirectory.open(directory), options, clock, 0, () -> ID);
         keyspace = new Keyspace(store, wal, AppliedState.empty(wal.identity(), 16, 0, -1));
-        handle.keyspace(keyspace);
-        handle.limits(Limits.DEFAULT.withStreamNodeMaxEntries(1));
-        batch = new CommandBatch(handle, true);
+        context.keyspace(keyspace);
+        context.limits(Limits.DEFAULT.withStreamNodeMaxEntries(1));
+        batch = new CommandBatch(context, true);
     }
 
     @Override
@@ -101,7 +101,7 @@ public final class Node implements Subject {
 
     /** Changes what CONFIG SET can. */
     void limits(Limits next) {
-        handle.limits(next);
+        context.limits(next);
     }
 
     /** Makes everything so far visible to others. */
@@ -112,14 +112,14 @@ public final class Node implements Subject {
     /** Has all events of keys told to {@code announcements}, with each commit. */
     public void announceTo(Announcements announcements) {
         batch.commit();
-        handle.announcements(announcements);
-        handle.wantedEvents(-1);
+        context.announcements(announcements);
+        context.wantedEvents(-1);
     }
 
     /** Keys deleted because they were due. */
     public long expiredKeys() {
         batch.commit();
-        return handle.expiredKeys();
+        return context.expiredKeys();
     }
 
     /** The batch, for looking at rows. */

@@ -25,8 +25,8 @@ class ReplyEncoderTest {
 
     private static String drain(ReplyBuffer out) {
         ByteArrayOutputStream all = new ByteArrayOutputStream();
-        for (ReplyBuffer.Piece piece : out.pieces()) {
-            all.write(piece.bytes(), piece.from(), piece.length());
+        for (ReplyBuffer.Chunk chunk : out.chunks()) {
+            all.write(chunk.bytes(), chunk.from(), chunk.length());
         }
         return all.toString(StandardCharsets.ISO_8859_1);
     }
@@ -68,9 +68,9 @@ class ReplyEncoderTest {
         ReplyEncoder.write(out, Reply.OK, 2);
         ReplyEncoder.write(out, Reply.bulk(large), 2);
         ReplyEncoder.write(out, Reply.OK, 2);
-        List<ReplyBuffer.Piece> pieces = new ArrayList<>(out.pieces());
-        assertEquals(3, pieces.size());
-        assertSame(large, pieces.get(1).bytes());
+        List<ReplyBuffer.Chunk> chunks = new ArrayList<>(out.chunks());
+        assertEquals(3, chunks.size());
+        assertSame(large, chunks.get(1).bytes());
     }
 
     @Test
@@ -78,12 +78,12 @@ class ReplyEncoderTest {
         Reply many = Reply.array(Collections.nCopies(50_000, Reply.bulk("0123456789")));
         ReplyBuffer out = new ReplyBuffer(new byte[16]);
         ReplyEncoder.write(out, many, 2);
-        List<ReplyBuffer.Piece> pieces = new ArrayList<>(out.pieces());
-        assertTrue(pieces.size() > 5);
-        assertTrue(pieces.stream().allMatch(piece -> piece.length() <= 64 << 10));
+        List<ReplyBuffer.Chunk> chunks = new ArrayList<>(out.chunks());
+        assertTrue(chunks.size() > 5);
+        assertTrue(chunks.stream().allMatch(chunk -> chunk.length() <= 64 << 10));
         assertEquals(
                 encoded(many, 2).length(),
-                pieces.stream().mapToInt(ReplyBuffer.Piece::length).sum());
+                chunks.stream().mapToInt(ReplyBuffer.Chunk::length).sum());
     }
 
     @Test

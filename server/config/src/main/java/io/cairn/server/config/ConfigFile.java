@@ -1,6 +1,6 @@
 package io.cairn.server.config;
 
-import io.cairn.engine.resp.Words;
+import io.cairn.engine.resp.ArgumentSplitter;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.DirectoryStream;
@@ -21,7 +21,7 @@ import org.slf4j.LoggerFactory;
  *
  * <pre>
  *   file  := line*
- *   line  := blank* ( '#' any* | name word* | 'include' pattern )? LF       words quoted as in {@link Words}
+ *   line  := blank* ( '#' any* | name word* | 'include' pattern )? LF       words quoted as in {@link ArgumentSplitter}
  *   args  := path? '-'? ( '--name' word* )* '-'?       '--name word' may be one argument
  * </pre>
  *
@@ -213,7 +213,7 @@ public final class ConfigFile {
     private static List<String> texts(List<String> words, String line) {
         boolean isWhole = words.stream().noneMatch(word -> word.indexOf('\uFFFD') >= 0);
         byte[] bytes = line.getBytes(StandardCharsets.UTF_8);
-        List<byte[]> split = isWhole ? null : Words.split(bytes, 0, bytes.length);
+        List<byte[]> split = isWhole ? null : ArgumentSplitter.split(bytes, 0, bytes.length);
         return split == null
                 ? words.stream()
                         .map(word -> new String(word.getBytes(StandardCharsets.UTF_8), StandardCharsets.ISO_8859_1))
@@ -248,7 +248,7 @@ public final class ConfigFile {
 
     static @Nullable List<String> split(String line) {
         byte[] bytes = line.getBytes(StandardCharsets.UTF_8);
-        List<byte[]> words = Words.split(bytes, 0, bytes.length);
+        List<byte[]> words = ArgumentSplitter.split(bytes, 0, bytes.length);
         if (words == null) {
             return null;
         }

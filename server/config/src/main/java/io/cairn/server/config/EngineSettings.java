@@ -117,9 +117,9 @@ public final class EngineSettings {
 
     /** Applies the directives to the engine, now and whenever they change. */
     public void follow(Engine engine) {
-        EngineContext handle = engine.handle();
-        configuration.follow(Directives.LAZY_EXPIRE, value -> handle.lazyExpire(value.equals("yes")));
-        configuration.follow(Directives.IMPORT_MODE, value -> handle.importMode(value.equals("yes")));
+        EngineContext context = engine.context();
+        configuration.follow(Directives.LAZY_EXPIRE, value -> context.lazyExpire(value.equals("yes")));
+        configuration.follow(Directives.IMPORT_MODE, value -> context.importMode(value.equals("yes")));
         for (Directive eviction : new Directive[] {
             Directives.MAXMEMORY,
             Directives.MAXMEMORY_POLICY,
@@ -153,7 +153,7 @@ public final class EngineSettings {
             Directives.STREAM_IDMP_DURATION,
             Directives.STREAM_IDMP_MAXSIZE
         }) {
-            configuration.follow(limit, value -> handle.limits(limits()));
+            configuration.follow(limit, value -> context.limits(limits()));
         }
         configuration.follow(Directives.MIN_FREE, value -> engine.janitor().minFreeBytes(Long.parseLong(value)));
     }
@@ -174,7 +174,7 @@ public final class EngineSettings {
             case "ttl" -> Evictor.Order.SOONEST_EXPIRY;
             default -> Evictor.Order.NONE;
         };
-        engine.handle()
+        engine.context()
                 .usageForm(new UsageClock.Form(
                         order == Evictor.Order.LEAST_USED,
                         policy.endsWith("lrm"),

@@ -52,10 +52,10 @@ class ConfigurationTest {
     }
 
     @Test
-    void readsFileAndCommandLine(@TempDir Path folder) throws IOException {
-        Path included = folder.resolve("more.conf");
+    void readsFileAndCommandLine(@TempDir Path directory) throws IOException {
+        Path included = directory.resolve("more.conf");
         Files.writeString(included, "maxclients 77\n");
-        Path file = folder.resolve("cairn.conf");
+        Path file = directory.resolve("cairn.conf");
         Files.writeString(file, """
             # a comment
             PORT 7000
@@ -83,8 +83,8 @@ class ConfigurationTest {
     }
 
     @Test
-    void standardInputComesBehindTheFileAndBeforeOptions(@TempDir Path folder) throws IOException {
-        Path file = folder.resolve("cairn.conf");
+    void standardInputComesBehindTheFileAndBeforeOptions(@TempDir Path directory) throws IOException {
+        Path file = directory.resolve("cairn.conf");
         Files.writeString(file, "timeout 1\nport 1\nmaxclients 1\n");
         InputStream before = System.in;
         String[][] lines = {
@@ -105,8 +105,8 @@ class ConfigurationTest {
     }
 
     @Test
-    void saysWhatIsWrongInAFile(@TempDir Path folder) throws IOException {
-        Path file = folder.resolve("cairn.conf");
+    void saysWhatIsWrongInAFile(@TempDir Path directory) throws IOException {
+        Path file = directory.resolve("cairn.conf");
         Files.writeString(file, "port 1\nfoo bar\n");
         String text = message(
                 assertThrows(ConfigException.class, () -> ConfigFile.load(new Configuration(), file.toString())));
@@ -193,8 +193,8 @@ class ConfigurationTest {
     }
 
     @Test
-    void aRewrittenFileIsReadByNobodyElseThanBefore(@TempDir Path folder) throws IOException {
-        Path file = Files.writeString(folder.resolve("cairn.conf"), "requirepass secret\n");
+    void aRewrittenFileIsReadByNobodyElseThanBefore(@TempDir Path directory) throws IOException {
+        Path file = Files.writeString(directory.resolve("cairn.conf"), "requirepass secret\n");
         for (String mode : List.of("rw-------", "rw-r-----", "rw-r--r--")) {
             Files.setPosixFilePermissions(file, PosixFilePermissions.fromString(mode));
             Configuration read = new Configuration();
@@ -206,17 +206,17 @@ class ConfigurationTest {
 
     /** Its role stands in {@code nodes.conf}, and no start takes it from here. */
     @Test
-    void saysWhyTheFileCannotBeRewritten(@TempDir Path folder) throws IOException {
-        Path file = Files.writeString(folder.resolve("cairn.conf"), "timeout 1\n");
+    void saysWhyTheFileCannotBeRewritten(@TempDir Path directory) throws IOException {
+        Path file = Files.writeString(directory.resolve("cairn.conf"), "timeout 1\n");
         Configuration configuration = new Configuration();
         ConfigFile.load(configuration, file.toString());
-        Path inTheWay = Files.createDirectory(folder.resolve("cairn.conf.tmp"));
+        Path blocker = Files.createDirectory(directory.resolve("cairn.conf.tmp"));
         assertEquals("Rewriting config file: Is a directory", refusedRewrite(configuration));
-        Files.delete(inTheWay);
+        Files.delete(blocker);
         Files.delete(file);
-        Files.delete(folder);
+        Files.delete(directory);
         assertEquals("Rewriting config file: No such file or directory", refusedRewrite(configuration));
-        Files.createDirectory(folder);
+        Files.createDirectory(directory);
         assertEquals("Permission denied", ConfigText.reason(new AccessDeniedException(file.toString())));
     }
 
@@ -237,8 +237,8 @@ class ConfigurationTest {
     }
 
     @Test
-    void rewrittenFileReadsAsTheSameConfiguration(@TempDir Path folder) throws IOException {
-        Path file = folder.resolve("cairn.conf");
+    void rewrittenFileReadsAsTheSameConfiguration(@TempDir Path directory) throws IOException {
+        Path file = directory.resolve("cairn.conf");
         Files.writeString(file, "port 7002\n");
         ConfigFile.load(configuration, file.toString());
         set(configuration, "requirepass", "q\"uo\\te d");
@@ -254,7 +254,7 @@ class ConfigurationTest {
     }
 
     @Test
-    void rewrittenFileReadsAsTheSameWhateverTheValuesAre(@TempDir Path folder) throws IOException {
+    void rewrittenFileReadsAsTheSameWhateverTheValuesAre(@TempDir Path directory) throws IOException {
         String[] odd = {
             "a \"b",
             "it's",
@@ -267,7 +267,7 @@ class ConfigurationTest {
             "plain words"
         };
         for (String value : odd) {
-            Path file = folder.resolve("cairn.conf");
+            Path file = directory.resolve("cairn.conf");
             Files.writeString(file, "port 7002\n");
             Configuration configured = new Configuration();
             ConfigFile.load(configured, file.toString());
@@ -282,10 +282,10 @@ class ConfigurationTest {
     }
 
     @Test
-    void rewritesFilesInWhateverEncodingTheyWereRead(@TempDir Path folder) throws IOException {
+    void rewritesFilesInWhateverEncodingTheyWereRead(@TempDir Path directory) throws IOException {
         String text = "timeout 3\r\n# gr\u00FCn\r\nsave 1 1\r\n";
         for (Charset encoding : List.of(StandardCharsets.UTF_8, StandardCharsets.UTF_16, StandardCharsets.ISO_8859_1)) {
-            Path file = folder.resolve("cairn.conf");
+            Path file = directory.resolve("cairn.conf");
             String mark = encoding.equals(StandardCharsets.UTF_8) ? "\uFEFF" : "";
             Files.write(file, (mark + text).getBytes(encoding));
             Configuration configured = new Configuration();
@@ -298,10 +298,10 @@ class ConfigurationTest {
 
     /** The default looks the same to CONFIG GET. */
     @Test
-    void savesOnlyWhereALineOrAClientSaysSo(@TempDir Path folder) throws IOException {
+    void savesOnlyWhereALineOrAClientSaysSo(@TempDir Path directory) throws IOException {
         assertEquals("3600 1 300 100 60 10000", configuration.text(Directives.SAVE));
         assertEquals(List.of(), configuration.savePoints());
-        Path file = folder.resolve("cairn.conf");
+        Path file = directory.resolve("cairn.conf");
         Files.writeString(file, "port 7002\n");
         ConfigFile.load(configuration, file.toString());
         set(configuration, "save", "3600 1 300 100 60 10000");
@@ -324,12 +324,12 @@ class ConfigurationTest {
     }
 
     @Test
-    void refusesPasswordsThatNobodyCouldLogInWith(@TempDir Path folder) throws IOException {
+    void refusesPasswordsThatNobodyCouldLogInWith(@TempDir Path directory) throws IOException {
         String bytes = new String(new byte[] {'a', (byte) 0xFF}, StandardCharsets.UTF_8);
         assertEquals(
                 "CONFIG SET failed (possibly related to argument 'requirepass') - the value is not in UTF-8",
                 refusal("requirepass", bytes));
-        Path file = folder.resolve("cairn.conf");
+        Path file = directory.resolve("cairn.conf");
         Files.writeString(file, "requirepass \"a\\xff\"\n");
         ConfigException refused =
                 assertThrows(ConfigException.class, () -> ConfigFile.load(configuration, file.toString()));
@@ -349,8 +349,8 @@ class ConfigurationTest {
     }
 
     @Test
-    void tellsThatACommentNeedsALineOfItsOwn(@TempDir Path folder) throws IOException {
-        Path file = folder.resolve("cairn.conf");
+    void tellsThatACommentNeedsALineOfItsOwn(@TempDir Path directory) throws IOException {
+        Path file = directory.resolve("cairn.conf");
         for (String line :
                 List.of("port 7002 # mine", "bind 127.0.0.1 # mine", "save 60 1 # mine", "requirepass a #b")) {
             Files.writeString(file, line + "\n");

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 class PrivateFileTest {
     @TempDir
-    Path folder = Path.of("");
+    Path directory = Path.of("");
 
     private static void replace(Path file, String text) {
         try {
@@ -36,7 +36,7 @@ class PrivateFileTest {
     /** CONFIG REWRITE comes from clients, and from each Sentinel. */
     @Test
     void severalAtATimeAreWrittenOneAfterAnother() throws IOException {
-        Path file = folder.resolve("redis.conf");
+        Path file = directory.resolve("redis.conf");
         List<CompletableFuture<Void>> writers = IntStream.range(0, 4)
                 .mapToObj(writer -> CompletableFuture.runAsync(() -> {
                     for (int i = 0; i < 25; i++) {
@@ -51,7 +51,7 @@ class PrivateFileTest {
     /** What members of a group may read those of another one may not. */
     @Test
     void theGroupStays() throws IOException {
-        Path file = Files.writeString(folder.resolve("redis.conf"), "old");
+        Path file = Files.writeString(directory.resolve("redis.conf"), "old");
         PosixFileAttributeView view = Files.getFileAttributeView(file, PosixFileAttributeView.class);
         GroupPrincipal group =
                 file.getFileSystem().getUserPrincipalLookupService().lookupPrincipalByGroupName("daemon");
@@ -70,9 +70,10 @@ class PrivateFileTest {
 
     @Test
     void aFileThatCannotBeReplacedStaysAndNothingIsLeftBeside() throws IOException {
-        Path file = Files.createDirectories(folder.resolve("redis.conf/inner")).getParent();
+        Path file =
+                Files.createDirectories(directory.resolve("redis.conf/inner")).getParent();
         assertThrows(FileSystemException.class, () -> PrivateFile.replace(file, new byte[1]));
-        try (Stream<Path> left = Files.list(folder)) {
+        try (Stream<Path> left = Files.list(directory)) {
             assertEquals(List.of(file), left.toList());
         }
     }

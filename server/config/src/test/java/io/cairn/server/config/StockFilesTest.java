@@ -22,7 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** The directives of the files that Redis and Valkey ship, of all lines that are no comments; and files as people save them. */
 class StockFilesTest {
     @TempDir
-    Path folder = Path.of("");
+    Path directory = Path.of("");
 
     @TestFactory
     Stream<DynamicTest> everyStockFileIsAccepted() throws IOException, URISyntaxException {
@@ -41,7 +41,7 @@ class StockFilesTest {
     }
 
     private Configuration load(String text, Charset charset) throws IOException {
-        Path file = folder.resolve("redis.conf");
+        Path file = directory.resolve("redis.conf");
         Files.write(file, text.getBytes(charset));
         Configuration configuration = new Configuration();
         ConfigFile.load(configuration, file.toString());
@@ -78,7 +78,7 @@ class StockFilesTest {
 
     @Test
     void includesWhatAPatternNames() throws IOException {
-        Path more = Files.createDirectory(folder.resolve("more.d"));
+        Path more = Files.createDirectory(directory.resolve("more.d"));
         Files.writeString(more.resolve("2.conf"), "timeout 2\n");
         Files.writeString(more.resolve("1.conf"), "timeout 1\nport 7001\n");
         Files.writeString(more.resolve("3.txt"), "timeout 3\n");
@@ -126,7 +126,7 @@ class StockFilesTest {
     @Test
     void takesTheStartLinesOfChartsAndOperators() throws IOException {
         // Bitnami's for Redis and Valkey, as a replica; for a cluster there is one file.
-        Files.writeString(folder.resolve("replica.conf"), """
+        Files.writeString(directory.resolve("replica.conf"), """
             dir /data
             rename-command FLUSHDB ""
             rename-command FLUSHALL ""
@@ -134,13 +134,13 @@ class StockFilesTest {
             replica-announce-port 6379
             replica-announce-ip redis-node-1.redis-headless.default.svc.cluster.local
             """);
-        Files.writeString(folder.resolve("redis.conf"), "appendonly yes\nsave \"\"\n");
+        Files.writeString(directory.resolve("redis.conf"), "appendonly yes\nsave \"\"\n");
         Configuration configuration = new Configuration();
         ConfigFile.load(
                 configuration,
                 ("--port 6380 --slaveof 127.0.0.1 6379 --requirepass secret --masterauth secret --include DIR/replica.conf"
                                 + " --include DIR/redis.conf --maxmemory-policy allkeys-lru")
-                        .replace("DIR", folder.toString())
+                        .replace("DIR", directory.toString())
                         .split(" "));
         assertEquals("127.0.0.1 6379", configuration.text(Directives.REPLICAOF));
         assertEquals("/data", configuration.text(Directives.DIR));
@@ -174,7 +174,7 @@ class StockFilesTest {
             dir /data
             port 6379
             include %s/replica.conf
-            """.formatted(folder), StandardCharsets.UTF_8);
+            """.formatted(directory), StandardCharsets.UTF_8);
         assertEquals("900 1 300 10 60 10000", configuration.text(Directives.SAVE));
         assertEquals(Path.of("/node-conf/nodes.conf"), configuration.path(ClusterDirectives.CONFIG_FILE));
 
@@ -200,8 +200,8 @@ class StockFilesTest {
     @Test
     void findsFilesInItsDirectoryAsRedisDoes() {
         Configuration configuration = new Configuration();
-        ConfigFile.load(configuration, "--dir", folder.toString(), "--logfile", "a.log", "--pidfile", "/run/a.pid");
-        assertEquals(folder.resolve("a.log"), configuration.path(Directives.LOGFILE));
+        ConfigFile.load(configuration, "--dir", directory.toString(), "--logfile", "a.log", "--pidfile", "/run/a.pid");
+        assertEquals(directory.resolve("a.log"), configuration.path(Directives.LOGFILE));
         assertEquals(Path.of("/run/a.pid"), configuration.path(Directives.PIDFILE));
         ConfigException refused = assertThrows(
                 ConfigException.class,

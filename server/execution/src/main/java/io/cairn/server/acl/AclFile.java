@@ -1,6 +1,6 @@
 package io.cairn.server.acl;
 
-import io.cairn.engine.resp.Words;
+import io.cairn.engine.resp.ArgumentSplitter;
 import io.cairn.server.config.ConfigText;
 import io.cairn.server.config.PrivateFile;
 import java.io.ByteArrayOutputStream;
@@ -93,7 +93,7 @@ final class AclFile {
         String text = new String(line, StandardCharsets.ISO_8859_1);
         List<String> words = List.of(text.strip().split("[ \t]+"));
         if (words.stream().anyMatch(word -> word.startsWith("\"") || word.startsWith("'"))) {
-            List<byte[]> unquoted = Words.split(line, 0, line.length);
+            List<byte[]> unquoted = ArgumentSplitter.split(line, 0, line.length);
             if (unquoted == null) {
                 throw new AclException("Unbalanced quotes");
             }

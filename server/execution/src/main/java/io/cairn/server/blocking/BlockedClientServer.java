@@ -2,11 +2,11 @@ package io.cairn.server.blocking;
 
 import io.cairn.engine.entry.ValueType;
 import io.cairn.engine.keyspace.BatchNeeds;
+import io.cairn.engine.keyspace.BlockingBatch;
 import io.cairn.engine.keyspace.ChangeListener;
 import io.cairn.engine.keyspace.CommandBatch;
 import io.cairn.engine.keyspace.DbKey;
 import io.cairn.engine.keyspace.MetaRow;
-import io.cairn.engine.keyspace.Obstacle;
 import io.cairn.engine.rows.WouldBlockException;
 import io.cairn.server.command.BlockRequest;
 import io.cairn.server.command.Call;
@@ -55,18 +55,18 @@ public final class BlockedClientServer {
     }
 
     /**
-     * Blocks a client whose command found no data. It is rechecked when a key changes and, unless {@code againMillis}
+     * Blocks a client whose command found no data. It is rechecked when a key changes and, unless {@code retryMillis}
      * is 0, after that delay.
      */
-    public void add(Session session, Command command, BlockRequest waiting, long againMillis) {
+    public void add(Session session, Command command, BlockRequest waiting, long retryMillis) {
         Waiter waiter = waiters.add(batch, session, command, waiting);
-        waiting.keys().forEach(key -> again(waiter, key, againMillis));
+        waiting.keys().forEach(key -> retryAfter(waiter, key, retryMillis));
     }
 
-    private void again(Waiter waiter, byte[] key, long millis) {
+    private void retryAfter(Waiter waiter, byte[] key, long millis) {
         if (millis > 0) {
-            ChangeListener changes = batch.handle().changes();
-            waiter.again(key, millis, () -> changes.changed(waiter.db(), key));
+            ChangeListener changes = batch.context().changes();
+            waiter.retryAfter(key, millis, () -> changes.changed(waiter.db(), key));
         }
     }
 
@@ -89,11 +89,11 @@ public final class BlockedClientServer {
      *
      * @return a long-running batch that holds a required key, in which case the call must be repeated; otherwise null
      */
-    public @Nullable Obstacle serveInOwnBatch(int db, byte[] key) {
+    public @Nullable BlockingBatch serveInOwnBatch(int db, byte[] key) {
         List<DbKey> keys = new ArrayList<>(List.of(new DbKey(db, key)));
         while (waiters.any(db, key)) {
             batch.begin(System.currentTimeMillis());
-            Obstacle blocker = batch.tryLockAll(keys);
+            BlockingBatch blocker = batch.tryLockAll(keys);
             if (blocker != null) {
                 batch.abandon();
                 return blocker;
@@ -212,7 +212,7 @@ public final class BlockedClientServer {
     /** Releases a claim. Keys that other batches made ready meanwhile are rechecked after those batches commit. */
     private void release(Waiter waiter) {
         for (ByteBuffer key : waiter.release()) {
-            batch.handle().changes().changed(waiter.db(), key.array());
+            batch.context().changes().changed(waiter.db(), key.array());
         }
     }
 
@@ -232,7 +232,7 @@ public final class BlockedClientServer {
             Reply reply = Objects.requireNonNull(command.handler()).run(call);
             boolean blocks = call.waiting() != null;
             if (blocks) {
-                again(waiter, key, call.again());
+                retryAfter(waiter, key, call.retryAfter());
             }
             call.finish();
             batch.nextUnit();

@@ -93,7 +93,7 @@ final class Waiter implements Suspension, Outcome {
     }
 
     /** Schedules a recheck of a key, replacing any earlier one. */
-    void again(byte[] key, long millis, Runnable recheck) {
+    void retryAfter(byte[] key, long millis, Runnable recheck) {
         Runnable started = session.wire().after(millis, recheck);
         Runnable former = started;
         synchronized (this) {

@@ -183,7 +183,7 @@ public final class Waiters {
                 .count();
     }
 
-    /** Sets the check that is applied when a client blocks, in {@link #lookAgain}, and when a key is deleted. */
+    /** Sets the check that is applied when a client blocks, in {@link #recheck}, and when a key is deleted. */
     public void refusal(Refusal says) {
         refusal = says;
     }
@@ -206,7 +206,7 @@ public final class Waiters {
     }
 
     /** Unblocks, with an error, the clients that can no longer be served on this node. */
-    public void lookAgain() {
+    public void recheck() {
         byKey.values().forEach(queue -> queue.values().forEach(this::unblockIfUnservable));
     }
 

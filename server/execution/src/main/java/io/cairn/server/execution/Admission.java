@@ -34,16 +34,16 @@ public final class Admission {
     private static final String PLAIN_CODE = "ERR ";
     private static final int ECHOED_CHARS = 128;
 
-    private final EngineContext handle;
+    private final EngineContext context;
     private final Transactions transactions;
     private final Policy policy;
     private final boolean[] runsInMulti;
     private final boolean[] runsWhileListening;
     private final CommandTable.@Nullable Entry exec;
 
-    public Admission(CommandTable table, EngineContext handle, Transactions transactions, Policy policy) {
+    public Admission(CommandTable table, EngineContext context, Transactions transactions, Policy policy) {
         this.transactions = transactions;
-        this.handle = handle;
+        this.context = context;
         this.policy = policy;
         this.runsInMulti = marked(table, "exec", "discard", "multi", "watch", "quit", "reset");
         this.runsWhileListening = marked(
@@ -147,7 +147,7 @@ public final class Admission {
         boolean writes = entry.is(Flag.WRITE) || entry == exec && transaction.writes();
         if (writes) {
             boolean adds = entry.is(Flag.DENYOOM) || entry == exec && transaction.needsMemory();
-            String reason = adds ? handle.writeError() : handle.failure();
+            String reason = adds ? context.writeError() : context.failure();
             if (reason == null) {
                 reason = policy.refusesWrite(session);
             }
@@ -186,8 +186,10 @@ public final class Admission {
         StringBuilder echoed = new StringBuilder();
         for (int i = 1; i < args.length && echoed.length() < ECHOED_CHARS; i++) {
             String arg = text(args[i]);
-            int room = ECHOED_CHARS - echoed.length();
-            echoed.append('\'').append(arg, 0, Math.min(arg.length(), room)).append("' ");
+            int remaining = ECHOED_CHARS - echoed.length();
+            echoed.append('\'')
+                    .append(arg, 0, Math.min(arg.length(), remaining))
+                    .append("' ");
         }
         return Reply.error("ERR unknown command '" + clipped(args[0]) + "'"
                 + (args.length > 1 ? ", with args beginning with: " + echoed : ""));

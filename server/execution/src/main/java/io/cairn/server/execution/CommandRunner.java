@@ -47,7 +47,7 @@ public final class CommandRunner {
     private static Reply runImporting(Handler handler, Call call) {
         CommandBatch batch = call.batch();
         boolean before = batch.mode()
-                .importing(batch.handle().importMode() && batch.handle().primary());
+                .importing(batch.context().importMode() && batch.context().primary());
         try {
             return handler.run(call);
         } finally {

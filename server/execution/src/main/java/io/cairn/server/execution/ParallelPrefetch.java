@@ -35,8 +35,8 @@ final class ParallelPrefetch {
     }
 
     /** Collects the rows that the commands will read and that are not in memory; returns null if there are too few. */
-    static @Nullable ParallelPrefetch of(EngineContext handle, int db, List<Request> requests) {
-        RowReads reads = new RowReads(handle);
+    static @Nullable ParallelPrefetch of(EngineContext context, int db, List<Request> requests) {
+        RowReads reads = new RowReads(context);
         try {
             for (int i = 0; i < requests.size() && reads.all().size() < MAX_READS; i++) {
                 add(reads, db, requests.get(i).entry(), requests.get(i).args());

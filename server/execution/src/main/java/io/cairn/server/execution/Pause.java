@@ -72,7 +72,7 @@ public final class Pause {
     /** Returns the condition that the command must wait for, or null. {@code batch} must be open. */
     public @Nullable Hold hold(CommandBatch batch, Session session, CommandTable.Entry entry, byte[][] args) {
         State now = state;
-        Keyspace keyspace = batch.handle().keyspace();
+        Keyspace keyspace = batch.context().keyspace();
         boolean slow = keyspace.isBehind();
         if (now == null && !slow && !changesRole || session.kind() == Session.Kind.REPLICA) {
             return null;

@@ -1,9 +1,9 @@
 package io.cairn.server.execution;
 
 import io.cairn.engine.keyspace.BatchNeeds;
+import io.cairn.engine.keyspace.BlockingBatch;
 import io.cairn.engine.keyspace.CommandBatch;
 import io.cairn.engine.keyspace.DbKey;
-import io.cairn.engine.keyspace.Obstacle;
 import io.cairn.engine.rows.Need;
 import io.cairn.engine.rows.OutcomeUnknownException;
 import io.cairn.server.command.CommandTable;
@@ -112,13 +112,13 @@ final class PooledRun implements Recipient {
         CommandBatch batch = worker.batch();
         worker.answersOnly(this);
         try {
-            batch.wants().giveHeap(answered == 0 ? heapBytes : 0);
+            batch.wants().grantHeap(answered == 0 ? heapBytes : 0);
             while (answered < requests.size()) {
                 Need missing = tryNext(worker);
                 if (missing != null) {
                     return missing;
                 }
-                batch.wants().giveHeap(0);
+                batch.wants().grantHeap(0);
                 wanted.clear();
                 rounds = 0;
                 needsAllKeys = false;
@@ -136,7 +136,7 @@ final class PooledRun implements Recipient {
         durablePosition = Math.max(durablePosition, worker.takePosition());
         worker.answersOnly(null);
         worker.batch().abandon();
-        worker.batch().wants().giveHeap(Long.MAX_VALUE);
+        worker.batch().wants().grantHeap(Long.MAX_VALUE);
     }
 
     /** Runs the next request and returns what it needs, or null if it was answered. */
@@ -156,7 +156,7 @@ final class PooledRun implements Recipient {
     private @Nullable Need tryNext(Worker worker, Request request) {
         CommandTable.Entry entry = request.entry();
         CommandBatch batch = worker.batch();
-        long maxBytes = batch.handle().maxHeapBytes();
+        long maxBytes = batch.context().maxHeapBytes();
         if (worker.requirements().runsOnce(session, entry) && batch.wants().givenBytes() < maxBytes) {
             return new BatchNeeds.Heap(maxBytes); // it cannot be retried
         }
@@ -164,7 +164,7 @@ final class PooledRun implements Recipient {
         needsExclusive |= worker.requirements().isExclusive(session, entry);
         if (!needsExclusive && entry.is(Flag.OFF_LOOP) && entry.is(Flag.ADMIN) && entry.onlyKey() == 0) {
             worker.commit();
-            batch.wants().giveHeap(Long.MAX_VALUE); // SAVE reads all rows, one at a time, and cannot be retried
+            batch.wants().grantHeap(Long.MAX_VALUE); // SAVE reads all rows, one at a time, and cannot be retried
             return answered(worker, worker.runLocked(session, entry, request.args()));
         }
         while (!needsExclusive) {
@@ -182,7 +182,7 @@ final class PooledRun implements Recipient {
             if (need instanceof BatchNeeds.Key more) {
                 wanted.add(more.key());
             }
-            needsExclusive = need == Need.Place.ALONE || needsAllKeys;
+            needsExclusive = need == Need.Place.EXCLUSIVE || needsAllKeys;
             needsAllKeys = need == Need.Place.ALL_KEYS || ++rounds == MAX_RETRIES;
         }
         return tryExclusive(worker, request);
@@ -201,9 +201,9 @@ final class PooledRun implements Recipient {
             }
         };
         if (worker.requirements().preempts(session, request.entry())) {
-            batch.handle().preempt(() -> batch.exclusively(System.currentTimeMillis(), work));
+            batch.context().preempt(() -> batch.exclusively(System.currentTimeMillis(), work));
         } else {
-            Obstacle blocker = batch.tryExclusively(System.currentTimeMillis(), work);
+            BlockingBatch blocker = batch.tryExclusively(System.currentTimeMillis(), work);
             if (blocker != null) {
                 return parked(worker, blocker);
             }
@@ -211,7 +211,7 @@ final class PooledRun implements Recipient {
         Need missing = pause[0];
         if (missing == null && reply[0] == null) {
             if (worker.need() instanceof BatchNeeds.Heap heap) {
-                missing = more(heap, batch.handle().maxHeapBytes());
+                missing = more(heap, batch.context().maxHeapBytes());
             } else if (worker.need() instanceof Need.Until later) {
                 missing = later;
             }
@@ -231,7 +231,7 @@ final class PooledRun implements Recipient {
 
     /** Replies BUSY if a long-running script blocks the request; otherwise returns the condition to park on. */
     private @Nullable Need parked(Worker worker, Need until) {
-        if (until instanceof Obstacle blocker && busy.test(blocker.owner())) {
+        if (until instanceof BlockingBatch blocker && busy.test(blocker.owner())) {
             refuse(worker);
             return null;
         }

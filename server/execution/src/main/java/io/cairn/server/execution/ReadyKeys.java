@@ -1,7 +1,7 @@
 package io.cairn.server.execution;
 
+import io.cairn.engine.keyspace.BlockingBatch;
 import io.cairn.engine.keyspace.ChangeListener;
-import io.cairn.engine.keyspace.Obstacle;
 import io.cairn.server.blocking.Waiters;
 import java.nio.ByteBuffer;
 import java.util.Set;
@@ -38,9 +38,9 @@ final class ReadyKeys implements ChangeListener {
         if (waiters.any(db, key) && scheduled.add(changed)) {
             pool.add(WorkerPool.Lane.DISK, worker -> {
                 scheduled.remove(changed); // first, so that a later change schedules a new task
-                Obstacle obstacle = worker.serve(db, key);
-                if (obstacle != null) {
-                    conditions.await(obstacle, () -> changed(db, key));
+                BlockingBatch blockingBatch = worker.serve(db, key);
+                if (blockingBatch != null) {
+                    conditions.await(blockingBatch, () -> changed(db, key));
                 }
             });
         }

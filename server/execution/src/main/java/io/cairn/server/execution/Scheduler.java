@@ -1,8 +1,8 @@
 package io.cairn.server.execution;
 
+import io.cairn.engine.keyspace.BlockingBatch;
 import io.cairn.engine.keyspace.CommandBatch;
 import io.cairn.engine.keyspace.EngineContext;
-import io.cairn.engine.keyspace.Obstacle;
 import io.cairn.engine.rows.Need;
 import io.cairn.server.blocking.Waiters;
 import io.cairn.server.command.CommandTable;
@@ -42,7 +42,7 @@ public final class Scheduler implements AutoCloseable {
      * beyond the busy threshold.
      */
     public Scheduler(
-            EngineContext handle,
+            EngineContext context,
             CommandTable table,
             Counters counters,
             Transactions transactions,
@@ -53,12 +53,12 @@ public final class Scheduler implements AutoCloseable {
         this.transactions = transactions;
         this.busy = busy;
         pool = new WorkerPool(
-                handle,
+                context,
                 batch -> new Worker(
                         batch, counters, counters.newThread(table.all().size()), transactions, waiters, pause),
                 size);
         conditions = new ConditionPoller(() -> pool.refuseScripts(busy));
-        handle.changes(new ReadyKeys(waiters, pool, conditions));
+        context.changes(new ReadyKeys(waiters, pool, conditions));
     }
 
     /** Calls {@code again} on the polling thread when the condition is over. The callback must not block. */
@@ -113,8 +113,8 @@ public final class Scheduler implements AutoCloseable {
         try {
             readAhead(worker.batch(), run);
             missing = run.run(worker);
-            if (missing instanceof Obstacle obstacle) {
-                park(() -> obstacle.isOver() || busy.test(obstacle.owner()), () -> schedule(run));
+            if (missing instanceof BlockingBatch blockingBatch) {
+                park(() -> blockingBatch.isOver() || busy.test(blockingBatch.owner()), () -> schedule(run));
                 return;
             }
         } catch (RuntimeException | Error e) {
@@ -130,7 +130,7 @@ public final class Scheduler implements AutoCloseable {
             return;
         }
         ParallelPrefetch reads =
-                ParallelPrefetch.of(batch.handle(), run.session().db(), run.left());
+                ParallelPrefetch.of(batch.context(), run.session().db(), run.left());
         if (reads != null) {
             for (int i = Math.min(idle, reads.size() / 2); i > 0; i--) {
                 pool.add(WorkerPool.Lane.DISK, helper -> reads.run(pool::isWanted));

@@ -32,15 +32,15 @@ import org.jspecify.annotations.Nullable;
 public final class ScriptCalls implements ScriptedCommands {
     private static final String READ_ONLY_SCRIPT = "ERR Write commands are not allowed from read-only scripts.";
 
-    private final EngineContext handle;
+    private final EngineContext context;
     private final Policy policy;
     private final CommandRunner calls;
     private final Supplier<CommandTable> table;
 
     /** Creates an instance. {@code table} is a supplier because the command table is built later. */
-    public ScriptCalls(EngineContext handle, Policy policy, CommandRunner calls, Supplier<CommandTable> table) {
+    public ScriptCalls(EngineContext context, Policy policy, CommandRunner calls, Supplier<CommandTable> table) {
         this.calls = calls;
-        this.handle = handle;
+        this.context = context;
         this.policy = policy;
         this.table = table;
     }
@@ -157,7 +157,7 @@ public final class ScriptCalls implements ScriptedCommands {
     }
 
     private @Nullable String storageRefusal(boolean adds) {
-        return adds ? handle.writeError() : handle.failure();
+        return adds ? context.writeError() : context.failure();
     }
 
     private @Nullable String writeRefusal(Session session, boolean adds) {
@@ -165,7 +165,7 @@ public final class ScriptCalls implements ScriptedCommands {
         if (reason == null) {
             reason = policy.refusesWrite(session);
         }
-        return reason == null && !handle.primary() ? Worker.READ_ONLY : reason;
+        return reason == null && !context.primary() ? Worker.READ_ONLY : reason;
     }
 
     /** Rejects a script as Redis rejects a command with the equivalent flags, with the checks in the same order. */

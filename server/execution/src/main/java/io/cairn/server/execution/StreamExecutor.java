@@ -35,7 +35,7 @@ public final class StreamExecutor implements CommandExecutor {
     private final Counters counters;
     private final @Nullable Session client;
 
-    private volatile boolean passesOverErrors;
+    private volatile boolean skipsErrors;
     private volatile @Nullable AppliedCommands shown;
 
     /** Creates an executor for a stream of effects. */
@@ -59,8 +59,8 @@ public final class StreamExecutor implements CommandExecutor {
     }
 
     /** Sets whether a replica logs the failure of a known command and continues. */
-    public void passOverErrors(boolean on) {
-        passesOverErrors = on;
+    public void skipErrors(boolean on) {
+        skipsErrors = on;
     }
 
     /** Reports all subsequent commands to the statistics and to MONITOR. */
@@ -69,8 +69,8 @@ public final class StreamExecutor implements CommandExecutor {
     }
 
     @Override
-    public boolean passesOverErrors() {
-        return passesOverErrors;
+    public boolean skipsErrors() {
+        return skipsErrors;
     }
 
     @Override

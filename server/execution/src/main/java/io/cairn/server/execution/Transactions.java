@@ -33,16 +33,16 @@ import org.jspecify.annotations.Nullable;
 public final class Transactions {
     private static final String DISCARDED = "EXECABORT Transaction discarded because of: ";
 
-    private final EngineContext handle;
+    private final EngineContext context;
     private final CommandRunner calls;
     private final Policy policy;
     private final List<Command> commands;
     private final Handler execHandler = this::exec;
 
     /** Creates the commands. Queued commands are checked against {@code policy} and run by {@code calls}. */
-    public Transactions(EngineContext handle, CommandRunner calls, Policy policy) {
+    public Transactions(EngineContext context, CommandRunner calls, Policy policy) {
         this.policy = policy;
-        this.handle = handle;
+        this.context = context;
         this.calls = calls;
         Command exec = Command.of("exec", 1, execHandler)
                 .flags(Flag.NOSCRIPT, Flag.LOADING, Flag.STALE, Flag.SKIP_SLOWLOG)
@@ -77,7 +77,7 @@ public final class Transactions {
 
     /** Whether this node is a primary. The role does not change while a batch is open. */
     boolean isPrimary() {
-        return handle.primary();
+        return context.primary();
     }
 
     /** Returns the error reply if this node's data is too stale to serve, otherwise null. */
@@ -134,7 +134,7 @@ public final class Transactions {
      * watched keys.
      */
     void collectKeys(Session session, List<DbKey> into) {
-        int databases = handle.keyspace().state().databases();
+        int databases = context.keyspace().state().databases();
         int db = session.db();
         for (Transaction.Queued queued : session.transaction().queue()) {
             if (queued.entry().command().name().equals("select")) {
@@ -174,7 +174,7 @@ public final class Transactions {
             throw new CommandException("ERR WATCH inside MULTI is not allowed");
         }
         for (int i = 1; i < call.count(); i++) {
-            session.watched().add(handle.watches(), call.batch(), call.db(), call.arg(i));
+            session.watched().add(context.watches(), call.batch(), call.db(), call.arg(i));
         }
         return Reply.OK;
     }

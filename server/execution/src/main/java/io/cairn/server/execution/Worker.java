@@ -1,8 +1,8 @@
 package io.cairn.server.execution;
 
+import io.cairn.engine.keyspace.BlockingBatch;
 import io.cairn.engine.keyspace.CommandBatch;
 import io.cairn.engine.keyspace.DbKey;
-import io.cairn.engine.keyspace.Obstacle;
 import io.cairn.engine.rows.Need;
 import io.cairn.engine.rows.OutcomeUnknownException;
 import io.cairn.engine.rows.StorageException;
@@ -139,7 +139,7 @@ public final class Worker implements Committer {
     }
 
     private @Nullable Reply runUnless(
-            @Nullable Obstacle blocker, Session session, CommandTable.Entry entry, byte[][] args) {
+            @Nullable BlockingBatch blocker, Session session, CommandTable.Entry entry, byte[][] args) {
         Need missing = blocker == null ? hold(session, entry, args) : blocker;
         if (missing != null) {
             need = missing;
@@ -149,7 +149,7 @@ public final class Worker implements Committer {
     }
 
     /** Locks the command's keys, in the open batch if that needs no waiting. Returns the blocking batch, or null. */
-    private @Nullable Obstacle lock(Session session, CommandTable.Entry entry, byte[][] args, List<DbKey> more) {
+    private @Nullable BlockingBatch lock(Session session, CommandTable.Entry entry, byte[][] args, List<DbKey> more) {
         if (batch.isOpen()) {
             boolean joins = author == null
                     && !batch.wants().isFull()
@@ -165,7 +165,7 @@ public final class Worker implements Committer {
         batch.begin(System.currentTimeMillis());
         List<DbKey> keys = requirements.keys(batch.databases(), session, entry, args);
         keys.addAll(more);
-        Obstacle blocker = keys.isEmpty() ? null : batch.tryLockAll(keys);
+        BlockingBatch blocker = keys.isEmpty() ? null : batch.tryLockAll(keys);
         begunNanos = System.nanoTime();
         batch.begin(System.currentTimeMillis()); // it may have waited, and TTLs count from now
         return blocker;
@@ -265,7 +265,7 @@ public final class Worker implements Committer {
             }
             BlockRequest waiting = call.waiting();
             if (waiting != null) {
-                serving.add(session, entry.command(), waiting, call.again());
+                serving.add(session, entry.command(), waiting, call.retryAfter());
             }
             hasPublished = batch.events().size() != eventsBefore;
         } catch (WouldBlockException e) {
@@ -292,7 +292,7 @@ public final class Worker implements Committer {
                 transactions.end(session);
             }
             if (batch.cycle() != cycle) {
-                committed(batch.handle().keyspace().state().offset());
+                committed(batch.context().keyspace().state().offset());
             }
         }
         if (isMonitored) {
@@ -437,7 +437,7 @@ public final class Worker implements Committer {
 
     /** Serves the clients blocked on a key that was changed outside a worker. Returns the blocking batch, or null. */
     @Nullable
-    Obstacle serve(int db, byte[] key) {
+    BlockingBatch serve(int db, byte[] key) {
         return serving.serveInOwnBatch(db, key);
     }
 }

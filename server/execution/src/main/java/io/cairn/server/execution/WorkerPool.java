@@ -76,12 +76,12 @@ final class WorkerPool implements AutoCloseable {
     private final AtomicInteger idleDisks = new AtomicInteger();
 
     /** Starts all lanes, with {@code size} disk threads; {@code workers} creates the worker for a batch. */
-    WorkerPool(EngineContext handle, Function<CommandBatch, Worker> workers, int size) {
+    WorkerPool(EngineContext context, Function<CommandBatch, Worker> workers, int size) {
         for (Lane lane : Lane.values()) {
             BlockingQueue<Optional<Task>> queue = new LinkedBlockingQueue<>();
             queues.put(lane, queue);
             for (int i = 1; i <= lane.size(size); i++) {
-                CommandBatch batch = new CommandBatch(handle, true);
+                CommandBatch batch = new CommandBatch(context, true);
                 if (lane == Lane.SCRIPT) {
                     scriptBatches.add(batch.owner());
                 }

@@ -32,7 +32,7 @@ public final class ServerInfo {
     private final Sessions sessions;
     private final Counters counters;
     private final Rates rates;
-    private final EngineContext handle;
+    private final EngineContext context;
     private final Supplier<CommandTable> table;
     private final Supplier<Long> maxClients;
     private LoopTime lastLoopTime = new LoopTime(0, 0); // guarded by this
@@ -41,13 +41,13 @@ public final class ServerInfo {
             Sessions sessions,
             Counters counters,
             Rates rates,
-            EngineContext handle,
+            EngineContext context,
             Supplier<CommandTable> table,
             Supplier<Long> maxClients) {
         this.sessions = sessions;
         this.counters = counters;
         this.rates = rates;
-        this.handle = handle;
+        this.context = context;
         this.table = table;
         this.maxClients = maxClients;
     }
@@ -273,7 +273,7 @@ public final class ServerInfo {
      */
     public InfoSection keyspace(IntToLongFunction averageTimeToLive, IntToLongFunction expiringHashes) {
         return new InfoSection("Keyspace", true, fields -> {
-            AppliedState state = handle.keyspace().state();
+            AppliedState state = context.keyspace().state();
             CommandBatch batch = fields.batch();
             // A script or transaction sees its own changes.
             WholeDatabases own = batch != null && batch.isolation().isActive() ? batch.whole() : null;
@@ -294,7 +294,7 @@ public final class ServerInfo {
     /** The statistics of the row store, under its own names. */
     public InfoSection rows() {
         return new InfoSection("Rows", false, fields -> {
-            Keyspace keyspace = handle.keyspace();
+            Keyspace keyspace = context.keyspace();
             fields.add("rows_durable", keyspace.store().durable() ? 1 : 0);
             keyspace.store().stats().forEach((name, value) -> fields.add("rows_" + name, value));
         });

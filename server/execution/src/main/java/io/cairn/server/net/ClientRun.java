@@ -1,6 +1,6 @@
 package io.cairn.server.net;
 
-import io.cairn.engine.keyspace.Obstacle;
+import io.cairn.engine.keyspace.BlockingBatch;
 import io.cairn.engine.resp.ProtocolException;
 import io.cairn.engine.resp.RequestDecoder;
 import io.cairn.engine.resp.RequestTooLargeException;
@@ -403,7 +403,7 @@ final class ClientRun {
 
     /** Makes a request that has had no effect yet wait for what it needs. */
     private void await(Need missing, Request request) {
-        if (missing instanceof Need.Until until && !(missing instanceof Obstacle)) {
+        if (missing instanceof Need.Until until && !(missing instanceof BlockingBatch)) {
             park(until, request);
         } else {
             leave(missing, request);
@@ -502,14 +502,14 @@ final class ClientRun {
             long durablePosition,
             List<Request> left,
             @Nullable Need missing) {
-        boolean isAgain = left.size() == requests.size();
-        if (isAgain) {
+        boolean isRetry = left.size() == requests.size();
+        if (isRetry) {
             sameRequest();
         }
         for (int i = left.size() - 1; i >= 0; i--) {
             putBack(left.get(i));
         }
-        room.cameBack(!left.isEmpty(), isAgain, missing);
+        room.cameBack(!left.isEmpty(), isRetry, missing);
         loop.messages().handFirst();
         state = State.IDLE;
         answerAndResume(durablePosition, () -> {

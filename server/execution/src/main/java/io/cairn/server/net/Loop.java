@@ -103,8 +103,8 @@ final class Loop {
         this.traffic = new Traffic(services.counters());
         this.gate = new ReplyGate(services.durability(), eventLoop);
         this.messages = new PushDelivery(this, gate, fullPushQueues);
-        this.worker = services.worker(new CommandBatch(services.handle(), false));
-        this.fetching = new RequestFetch(services.handle());
+        this.worker = services.worker(new CommandBatch(services.context(), false));
+        this.fetching = new RequestFetch(services.context());
         eventLoop.execute(worker::begin);
     }
 
@@ -160,7 +160,7 @@ final class Loop {
     }
 
     /** Closes connections that exceed a limit or the idle timeout. Called periodically on the event loop. */
-    void look(long nowMillis) {
+    void checkLimits(long nowMillis) {
         if (nowMillis - loggedMillis > TimeUnit.SECONDS.toMillis(1)) {
             if (closings > MAX_LOGGED_CLOSINGS) {
                 LOG.warn("more connections were closed for similar reasons count={}", closings - MAX_LOGGED_CLOSINGS);
@@ -300,7 +300,7 @@ final class Loop {
         return services.counters().isMonitored()
                 || entry.is(Flag.MAY_REPLICATE)
                 || worker.requirements().isExec(entry)
-                || entry.is(Flag.WRITE) && services.handle().wantedEvents() != 0;
+                || entry.is(Flag.WRITE) && services.context().wantedEvents() != 0;
     }
 
     /**
@@ -412,9 +412,9 @@ final class Loop {
         } finally { // a failed prefetch must not stall the loop
             boolean ranUnfinished = false;
             while (!(ready.isEmpty() && unfinished.isEmpty()) && !isTurnOver()) {
-                boolean goesOn = !unfinished.isEmpty() && (ready.isEmpty() || isUnfinishedDue && !ranUnfinished);
-                Connection next = (goesOn ? unfinished : ready).remove();
-                ranUnfinished |= goesOn;
+                boolean continues = !unfinished.isEmpty() && (ready.isEmpty() || isUnfinishedDue && !ranUnfinished);
+                Connection next = (continues ? unfinished : ready).remove();
+                ranUnfinished |= continues;
                 readyBytes -= next.readyBytes();
                 next.runReady();
             }

@@ -20,7 +20,7 @@ import io.cairn.server.stats.Rates;
  * <p><i>Immutable.</i>
  */
 public record LoopServices(
-        EngineContext handle,
+        EngineContext context,
         CommandTable table,
         Admission admission,
         Transactions transactions,

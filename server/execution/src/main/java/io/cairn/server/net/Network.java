@@ -121,7 +121,7 @@ public final class Network implements AutoCloseable {
         heardNanos.set(index, System.nanoTime());
         try {
             watch(loop);
-            arriving.look(System.currentTimeMillis());
+            arriving.closeTimedOut(System.currentTimeMillis());
         } catch (RuntimeException | Error e) {
             LOG.error("event loop tick failed; continuing", e);
         }
@@ -132,8 +132,8 @@ public final class Network implements AutoCloseable {
         services.pause().tick(now);
         services.rates().sample(now);
         services.heapBudget().grant();
-        tls.look();
-        loop.look(now);
+        tls.reloadIfChanged();
+        loop.checkLimits(now);
     }
 
     /** The longest time since any event loop last ticked; about 100 ms is normal. */

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * @param heapBytes heap used by the arguments
  */
 record ParsedRequest(CommandTable.@Nullable Entry entry, byte[][] args, long heapBytes) {
-    private static final Set<String> HTTP_WORDS = Set.of("post", "host:");
+    private static final Set<String> HTTP_COMMANDS = Set.of("post", "host:");
 
     /**
      * Whether the request is a line of HTTP. Any web page can make a browser send a request, even to localhost, and its
@@ -23,6 +23,6 @@ record ParsedRequest(CommandTable.@Nullable Entry entry, byte[][] args, long hea
      */
     static boolean isHttp(byte[][] args) {
         return args[0].length <= 5
-                && HTTP_WORDS.contains(new String(args[0], StandardCharsets.US_ASCII).toLowerCase(Locale.ROOT));
+                && HTTP_COMMANDS.contains(new String(args[0], StandardCharsets.US_ASCII).toLowerCase(Locale.ROOT));
     }
 }

@@ -36,10 +36,10 @@ final class ReplyGate {
         void drop();
     }
 
-    private record Replies(long position, ReplyQueue queue, Queue<ReplyBuffer.Piece> pieces) implements Held {
+    private record Replies(long position, ReplyQueue queue, Queue<ReplyBuffer.Chunk> chunks) implements Held {
         @Override
         public void send() {
-            queue.send(pieces);
+            queue.send(chunks);
             queue.owner().resume();
         }
 

@@ -47,7 +47,7 @@ final class ReplyQueue {
     private static final byte[] NOTHING = new byte[0];
 
     /** A marker at the head of the unsent output that suspends sending. */
-    private static final ReplyBuffer.Piece HOLD = new ReplyBuffer.Piece(NOTHING, 0, 0, false);
+    private static final ReplyBuffer.Chunk HOLD = new ReplyBuffer.Chunk(NOTHING, 0, 0, false);
 
     private final Owner owner;
     private final Channel channel;
@@ -59,7 +59,7 @@ final class ReplyQueue {
     private boolean isDirty;
     private int taken; // calls of takeOut() whose output is not yet sent
     private long takenBytes;
-    private final ArrayDeque<ReplyBuffer.Piece> unsent = new ArrayDeque<>();
+    private final ArrayDeque<ReplyBuffer.Chunk> unsent = new ArrayDeque<>();
     private long unsentBytes;
     private long sentBytes; // passed to the channel
     private final ArrayDeque<PushMessage> kept = new ArrayDeque<>(0);
@@ -92,7 +92,7 @@ final class ReplyQueue {
     ReplyBuffer buffer() {
         if (!hasBuffer) {
             hasBuffer = true;
-            buffer.reset(arrays.piece());
+            buffer.reset(arrays.chunk());
         }
         return buffer;
     }
@@ -121,7 +121,7 @@ final class ReplyQueue {
     // ---- sending
 
     /** Takes what was written in this batch, to be {@linkplain #send sent} later. */
-    Queue<ReplyBuffer.Piece> takeOut() {
+    Queue<ReplyBuffer.Chunk> takeOut() {
         isDirty = false;
         taken++;
         if (!hasBuffer) {
@@ -132,33 +132,33 @@ final class ReplyQueue {
         takenBytes += bytes;
         byte[] single = buffer.single();
         if (single == null || bytes > single.length / 2) {
-            return buffer.pieces();
+            return buffer.chunks();
         }
         // Copy small replies, or a slow client or WAL would pin a large array for each of them.
-        Queue<ReplyBuffer.Piece> small = new ArrayDeque<>(1);
+        Queue<ReplyBuffer.Chunk> small = new ArrayDeque<>(1);
         if (bytes > 0) {
-            small.add(new ReplyBuffer.Piece(Arrays.copyOf(single, bytes), 0, bytes, false));
+            small.add(new ReplyBuffer.Chunk(Arrays.copyOf(single, bytes), 0, bytes, false));
         }
         arrays.recycle(single);
         return small;
     }
 
     /** Sends the result of {@link #takeOut} after all pending output. */
-    void send(Queue<ReplyBuffer.Piece> pieces) {
+    void send(Queue<ReplyBuffer.Chunk> chunks) {
         try {
-            put(pieces);
+            put(chunks);
         } catch (OutOfMemoryError e) {
             owner.failed(e); // must not abort the batch of other clients
         }
         owner.sent();
     }
 
-    private void put(Queue<ReplyBuffer.Piece> pieces) {
+    private void put(Queue<ReplyBuffer.Chunk> chunks) {
         taken--;
-        for (ReplyBuffer.Piece piece : pieces) {
-            takenBytes -= piece.length();
-            unsentBytes += piece.length();
-            unsent.add(piece);
+        for (ReplyBuffer.Chunk chunk : chunks) {
+            takenBytes -= chunk.length();
+            unsentBytes += chunk.length();
+            unsent.add(chunk);
         }
         pumpOut();
     }
@@ -217,11 +217,11 @@ final class ReplyQueue {
         while (channel.isWritable() && !unsent.isEmpty() && !HOLD.equals(unsent.peek())) {
             ByteBuf next = channel.alloc().directBuffer((int) Math.min(unsentBytes, SEND_BYTES));
             while (next.isWritable()) {
-                ReplyBuffer.Piece piece = unsent.remove();
-                int bytes = Math.min(piece.length(), next.writableBytes());
-                next.writeBytes(piece.bytes(), piece.from(), bytes);
-                if (bytes < piece.length()) {
-                    unsent.addFirst(new ReplyBuffer.Piece(piece.bytes(), piece.from() + bytes, piece.to(), false));
+                ReplyBuffer.Chunk chunk = unsent.remove();
+                int bytes = Math.min(chunk.length(), next.writableBytes());
+                next.writeBytes(chunk.bytes(), chunk.from(), bytes);
+                if (bytes < chunk.length()) {
+                    unsent.addFirst(new ReplyBuffer.Chunk(chunk.bytes(), chunk.from() + bytes, chunk.to(), false));
                 }
             }
             unsentBytes -= next.readableBytes();

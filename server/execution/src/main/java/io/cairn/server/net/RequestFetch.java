@@ -36,9 +36,9 @@ final class RequestFetch {
     private boolean anyElements;
     private int requests; // whose keys were fetched, but not yet their elements
 
-    RequestFetch(EngineContext handle) {
-        keys = new RowFetch(handle);
-        elements = new ElementFetch(handle);
+    RequestFetch(EngineContext context) {
+        keys = new RowFetch(context);
+        elements = new ElementFetch(context);
     }
 
     /** Prefetches for the clients' decoded requests, up to the request limit. */

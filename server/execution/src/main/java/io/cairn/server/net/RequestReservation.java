@@ -102,12 +102,12 @@ final class RequestReservation {
      * Called when requests return from the pool.
      *
      * @param isLeft whether some have not run
-     * @param isAgain whether none has run, so that the first keeps its reservation
+     * @param isRetry whether none has run, so that the first keeps its reservation
      * @param missing what the first unexecuted request needs
      */
-    void cameBack(boolean isLeft, boolean isAgain, @Nullable Need missing) {
+    void cameBack(boolean isLeft, boolean isRetry, @Nullable Need missing) {
         hasNextItsShare = isLeft;
-        grantedBytes = isAgain ? grantedBytes : 0;
+        grantedBytes = isRetry ? grantedBytes : 0;
         wants(missing);
     }
 

@@ -11,9 +11,9 @@ import java.util.ArrayDeque;
 final class ReusableArrays {
     private static final int SCRATCH_BYTES = 64 << 10;
     private static final int MAX_SCRATCH_BYTES = 1 << 20;
-    private static final int PIECES_KEPT = 256;
+    private static final int RETAINED_CHUNKS = 256;
 
-    private final ArrayDeque<byte[]> pieces = new ArrayDeque<>();
+    private final ArrayDeque<byte[]> chunks = new ArrayDeque<>();
     private byte[] scratch = new byte[SCRATCH_BYTES];
 
     /** Returns an array of at least {@code bytes}, valid until the next call. */
@@ -29,15 +29,15 @@ final class ReusableArrays {
     }
 
     /** Returns an array for the first chunk of a reply buffer. */
-    byte[] piece() {
-        byte[] known = pieces.pollLast();
-        return known == null ? new byte[ReplyBuffer.PIECE_BYTES] : known;
+    byte[] chunk() {
+        byte[] known = chunks.pollLast();
+        return known == null ? new byte[ReplyBuffer.CHUNK_BYTES] : known;
     }
 
     /** Returns a sent chunk to the pool. */
-    void recycle(byte[] piece) {
-        if (piece.length == ReplyBuffer.PIECE_BYTES && pieces.size() < PIECES_KEPT) {
-            pieces.addLast(piece);
+    void recycle(byte[] chunk) {
+        if (chunk.length == ReplyBuffer.CHUNK_BYTES && chunks.size() < RETAINED_CHUNKS) {
+            chunks.addLast(chunk);
         }
     }
 }

@@ -55,7 +55,7 @@ final class Functions implements FunctionEngine {
 
     private State state(CommandBatch batch) {
         State now = state;
-        long changes = batch.handle().systemChanges();
+        long changes = batch.context().systemChanges();
         if (now.changes() != changes) {
             now = read(batch);
             state = now;
@@ -71,7 +71,7 @@ final class Functions implements FunctionEngine {
 
     private State read(CommandBatch batch) {
         Map<String, Function> found = new HashMap<>();
-        long changes = batch.handle().systemChanges();
+        long changes = batch.context().systemChanges();
         Collection<FunctionLibrary> libraries = Libraries.all(batch);
         retain(libraries.stream());
         long textBytes = 0;

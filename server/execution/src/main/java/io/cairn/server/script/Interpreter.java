@@ -228,7 +228,7 @@ final class Interpreter implements Watch {
     // ---- periodic callbacks from Lua
 
     @Override
-    public void look() {
+    public void check() {
         ScriptRun script = current;
         if (script != null && script.mustEnd()) {
             throw new Ended();
@@ -240,13 +240,13 @@ final class Interpreter implements Watch {
     }
 
     @Override
-    public void lookAhead(long bytes) {
+    public void checkAllocation(long bytes) {
         ScriptRun script = current;
         workBytes += bytes;
         if (script != null && workBytes > MAX_BYTES_ON_LOOP && script.leave()) {
             throw new Ended();
         }
-        look();
+        check();
     }
 
     @Override

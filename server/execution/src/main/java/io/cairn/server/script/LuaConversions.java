@@ -1,6 +1,6 @@
 package io.cairn.server.script;
 
-import io.cairn.engine.keyspace.Gathered;
+import io.cairn.engine.keyspace.HeapReservation;
 import io.cairn.server.command.Doubles;
 import io.cairn.server.command.Reply;
 import io.cairn.server.command.TextBytes;
@@ -177,22 +177,22 @@ final class LuaConversions {
     /**
      * Converts a value to a reply, using the protocol version that the script has chosen.
      *
-     * @param gathered accounts for the heap of each part
+     * @param reservation accounts for the heap of each part
      */
-    static Reply reply(@Nullable Object value, int protocol, Gathered gathered) {
-        return reply(value, protocol, gathered, 0);
+    static Reply reply(@Nullable Object value, int protocol, HeapReservation reservation) {
+        return reply(value, protocol, reservation, 0);
     }
 
-    private static Reply reply(@Nullable Object value, int protocol, Gathered gathered, int depth) {
+    private static Reply reply(@Nullable Object value, int protocol, HeapReservation reservation, int depth) {
         if (value instanceof LuaString string) {
-            gathered.addNew(string.length());
+            reservation.addNew(string.length());
             return Reply.bulk(string.bytes());
         } else if (value instanceof Double number) {
             return Reply.integer(truncated(number));
         } else if (value instanceof Boolean truth) {
             return protocol != 2 ? new Reply.Bool(truth) : truth ? Reply.ONE : Reply.NULL;
         } else if (value instanceof LuaTable table) {
-            return reply(table, protocol, gathered, depth);
+            return reply(table, protocol, reservation, depth);
         }
         return Reply.NULL;
     }
@@ -202,11 +202,11 @@ final class LuaConversions {
         return value >= -TWO_TO_63 && value < TWO_TO_63 ? (long) value : Long.MIN_VALUE;
     }
 
-    private static Reply reply(LuaTable table, int protocol, Gathered gathered, int depth) {
+    private static Reply reply(LuaTable table, int protocol, HeapReservation reservation, int depth) {
         if (depth == MAX_DEPTH) {
             throw new ConversionException("ERR reached lua stack limit");
         }
-        Reply special = table.hasOnlyList() ? null : special(table, protocol, gathered, depth);
+        Reply special = table.hasOnlyList() ? null : special(table, protocol, reservation, depth);
         if (special != null) {
             return special;
         }
@@ -216,12 +216,12 @@ final class LuaConversions {
             if (item == null) {
                 return Reply.array(items);
             }
-            items.add(reply(item, protocol, gathered, depth + 1));
+            items.add(reply(item, protocol, reservation, depth + 1));
         }
     }
 
     /** Converts a table with a special field such as {@code err} or {@code ok}; returns null for other tables. */
-    private static @Nullable Reply special(LuaTable table, int protocol, Gathered gathered, int depth) {
+    private static @Nullable Reply special(LuaTable table, int protocol, HeapReservation reservation, int depth) {
         if (table.get(ERR) instanceof LuaString error) {
             return new Reply.Error(text(error), Boolean.TRUE.equals(table.get(COUNTED)));
         } else if (table.get(OK) instanceof LuaString status) {
@@ -229,9 +229,9 @@ final class LuaConversions {
         } else if (table.get(DOUBLE) instanceof Double number) {
             return Reply.real(number);
         } else if (table.get(MAP) instanceof LuaTable map) {
-            return new Reply.Pairs(fields(map, protocol, gathered, depth, true));
+            return new Reply.Pairs(fields(map, protocol, reservation, depth, true));
         } else if (table.get(SET) instanceof LuaTable set) {
-            return new Reply.Members(fields(set, protocol, gathered, depth, false));
+            return new Reply.Members(fields(set, protocol, reservation, depth, false));
         } else if (table.get(BIG_NUMBER) instanceof LuaString digits) {
             return new Reply.BigNumber(text(digits).replace('\r', ' ').replace('\n', ' '));
         } else if (table.get(VERBATIM) instanceof LuaTable parts
@@ -242,12 +242,13 @@ final class LuaConversions {
         return null;
     }
 
-    private static List<Reply> fields(LuaTable table, int protocol, Gathered gathered, int depth, boolean withValues) {
+    private static List<Reply> fields(
+            LuaTable table, int protocol, HeapReservation reservation, int depth, boolean withValues) {
         List<Reply> fields = new ArrayList<>();
         table.forEach((key, value) -> {
-            fields.add(reply(key, protocol, gathered, depth + 1));
+            fields.add(reply(key, protocol, reservation, depth + 1));
             if (withValues) {
-                fields.add(reply(value, protocol, gathered, depth + 1));
+                fields.add(reply(value, protocol, reservation, depth + 1));
             }
         });
         return fields;

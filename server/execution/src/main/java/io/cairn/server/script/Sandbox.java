@@ -101,8 +101,8 @@ final class Sandbox {
     }
 
     /** Adds a library. The initial capacity of its table determines the iteration order that scripts see. */
-    private LuaTable add(LuaTable standard, String name, int room, Consumer<LuaTable> library) {
-        LuaTable table = lua.table(0, room);
+    private LuaTable add(LuaTable standard, String name, int spare, Consumer<LuaTable> library) {
+        LuaTable table = lua.table(0, spare);
         library.accept(table);
         standard.put(LuaString.of(name), table.readOnly(true));
         return table;

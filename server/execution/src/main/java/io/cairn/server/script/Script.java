@@ -1,6 +1,6 @@
 package io.cairn.server.script;
 
-import io.cairn.engine.resp.Words;
+import io.cairn.engine.resp.ArgumentSplitter;
 import io.cairn.engine.rows.WouldBlockException;
 import io.cairn.server.command.CommandException;
 import io.cairn.server.command.TextBytes;
@@ -62,10 +62,10 @@ record Script(String digest, byte[] text, Prototype code, ScriptFlags flags) {
         try {
             return compile(code, source, failure, new Watch() {
                 @Override
-                public void look() {}
+                public void check() {}
 
                 @Override
-                public void lookAhead(long bytes) {}
+                public void checkAllocation(long bytes) {}
 
                 @Override
                 public long holds(long bytes) {
@@ -113,7 +113,7 @@ record Script(String digest, byte[] text, Prototype code, ScriptFlags flags) {
         if (end == text.length) {
             throw new CommandException("ERR Invalid script shebang");
         }
-        List<byte[]> words = Words.split(text, 0, end);
+        List<byte[]> words = ArgumentSplitter.split(text, 0, end);
         if (words == null || words.isEmpty()) {
             throw new CommandException("ERR Invalid engine in script shebang");
         }

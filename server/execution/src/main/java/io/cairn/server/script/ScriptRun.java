@@ -1,7 +1,7 @@
 package io.cairn.server.script;
 
 import io.cairn.engine.keyspace.CommandBatch;
-import io.cairn.engine.keyspace.Gathered;
+import io.cairn.engine.keyspace.HeapReservation;
 import io.cairn.engine.rows.StorageException;
 import io.cairn.engine.rows.WouldBlockException;
 import io.cairn.server.command.Call;
@@ -82,7 +82,7 @@ final class ScriptRun {
     }
 
     /** Returns the heap accounting for the reply. */
-    Gathered gather() {
+    HeapReservation gather() {
         return batch.wants().gather(0);
     }
 
@@ -175,7 +175,7 @@ final class ScriptRun {
     boolean mustEnd() {
         if (abandoned == null && killed) {
             abandoned = killedError();
-        } else if (abandoned == null && batch.handle().isPreempted() && nanos() > GRACE_NANOS) {
+        } else if (abandoned == null && batch.context().isPreempted() && nanos() > GRACE_NANOS) {
             abandoned = CommandException.abortingTransaction(
                     "ERR script aborted and rolled back because of a role change or shutdown script: " + name);
         } else if (abandoned == null && batch.isExclusive() && isLong(busyMillis.getAsLong())) {

@@ -47,7 +47,7 @@ public final class Activity {
         return rests ? REST_MILLIS : TICK_MILLIS;
     }
 
-    private synchronized void look() {
+    private synchronized void sample() {
         long now = turns.sum();
         if (now != seenTurns) {
             seenTurns = now;
@@ -107,7 +107,7 @@ public final class Activity {
             try {
                 task.run();
             } finally {
-                look();
+                sample();
                 next = thread.schedule(
                         this, isUrgent.getAsBoolean() ? TICK_MILLIS : periodMillis(), TimeUnit.MILLISECONDS);
             }

@@ -43,15 +43,15 @@ class UsersTest {
             Command.of("ping", 1, call -> Reply.OK).build()));
 
     @TempDir
-    Path folder = Path.of("");
+    Path directory = Path.of("");
 
     private Configuration configuration = new Configuration();
 
     private Users load(String text) throws IOException {
-        Path file = folder.resolve("redis.conf");
+        Path file = directory.resolve("redis.conf");
         Files.writeString(file, text);
         configuration = new Configuration();
-        ConfigFile.load(configuration, file.toString(), "--dir", folder.toString());
+        ConfigFile.load(configuration, file.toString(), "--dir", directory.toString());
         Users users = new Users(configuration, () -> TABLE);
         users.begin();
         return users;
@@ -72,7 +72,7 @@ class UsersTest {
 
     private List<String> rewritten() throws IOException {
         ConfigFile.rewrite(configuration);
-        return Files.readAllLines(folder.resolve("redis.conf")).stream()
+        return Files.readAllLines(directory.resolve("redis.conf")).stream()
                 .filter(line -> line.matches("(user|requirepass) .*"))
                 .toList();
     }
@@ -111,7 +111,7 @@ class UsersTest {
             set("");
             assertTrue(users.first().isOpen());
         }
-        Files.writeString(folder.resolve("users.acl"), "user default on nopass ~* &* +@all\n");
+        Files.writeString(directory.resolve("users.acl"), "user default on nopass ~* &* +@all\n");
         Users users = load("aclfile users.acl\nrequirepass a");
         assertFalse(users.first().isOpen());
         users.load();
@@ -141,7 +141,7 @@ class UsersTest {
     @Test
     void readsTheFileHoweverItWasSaved() throws IOException {
         String text = "# users\r\n\r\nUSER jürgen ON >geheim \"~app:*\" +get\r  user\tbob on nopass '%R~x' (+get ~y)\n";
-        Path file = folder.resolve("users.acl");
+        Path file = directory.resolve("users.acl");
         for (Charset charset : List.of(StandardCharsets.UTF_8, StandardCharsets.UTF_16LE, StandardCharsets.UTF_16BE)) {
             Files.write(file, ("\uFEFF" + text).getBytes(charset));
             Users users = load("aclfile users.acl");
@@ -155,7 +155,7 @@ class UsersTest {
 
     @Test
     void aDamagedFileLeavesTheUsersInForce() throws IOException {
-        Path file = folder.resolve("users.acl");
+        Path file = directory.resolve("users.acl");
         Files.writeString(file, "user bob on nopass +get\n");
         Users users = load("aclfile users.acl");
         Account bob = Objects.requireNonNull(users.find("bob"));
@@ -180,7 +180,7 @@ class UsersTest {
 
     @Test
     void writesWhatItReads() throws IOException {
-        Path file = folder.resolve("users.acl");
+        Path file = directory.resolve("users.acl");
         Files.writeString(file, "");
         Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rw-r-----"));
         Users users = load("aclfile users.acl");
@@ -206,11 +206,11 @@ class UsersTest {
     /** CONFIG REWRITE leaves included files as they are, and a line of theirs must not keep the next start from what it wrote. */
     @Test
     void whatComesLastCountsForUsersOfSeveralFiles() throws IOException {
-        Files.writeString(folder.resolve("users.conf"), "user bob on nopass ~old +get\nuser al on nopass +get\n");
+        Files.writeString(directory.resolve("users.conf"), "user bob on nopass ~old +get\nuser al on nopass +get\n");
         Users users = load("include users.conf\n");
         users.change(bytes("bob"), List.of(bytes("resetkeys"), bytes("~new")));
         ConfigFile.rewrite(configuration);
-        users = load(Files.readString(folder.resolve("redis.conf")));
+        users = load(Files.readString(directory.resolve("redis.conf")));
         assertEquals(
                 "on nopass sanitize-payload ~new resetchannels -@all +get",
                 Objects.requireNonNull(users.find("bob")).user() + "");
@@ -219,7 +219,7 @@ class UsersTest {
 
     @Test
     void namesThatLookLikeSomethingElseAreRead() throws IOException {
-        Path file = folder.resolve("users.acl");
+        Path file = directory.resolve("users.acl");
         Files.writeString(file, "");
         Users users = load("aclfile users.acl");
         for (String name : List.of("", "\"x", "'y'", "\\")) {
@@ -239,7 +239,7 @@ class UsersTest {
         for (String rule : List.of("s3cret", "<s3cret", "#s3cret", "!s3cret")) {
             String refusal = refusal("user bob on \"" + rule + "\" +get\n");
             assertTrue(refusal.contains("line 1") && !refusal.contains("s3cret"), refusal);
-            Files.writeString(folder.resolve("users.acl"), "user bob on " + rule + " +get\n");
+            Files.writeString(directory.resolve("users.acl"), "user bob on " + rule + " +get\n");
             refusal = refusal("aclfile users.acl");
             assertTrue(refusal.contains("users.acl:1") && !refusal.contains("s3cret"), refusal);
         }
@@ -248,7 +248,7 @@ class UsersTest {
     /** ACL SETUSER runs on event loops, and ACL LOAD and SAVE do not. */
     @Test
     void aSlowFileKeepsNobodyFromChangingUsers() throws Exception {
-        Path file = Files.writeString(folder.resolve("users.acl"), "");
+        Path file = Files.writeString(directory.resolve("users.acl"), "");
         Users users = load("aclfile users.acl");
         Thread saver = new Thread(users::save);
         Class<?> writing = PrivateFile.class; // which writes one file at a time

@@ -11,12 +11,12 @@ import java.util.Random;
 import org.junit.jupiter.api.Test;
 
 class HeapBudgetTest {
-    private static final long MOST = 100;
+    private static final long MAX_COUNT = 100;
 
     private long passing;
     private long staying;
     private long nowMillis = 50_000;
-    private final HeapBudget heapBudget = new HeapBudget(MOST, new HeapBudget.Rows() {
+    private final HeapBudget heapBudget = new HeapBudget(MAX_COUNT, new HeapBudget.Rows() {
         @Override
         public long passingBytes() {
             return passing;
@@ -121,7 +121,7 @@ class HeapBudgetTest {
     @Test
     void whoWantsMoreThanThereIsGetsAllOfIt() {
         HeapShare first = take("first", 10);
-        take("large", 2 * MOST);
+        take("large", 2 * MAX_COUNT);
         first.keep(0);
         assertEquals(List.of("first", "large"), grant);
     }
@@ -208,11 +208,11 @@ class HeapBudgetTest {
                 client.share.keep(0);
                 clients.remove(client);
             } else {
-                client.waits = !client.share.take(1 + random.nextInt((int) MOST / 3), () -> client.isLetIn = true);
+                client.waits = !client.share.take(1 + random.nextInt((int) MAX_COUNT / 3), () -> client.isLetIn = true);
                 clients.forEach(Client::hear);
             }
             clients.forEach(Client::hear);
-            assertTrue(heapBudget.takenBytes() <= 2 * MOST, "taken " + heapBudget.takenBytes());
+            assertTrue(heapBudget.takenBytes() <= 2 * MAX_COUNT, "taken " + heapBudget.takenBytes());
         }
         assertEquals(0, heapBudget.takenBytes());
         assertEquals(0, heapBudget.waiting());
@@ -291,8 +291,8 @@ class HeapBudgetTest {
         HeapShare large = new HeapShare(heapBudget, () -> gone.add("large"));
         HeapShare small = new HeapShare(heapBudget, () -> gone.add("small"));
         HeapShare asked = new HeapShare(heapBudget, () -> gone.add("asked"));
-        asked.take(MOST, () -> {});
-        heapBudget.hold(asked, MOST); // what it was given
+        asked.take(MAX_COUNT, () -> {});
+        heapBudget.hold(asked, MAX_COUNT); // what it was given
         assertEquals(0, heapBudget.heldBytes());
         heapBudget.hold(large, 20 << 20);
         assertTrue(heapBudget.isTight());

@@ -15,7 +15,7 @@ import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
 class TrackingTest {
-    private static final int MOST = 10_000;
+    private static final int MAX_COUNT = 10_000;
 
     private final Queue<Runnable> waiting = new ArrayDeque<>();
     private final List<Reply> told = new ArrayList<>();
@@ -49,13 +49,13 @@ class TrackingTest {
         Tracking tracking = new Tracking(session, new Watches(), id -> null, () -> 0, all);
         for (int round = 0; round < 2; round++) {
             told.clear();
-            for (int i = 0; i < 3 * MOST; i++) {
+            for (int i = 0; i < 3 * MAX_COUNT; i++) {
                 tracking.modified(List.of(("trail:" + i).getBytes(StandardCharsets.US_ASCII)));
             }
-            assertEquals(MOST, waiting.size());
+            assertEquals(MAX_COUNT, waiting.size());
             deliver();
-            assertEquals(MOST, told.size());
-            Reply.Push last = (Reply.Push) told.get(MOST - 1);
+            assertEquals(MAX_COUNT, told.size());
+            Reply.Push last = (Reply.Push) told.get(MAX_COUNT - 1);
             assertEquals(Reply.NULL, last.items().get(1), "everything is out of date");
         }
     }

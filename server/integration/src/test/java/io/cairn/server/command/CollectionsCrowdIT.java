@@ -22,7 +22,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 final class CollectionsCrowdIT {
     private static final int CLIENTS = 3;
     private static final int ROUNDS = 100;
-    private static final int COMMANDS_MOST = 60;
+    private static final int MAX_COMMANDS = 60;
     private static final String[] SMALL_CACHES = {
         "--rocksdb-row-cache-bytes", "1mb", "--rocksdb-block-cache-bytes", "4mb", "--rocksdb-write-buffer-bytes", "1mb"
     };
@@ -123,7 +123,7 @@ final class CollectionsCrowdIT {
         void play() {
             for (int round = 0; round < ROUNDS; round++) {
                 List<String[]> commands = new ArrayList<>();
-                for (int left = 1 + random.nextInt(COMMANDS_MOST); left > 0; left--) {
+                for (int left = 1 + random.nextInt(MAX_COMMANDS); left > 0; left--) {
                     commands.add(drawn());
                 }
                 switch (random.nextInt(8)) {

@@ -32,15 +32,15 @@ class RewrittenFilesIT {
     private static final Set<String> REFUSED = Set.of("cluster-announce-ip \"a b\"");
 
     @TempDir
-    Path folder = Path.of("");
+    Path directory = Path.of("");
 
     @ParameterizedTest
     @EnumSource(names = {"INSTALLED", "REDIS_8_6", "VALKEY_9_1"})
     void takesWhatAServerWrites(PeerServer server) throws IOException {
-        Path file = folder.resolve("redis.conf");
+        Path file = directory.resolve("redis.conf");
         Files.writeString(file, "");
         Set<String> lines = new TreeSet<>();
-        try (RedisProcess peer = RedisProcess.start(server.program(), folder, file.toString());
+        try (RedisProcess peer = RedisProcess.start(server.program(), directory, file.toString());
                 RespClient client = peer.client()) {
             Map<String, List<String>> values = values(client);
             int rounds = values.values().stream().mapToInt(List::size).max().orElseThrow();
@@ -152,7 +152,7 @@ class RewrittenFilesIT {
     }
 
     private String refusal(String line) throws IOException {
-        Path one = folder.resolve("one.conf");
+        Path one = directory.resolve("one.conf");
         Files.writeString(one, line + "\n");
         try {
             ConfigFile.load(new Configuration(), one.toString());

@@ -22,32 +22,32 @@ class StartLinesIT {
             List.of("save", "timeout", "maxmemory", "maxmemory-samples", "loglevel");
 
     @TempDir
-    Path folder = Path.of("");
+    Path directory = Path.of("");
 
     @BeforeEach
     void writeFiles() throws IOException {
-        Files.createDirectory(folder.resolve("sub"));
+        Files.createDirectory(directory.resolve("sub"));
         write("main.conf", "save 900 1\ntimeout 1\n");
         write("more.conf", "timeout 2\nmaxmemory 22mb\nsave 60 6\n");
         write("last.conf", "timeout 3\n");
-        write("nested.conf", "include " + folder + "/more.conf\nmaxmemory-samples 7\n");
+        write("nested.conf", "include " + directory + "/more.conf\nmaxmemory-samples 7\n");
         write("sub/here.conf", "maxmemory 33mb\n");
     }
 
     private void write(String name, String text) throws IOException {
-        Files.writeString(folder.resolve(name), text);
+        Files.writeString(directory.resolve(name), text);
     }
 
     private void compare(String... line) throws IOException {
         String[] options = new String[line.length];
         for (int i = 0; i < line.length; i++) {
-            options[i] = line[i].replace("DIR", folder.toString());
+            options[i] = line[i].replace("DIR", directory.toString());
         }
         Configuration ours = new Configuration();
         ConfigFile.load(ours, options);
         List<String> found = new ArrayList<>();
         List<String> expected = new ArrayList<>();
-        try (RedisProcess peer = RedisProcess.startAsItIs(PeerServer.REDIS_8_6.program(), folder, options);
+        try (RedisProcess peer = RedisProcess.startAsItIs(PeerServer.REDIS_8_6.program(), directory, options);
                 RespClient client = peer.client()) {
             for (String name : COMPARED) {
                 found.add(name + " " + ours.shown(Objects.requireNonNull(ours.find(name))));

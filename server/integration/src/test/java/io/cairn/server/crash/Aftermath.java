@@ -92,7 +92,7 @@ record Aftermath(Map<String, String> values, LogIdentity identity, long offset) 
     /** Recovers the directory, which is another one's copy or no longer needed, and looks at all of it. */
     static Aftermath of(Path directory, boolean memory) throws IOException {
         try (Engine engine = open(directory, memory)) {
-            engine.handle().limits(LIMITS);
+            engine.context().limits(LIMITS);
             Contents live = recovered(engine);
             assertEquals(List.of(), live.faults(), "faults of the recovered store");
             Contents replayed = replayed(engine);
@@ -128,10 +128,10 @@ record Aftermath(Map<String, String> values, LogIdentity identity, long offset) 
                 store,
                 null,
                 AppliedState.empty(engine.identity(), engine.options().databases(), 0, -1));
-        EngineContext handle = new EngineContext();
-        handle.keyspace(keyspace);
-        handle.limits(LIMITS);
-        new StreamApplier(new CommandBatch(handle, true), executor(), (offset, isSynced) -> {}, 0, -1)
+        EngineContext context = new EngineContext();
+        context.keyspace(keyspace);
+        context.limits(LIMITS);
+        new StreamApplier(new CommandBatch(context, true), executor(), (offset, isSynced) -> {}, 0, -1)
                 .apply(bytes.flip(), System.currentTimeMillis());
         assertEquals(0, bytes.remaining(), "log ends at the end of a command");
         assertEquals(engine.offset(), keyspace.state().offset(), "offset of the replayed log");

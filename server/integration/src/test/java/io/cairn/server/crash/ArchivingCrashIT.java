@@ -14,7 +14,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** A server that is killed while it archives its log and takes a base: the next one goes on, and nothing is missing in the end. */
 final class ArchivingCrashIT {
     private static final int LIVES = 5;
-    private static final int KEYS_MOST = 10_000;
+    private static final int MAX_KEYS = 10_000;
     private static final int AT_ONCE = 50;
     private static final String VALUE = "0123456789".repeat(20);
 
@@ -32,10 +32,10 @@ final class ArchivingCrashIT {
                     RespClient client = server.connect();
                     RespClient operator = server.connect()) {
                 Await.await("a base", () -> !figure(client, "backup_last_time").equals("0"));
-                keys = set(client, keys, random.nextInt(KEYS_MOST));
+                keys = set(client, keys, random.nextInt(MAX_KEYS));
                 operator.send("BACKUP");
                 operator.flush();
-                keys = set(client, keys, random.nextInt(KEYS_MOST / 10));
+                keys = set(client, keys, random.nextInt(MAX_KEYS / 10));
                 server.kill();
             }
         }

@@ -61,8 +61,8 @@ class DamageIT {
         return data.resolve("gen-000001");
     }
 
-    private List<Path> files(String folder, String suffix) throws IOException {
-        try (Stream<Path> files = Files.list(generation().resolve(folder))) {
+    private List<Path> files(String directory, String suffix) throws IOException {
+        try (Stream<Path> files = Files.list(generation().resolve(directory))) {
             return files.filter(file -> file.getFileName().toString().contains(suffix))
                     .sorted()
                     .toList();

@@ -67,7 +67,7 @@ final class EqualitiesIT {
                     new Differential(new Scripted(client, scripts), new Scripted(peer, scripts), scripts)
                             .run(COMMANDS, Families.generators());
                     differential.compareState();
-                    differential.runAlone(COMMANDS, Families.generators());
+                    differential.runExclusively(COMMANDS, Families.generators());
                     sameOnReplicas(differential, client, real, replicated);
                 }
                 primary.kill();

@@ -20,15 +20,15 @@ class SecureReplicaIT {
     private static final int KEYS = 20_000; // 10 MB, which are more than buffers take
 
     @TempDir
-    private Path folder;
+    private Path dir;
 
     private ServerChild start(String name, int securePort, String... more) throws IOException {
-        List<String> directives = new ArrayList<>(TestAuthority.directives(folder, "server"));
+        List<String> directives = new ArrayList<>(TestAuthority.directives(dir, "server"));
         directives.addAll(List.of("--tls-port", Integer.toString(securePort), "--tls-replication", "yes"));
         directives.addAll(List.of("--port", Integer.toString(FreePort.find())));
         directives.addAll(List.of(more));
-        Path directory = Files.createDirectories(folder.resolve(name));
-        return ServerChild.start(directory, folder.resolve(name + ".log"), null, 0, directives);
+        Path directory = Files.createDirectories(dir.resolve(name));
+        return ServerChild.start(directory, dir.resolve(name + ".log"), null, 0, directives);
     }
 
     private static void write(ServerChild server, String prefix) throws IOException {
@@ -57,7 +57,7 @@ class SecureReplicaIT {
     @Test
     void goesOnAfterEitherSideWasKilled() throws Exception {
         TestAuthority authority = new TestAuthority("Authority");
-        authority.write(folder, "server", authority.issue("server"));
+        authority.write(dir, "server", authority.issue("server"));
         int port = FreePort.find();
         int replicaPort = FreePort.find();
         String[] follows = {"--replicaof", "127.0.0.1 " + port};

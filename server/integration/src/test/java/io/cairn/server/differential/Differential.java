@@ -68,7 +68,7 @@ public final class Differential {
     }
 
     /** Runs {@code count} commands on our side only, those that go by chance among them. */
-    public void runAlone(int count, List<CommandGenerator> generators) {
+    public void runExclusively(int count, List<CommandGenerator> generators) {
         for (int i = 0; i < count; i++) {
             byte[][] args = generators.get(random.nextInt(generators.size())).next(random);
             remember(Answers.text(args));

@@ -330,9 +330,9 @@ final class OrderIT {
                     RawClient.request("GET", "a") + RawClient.request("SET", "a", "1") + RawClient.request("GET", "a"));
             assertEquals("$-1\r\n", writer.reply());
             assertEquals("$-1\r\n", admin.call("GET", "a"));
-            assertFalse(server.handle().deletesByItself(), "nothing expires meanwhile");
+            assertFalse(server.context().deletesByItself(), "nothing expires meanwhile");
             assertEquals("+OK\r\n", admin.call("CLIENT", "UNPAUSE"));
-            assertTrue(server.handle().deletesByItself());
+            assertTrue(server.context().deletesByItself());
             assertEquals("+OK\r\n", writer.reply());
             assertEquals(bulk("1"), writer.reply());
         }
@@ -351,12 +351,12 @@ final class OrderIT {
                 one.send(writes);
                 other.send(writes);
                 assertEquals("+OK\r\n", admin.call("CLIENT", "PAUSE", "60000", "WRITE"));
-                long answered = server.handle().keyspace().end();
+                long answered = server.context().keyspace().end();
                 for (int i = 0; i < 5; i++) {
                     assertEquals("+PONG\r\n", admin.call("PING"));
-                    server.handle().alone(() -> {}); // what is under way ends
+                    server.context().exclusively(() -> {}); // what is under way ends
                 }
-                assertEquals(answered, server.handle().keyspace().end(), "round " + round);
+                assertEquals(answered, server.context().keyspace().end(), "round " + round);
                 assertEquals("+OK\r\n", admin.call("CLIENT", "UNPAUSE"));
                 for (int i = 0; i < 50; i++) {
                     one.reply();

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 
 /** Large requests and replies where there is heap for 8 MiB of them, which is one request of 4 MiB, or 100,000 elements. */
 final class HeapBudgetIT {
-    private static final String[] ROOM = {"--maxmemory-clients", "8mb"};
+    private static final String[] SPARE_CAPACITY = {"--maxmemory-clients", "8mb"};
     private static final String VALUE = "0123456789abcdef".repeat((3 << 20) / 16);
     private static final String REPLY = "$" + VALUE.length() + "\r\n" + VALUE + "\r\n";
     private static final String NOBODY = "clients_heap:0";
@@ -46,7 +46,7 @@ final class HeapBudgetIT {
     @Test
     void manyClientsWithLargeValuesAreServedOneAfterTheOther() throws Exception {
         ExecutorService threads = Executors.newFixedThreadPool(12, task -> new Thread(task, "client"));
-        try (RunningServer server = RunningServer.start(ROOM);
+        try (RunningServer server = RunningServer.start(SPARE_CAPACITY);
                 RawClient small = server.connect()) {
             List<Future<Boolean>> clients = new ArrayList<>();
             for (int i = 0; i < 12; i++) {
@@ -128,7 +128,7 @@ final class HeapBudgetIT {
 
     @Test
     void whoLeavesGivesItsRoomBack() throws IOException {
-        try (RunningServer server = RunningServer.start(ROOM);
+        try (RunningServer server = RunningServer.start(SPARE_CAPACITY);
                 RawClient other = server.connect();
                 RawClient last = server.connect()) {
             try (RawClient leaves = server.connect();
@@ -164,7 +164,7 @@ final class HeapBudgetIT {
 
     @Test
     void whoDoesNothingWhileOthersWaitIsDisconnected() throws IOException {
-        try (RunningServer server = RunningServer.start(ROOM);
+        try (RunningServer server = RunningServer.start(SPARE_CAPACITY);
                 RawClient idle = server.connect();
                 RawClient waits = server.connect()) {
             sendHalf(idle, "a");
@@ -176,7 +176,7 @@ final class HeapBudgetIT {
 
     @Test
     void whatWouldNeverFitIsRefused() throws IOException {
-        try (RunningServer server = RunningServer.start(ROOM);
+        try (RunningServer server = RunningServer.start(SPARE_CAPACITY);
                 RawClient wire = server.connect();
                 RawClient other = server.connect()) {
             assertEquals(
@@ -186,7 +186,7 @@ final class HeapBudgetIT {
                 other.call("APPEND", "a", VALUE);
             }
             assertEquals(
-                    "-OOM the heap has room for 8388608 bytes of large values, which is not enough\r\n",
+                    "-OOM heap budget exceeded: the limit is 8388608 bytes of large values\r\n",
                     other.call("GET", "a"));
             assertEquals(REPLY, other.call("GETRANGE", "a", "0", Integer.toString(VALUE.length() - 1)));
             // Each for itself would fit twice, both together would not.
@@ -199,7 +199,7 @@ final class HeapBudgetIT {
 
     @Test
     void aSnapshotReadsLargeRowsWithoutAsking() throws IOException {
-        try (RunningServer server = RunningServer.start(ROOM);
+        try (RunningServer server = RunningServer.start(SPARE_CAPACITY);
                 RawClient wire = server.connect()) {
             assertEquals(":1\r\n", wire.call("HSET", "h", "f", VALUE));
             assertEquals("+OK\r\n", wire.call("SAVE"));
@@ -208,7 +208,7 @@ final class HeapBudgetIT {
 
     @Test
     void whoLeavesIsForgottenWhileItsReplyWaits() throws IOException {
-        try (RunningServer server = RunningServer.start(ROOM);
+        try (RunningServer server = RunningServer.start(SPARE_CAPACITY);
                 RawClient one = server.connect();
                 RawClient other = server.connect()) {
             assertEquals("+OK\r\n", other.call("SET", "a", VALUE));
@@ -229,7 +229,7 @@ final class HeapBudgetIT {
 
     @Test
     void theServerEndsWhileClientsWait() throws IOException {
-        try (RunningServer server = RunningServer.start(ROOM);
+        try (RunningServer server = RunningServer.start(SPARE_CAPACITY);
                 RawClient one = server.connect();
                 RawClient waits = server.connect();
                 RawClient other = server.connect()) {
@@ -243,7 +243,7 @@ final class HeapBudgetIT {
     @Test
     void manySmallElementsTakeRoomAsALargeValueDoes() throws Exception {
         ExecutorService threads = Executors.newFixedThreadPool(6, task -> new Thread(task, "client"));
-        try (RunningServer server = RunningServer.start(ROOM);
+        try (RunningServer server = RunningServer.start(SPARE_CAPACITY);
                 RawClient client = server.connect()) {
             fill(client, "fits", 50_000);
             fill(client, "large", 150_000);
@@ -259,7 +259,9 @@ final class HeapBudgetIT {
             };
             for (String[] command : tooMuch) {
                 String reply = client.call(command);
-                assertTrue(reply.startsWith("-OOM the heap has room for 8388608 bytes"), command[0] + " " + reply);
+                assertTrue(
+                        reply.startsWith("-OOM heap budget exceeded: the limit is 8388608 bytes"),
+                        command[0] + " " + reply);
             }
             assertEquals(":150000\r\n", client.call("SCARD", "large"));
             String script = "local n = 0 for i = 1, 5 do n = n + #redis.call('SMEMBERS', KEYS[1]) end return n";
@@ -284,7 +286,7 @@ final class HeapBudgetIT {
 
     @Test
     void aCollectionIsDumpedIfThereIsRoomForItsPayload() throws IOException {
-        try (RunningServer server = RunningServer.start(ROOM);
+        try (RunningServer server = RunningServer.start(SPARE_CAPACITY);
                 RawClient client = server.connect()) {
             Random random = new Random(7);
             for (int i = 0; i < 20; i++) {
@@ -295,7 +297,7 @@ final class HeapBudgetIT {
                 push[1] = "l";
                 client.call(push);
             }
-            assertTrue(client.call("DUMP", "l").startsWith("-OOM the heap has room for 8388608 bytes"));
+            assertTrue(client.call("DUMP", "l").startsWith("-OOM heap budget exceeded: the limit is 8388608 bytes"));
             client.call("LTRIM", "l", "0", "1999");
             assertTrue(client.call("DUMP", "l").startsWith("$"));
             client.await("stats", NOBODY);
@@ -304,7 +306,7 @@ final class HeapBudgetIT {
 
     @Test
     void whatIsReadOnceIsCountedOnce() throws IOException {
-        try (RunningServer server = RunningServer.start(ROOM);
+        try (RunningServer server = RunningServer.start(SPARE_CAPACITY);
                 RawClient client = server.connect()) {
             assertEquals(":1\r\n", client.call("HSET", "h", "f", VALUE));
             assertEquals("*2\r\n$1\r\nf\r\n" + REPLY, client.call("HGETALL", "h"));
@@ -313,7 +315,7 @@ final class HeapBudgetIT {
             String script = "local all = {} for i = 1, ARGV[1] do all[i] = redis.call('GET', 's') end return all";
             assertEquals("*2\r\n" + REPLY + REPLY, client.call("EVAL", script, "0", "2"));
             String reply = client.call("EVAL", script, "0", "3");
-            assertTrue(reply.startsWith("-OOM the heap has room"), reply.substring(0, 40));
+            assertTrue(reply.startsWith("-OOM heap budget exceeded"), reply.substring(0, 40));
             client.await("stats", NOBODY);
         }
     }
@@ -336,7 +338,7 @@ final class HeapBudgetIT {
 
     @Test
     void aTransactionThatRunsOnceGetsNoMoreThanOthers() throws IOException {
-        try (RunningServer server = RunningServer.start(ROOM);
+        try (RunningServer server = RunningServer.start(SPARE_CAPACITY);
                 RawClient client = server.connect()) {
             fill(client, "set", 50_000);
             client.call("HELLO", "3");
@@ -345,14 +347,14 @@ final class HeapBudgetIT {
             for (int i = 0; i < 8; i++) {
                 client.call("SMEMBERS", "set");
             }
-            assertTrue(client.call("EXEC").startsWith("-OOM the heap has room"));
+            assertTrue(client.call("EXEC").startsWith("-OOM heap budget exceeded"));
             client.await("stats", NOBODY);
         }
     }
 
     @Test
     void aSaveStartsOnceHoweverOftenItsTransactionBegins() throws IOException {
-        try (RunningServer server = RunningServer.start(ROOM);
+        try (RunningServer server = RunningServer.start(SPARE_CAPACITY);
                 RawClient client = server.connect()) {
             fill(client, "set", 50_000);
             client.call("MULTI");

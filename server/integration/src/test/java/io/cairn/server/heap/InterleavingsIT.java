@@ -26,7 +26,7 @@ import java.util.regex.Pattern;
 final class InterleavingsIT {
     private static final int CLIENTS = 6;
     private static final int ROUNDS = 12;
-    private static final long MOST_HELD_BYTES = 64 << 20;
+    private static final long MAX_HELD_BYTES = 64 << 20;
     private static final Pattern HELD = Pattern.compile("clients_heap_held:(\\d+)");
 
     @Seeded(runs = 1, longRuns = 50)
@@ -166,7 +166,7 @@ final class InterleavingsIT {
                 assertEquals("+OK\r\n", wire.call("SET", "other", "" + i));
                 assertEquals("$" + ("" + i).length() + "\r\n" + i + "\r\n", wire.call("GET", "other"));
                 Matcher held = HELD.matcher(wire.call("INFO", "stats"));
-                assertTrue(held.find() && Long.parseLong(held.group(1)) <= MOST_HELD_BYTES);
+                assertTrue(held.find() && Long.parseLong(held.group(1)) <= MAX_HELD_BYTES);
             }
         }
         return true;

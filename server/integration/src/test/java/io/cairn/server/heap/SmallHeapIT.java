@@ -8,9 +8,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.server.Main;
 import io.cairn.server.differential.RespClient;
+import io.cairn.server.support.JavaCommand;
 import io.cairn.server.support.RawClient;
 import io.cairn.snapshot.peer.FreePort;
-import io.cairn.server.support.JavaCommand;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -225,7 +225,7 @@ final class SmallHeapIT {
         String script =
                 "local v = string.rep('x', 100000) for i = 1, 1000 do redis.call('SET', ARGV[1] .. i, v .. i) end";
         for (String reply : all((client, number) -> client.call("EVAL", script, "0", "key" + number))) {
-            assertTrue(reply.contains("too much is changed at once"), reply);
+            assertTrue(reply.contains("write batch too large"), reply);
         }
         try (RespClient client = new RespClient(port)) {
             assertEquals(0L, client.call("DBSIZE"));

@@ -270,12 +270,12 @@ final class InfoFieldsIT {
     void countsConsecutiveFailedSaves() throws IOException {
         try (RunningServer server = RunningServer.start();
                 RawClient client = server.connect()) {
-            Path obstacle = Files.createDirectories(
+            Path blockingBatch = Files.createDirectories(
                     server.directory().resolve("dump.rdb").resolve("file"));
             client.call("SAVE");
             client.call("SAVE");
             assertEquals("2", info(client).get("rdb_saves_consecutive_failures"));
-            Files.delete(obstacle);
+            Files.delete(blockingBatch);
             Files.delete(server.directory().resolve("dump.rdb"));
             client.call("SAVE");
             assertEquals("0", info(client).get("rdb_saves_consecutive_failures"));

@@ -4,10 +4,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.cairn.server.support.JavaCommand;
 import io.cairn.server.support.RunningServer;
 import io.cairn.snapshot.RdbFile;
 import io.cairn.snapshot.digest.DumpDiff;
-import io.cairn.server.support.JavaCommand;
 import io.cairn.snapshot.peer.Peers;
 import io.cairn.snapshot.peer.RedisProcess;
 import io.cairn.snapshot.peer.RespClient;
@@ -44,15 +44,15 @@ final class InterruptedLoadIT {
             "hash-max-listpack-entries 3\nset-max-intset-entries 3\nzset-max-listpack-entries 3\nlist-max-listpack-size 3\n";
 
     @TempDir
-    private Path folder;
+    private Path directory;
 
     private Path data;
     private Path log;
 
     @BeforeEach
     void makeFolders() throws IOException {
-        data = Files.createDirectory(folder.resolve("data"));
-        log = folder.resolve("log");
+        data = Files.createDirectory(directory.resolve("data"));
+        log = directory.resolve("log");
     }
 
     private static List<String> command(int i) {
@@ -94,7 +94,7 @@ final class InterruptedLoadIT {
 
     private Process start(Path... files) throws IOException {
         List<String> arguments = new ArrayList<>(
-                List.of("--dir", data.toString(), "--config", folder.resolve("conf") + "", "--keep-millis", "0"));
+                List.of("--dir", data.toString(), "--config", directory.resolve("conf") + "", "--keep-millis", "0"));
         Stream.of(files).map(Path::toString).forEach(arguments::add);
         List<String> command = JavaCommand.of(List.of("-XX:+UseSerialGC"), LoadTool.class.getName(), arguments);
         File to = log.toFile();
@@ -130,20 +130,20 @@ final class InterruptedLoadIT {
 
     @Test
     void goesOnInADumpFileAndTheCommandsBehindIt() throws Exception {
-        Path dump = folder.resolve("first");
-        Path commands = folder.resolve("second");
-        Path expected = folder.resolve("expected");
-        try (RedisProcess redis = RedisProcess.start(folder, "--enable-debug-command", "yes");
+        Path dump = directory.resolve("first");
+        Path commands = directory.resolve("second");
+        Path expected = directory.resolve("expected");
+        try (RedisProcess redis = RedisProcess.start(directory, "--enable-debug-command", "yes");
                 RespClient client = redis.client()) {
             RandomDump.of(5, 3000).drain(Peers.filling(client));
             client.succeed("SELECT", "0");
             client.succeed("DEBUG", "POPULATE", KEYS, "mine");
             client.succeed("SAVE");
-            Files.move(folder.resolve("dump.rdb"), dump);
+            Files.move(directory.resolve("dump.rdb"), dump);
             client.succeed("SELECT", "0");
             send(client, commands, COMMANDS, InterruptedLoadIT::command);
             client.succeed("SAVE");
-            Files.move(folder.resolve("dump.rdb"), expected);
+            Files.move(directory.resolve("dump.rdb"), expected);
         }
         killAgainAndAgain(dump, commands);
         assertServes(expected);
@@ -151,15 +151,15 @@ final class InterruptedLoadIT {
 
     @Test
     void goesOnInCommandsThatBeginWithNewStrings() throws Exception {
-        Path strings = folder.resolve("first");
-        Path commands = folder.resolve("second");
-        Path expected = folder.resolve("expected");
-        try (RedisProcess redis = RedisProcess.start(folder);
+        Path strings = directory.resolve("first");
+        Path commands = directory.resolve("second");
+        Path expected = directory.resolve("expected");
+        try (RedisProcess redis = RedisProcess.start(directory);
                 RespClient client = redis.client()) {
             send(client, strings, KEYS, i -> List.of("SET", "mine:" + i * 7L % KEYS, "value " + i));
             send(client, commands, COMMANDS / 2, InterruptedLoadIT::command);
             client.succeed("SAVE");
-            Files.move(folder.resolve("dump.rdb"), expected);
+            Files.move(directory.resolve("dump.rdb"), expected);
         }
         killAgainAndAgain(strings, commands);
         assertServes(expected);
@@ -167,7 +167,7 @@ final class InterruptedLoadIT {
 
     /** Each time a little later, until a load comes to its end. */
     private void killAgainAndAgain(Path... files) throws Exception {
-        Files.writeString(folder.resolve("conf"), CONFIGURATION);
+        Files.writeString(directory.resolve("conf"), CONFIGURATION);
         int kills = 0;
         boolean hasCommands = false;
         Process load = start(files);

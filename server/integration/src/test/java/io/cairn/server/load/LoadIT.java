@@ -31,11 +31,11 @@ final class LoadIT {
     private final ByteArrayOutputStream told = new ByteArrayOutputStream();
 
     @TempDir
-    private Path folder;
+    private Path directory;
 
     private int load(Object... args) {
         List<String> all =
-                new ArrayList<>(List.of("--dir", folder.resolve("data").toString()));
+                new ArrayList<>(List.of("--dir", directory.resolve("data").toString()));
         for (Object arg : args) {
             all.add(arg.toString());
         }
@@ -55,10 +55,10 @@ final class LoadIT {
         DumpDiff diff = new DumpDiff();
         read(saved, diff, true);
         try (RunningServer server =
-                        RunningServer.start("--dir", folder.resolve("data").toString(), "--dbfilename", "ours.rdb");
+                        RunningServer.start("--dir", directory.resolve("data").toString(), "--dbfilename", "ours.rdb");
                 RespClient client = new RespClient(server.port())) {
             client.succeed("SAVE");
-            read(folder.resolve("data/ours.rdb"), diff, false);
+            read(directory.resolve("data/ours.rdb"), diff, false);
         }
         assertEquals(List.of(), diff.differences(10));
     }
@@ -69,8 +69,8 @@ final class LoadIT {
 
     @Test
     void takesADumpFile() throws IOException {
-        Path dump = folder.resolve("dump.rdb");
-        try (RedisProcess redis = RedisProcess.start(folder);
+        Path dump = directory.resolve("dump.rdb");
+        try (RedisProcess redis = RedisProcess.start(directory);
                 RespClient client = redis.client()) {
             RandomDump.of(3, 2000).drain(Peers.filling(client));
             for (int i = 1; i < 300; i++) {
@@ -81,13 +81,13 @@ final class LoadIT {
             client.succeed("FUNCTION", "LOAD", "#!lua name=l\nredis.register_function('f', function() return 1 end)");
             client.succeed("SAVE");
         }
-        assertLoads(Files.move(dump, folder.resolve("any name")));
-        assertServes(folder.resolve("any name"));
+        assertLoads(Files.move(dump, directory.resolve("any name")));
+        assertServes(directory.resolve("any name"));
     }
 
     @Test
     void takesAppendOnlyFiles() throws IOException, InterruptedException {
-        Path redisFolder = Files.createDirectory(folder.resolve("redis"));
+        Path redisFolder = Files.createDirectory(directory.resolve("redis"));
         try (RedisProcess redis = RedisProcess.start(redisFolder, "--appendonly", "yes");
                 RespClient client = redis.client()) {
             RandomDump.of(4, 500).drain(Peers.filling(client));
@@ -111,12 +111,12 @@ final class LoadIT {
     // ---- commands
 
     private Path write(String text, Charset charset) throws IOException {
-        return Files.write(folder.resolve("commands"), text.getBytes(charset));
+        return Files.write(directory.resolve("commands"), text.getBytes(charset));
     }
 
     private void assertHolds(String... keysAndValues) throws IOException {
         try (RunningServer server =
-                        RunningServer.start("--dir", folder.resolve("data").toString());
+                        RunningServer.start("--dir", directory.resolve("data").toString());
                 RespClient client = new RespClient(server.port())) {
             for (int i = 0; i < keysAndValues.length; i += 2) {
                 assertEquals(keysAndValues[i + 1], client.text("GET", keysAndValues[i]), keysAndValues[i]);
@@ -141,16 +141,17 @@ final class LoadIT {
         for (String form : List.of("UTF-8", "UTF-8 mark", "UTF-8 CRLF", "UTF-16LE mark", "UTF-16BE mark CRLF")) {
             String text = form.contains("CRLF") ? lines.replace("\n", "\r\n") : lines;
             write((form.contains("mark") ? "\ufeff" : "") + text, Charset.forName(form.split(" ")[0]));
-            assertLoads("--replace", folder.resolve("commands"));
+            assertLoads("--replace", directory.resolve("commands"));
             assertHolds("plain", "1", "two words", "it's", "bytes", "A\t\"b\"", "umlaut", "\u00c3\u00bc");
         }
     }
 
     @Test
     void takesSeveralFilesInTheirOrder() throws IOException {
-        Path first = Files.writeString(folder.resolve("first"), "SELECT 3\nSET a 1");
-        Path second = Files.writeString(folder.resolve("second"), "*3\r\n$3\r\nSET\r\n$1\r\na\r\n$1\r\n1\r\n \r\n\n");
-        Path third = Files.writeString(folder.resolve("third"), "INCR a\nINCR b\n");
+        Path first = Files.writeString(directory.resolve("first"), "SELECT 3\nSET a 1");
+        Path second =
+                Files.writeString(directory.resolve("second"), "*3\r\n$3\r\nSET\r\n$1\r\na\r\n$1\r\n1\r\n \r\n\n");
+        Path third = Files.writeString(directory.resolve("third"), "INCR a\nINCR b\n");
         assertLoads(first, second, third);
         assertHolds("a", "2", "b", "1");
     }
@@ -158,7 +159,7 @@ final class LoadIT {
     @Test
     void leavesOutWhatFailsIfToldTo() throws IOException {
         write("SELECT 0\nSET a 1\nLPUSH a 1\nMULTI\nSET b 1\nLPUSH b 1\nEXEC\nNONSENSE\nINCR a", UTF_8);
-        assertLoads("--skip-errors", folder.resolve("commands"));
+        assertLoads("--skip-errors", directory.resolve("commands"));
         assertTrue(told().contains("3 commands failed"), told());
         assertHolds("a", "2");
     }
@@ -199,8 +200,8 @@ final class LoadIT {
         for (String[] each : wrong) {
             assertRefused(each[1], write(each[0], ISO_8859_1));
         }
-        assertRefused("does not exist", folder.resolve("missing"));
-        Path snapshot = Files.writeString(folder.resolve("snapshot"), "REDIS0011");
+        assertRefused("does not exist", directory.resolve("missing"));
+        Path snapshot = Files.writeString(directory.resolve("snapshot"), "REDIS0011");
         assertRefused("only the first file may", write("SET k v", UTF_8), snapshot);
         assertLoads(write("SET k v", UTF_8));
         assertHolds("k", "v");
@@ -216,13 +217,13 @@ final class LoadIT {
     void leavesDataAloneUnlessToldToReplaceIt() throws IOException {
         Path commands = write("SET new 1", UTF_8);
         try (RunningServer server =
-                        RunningServer.start("--dir", folder.resolve("data").toString());
+                        RunningServer.start("--dir", directory.resolve("data").toString());
                 RespClient client = new RespClient(server.port())) {
             assertRefused("is in use by a running instance", commands);
             client.succeed("SET", "old", "1");
         }
         assertRefused("holds data already", commands);
-        assertRefused("NONSENSE", "--replace", Files.writeString(folder.resolve("wrong"), "SET k 1\nNONSENSE"));
+        assertRefused("NONSENSE", "--replace", Files.writeString(directory.resolve("wrong"), "SET k 1\nNONSENSE"));
         assertHolds("old", "1");
         assertLoads("--replace", commands);
         assertHolds("new", "1");
@@ -230,10 +231,10 @@ final class LoadIT {
 
     @Test
     void aServerDoesNotAskForFilesInItsFolderThatWereLoaded() throws IOException {
-        Path file = folder.resolve("data/appendonly.aof");
+        Path file = directory.resolve("data/appendonly.aof");
         Files.createDirectories(file.getParent());
         assertLoads(Files.writeString(file, "SET k v"));
-        assertTrue(Files.readString(folder.resolve("data/KNOWN-FILES")).contains(" appendonly.aof"));
+        assertTrue(Files.readString(directory.resolve("data/KNOWN-FILES")).contains(" appendonly.aof"));
         assertHolds("k", "v");
     }
 

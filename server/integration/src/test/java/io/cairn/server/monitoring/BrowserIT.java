@@ -31,7 +31,7 @@ final class BrowserIT {
             "--dump-dom");
 
     @TempDir
-    private Path folder;
+    private Path directory;
 
     private static boolean isInstalled() {
         for (String path : System.getenv("PATH").split(File.pathSeparator)) {
@@ -52,12 +52,12 @@ final class BrowserIT {
             client.succeed("SET", "<img src=x onerror=\"document.title='taken over'\">", "1");
             List<String> command = new ArrayList<>(List.of("chromium"));
             command.addAll(OPTIONS);
-            command.add("--user-data-dir=" + folder.resolve("profile"));
+            command.add("--user-data-dir=" + directory.resolve("profile"));
             if (System.getProperty("user.name").equals("root")) {
                 command.add("--no-sandbox"); // it does not start otherwise
             }
             command.add("http://127.0.0.1:" + metrics + "/");
-            Path errors = folder.resolve("errors");
+            Path errors = directory.resolve("errors");
             Process browser =
                     new ProcessBuilder(command).redirectError(errors.toFile()).start();
             String page = new String(browser.getInputStream().readAllBytes(), StandardCharsets.UTF_8);

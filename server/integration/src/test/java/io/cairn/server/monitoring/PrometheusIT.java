@@ -27,7 +27,7 @@ final class PrometheusIT {
     private static final Pattern QUERY = Pattern.compile("\"expr\": \"((?:[^\"\\\\]|\\\\.)*)\"");
 
     @TempDir
-    private Path folder;
+    private Path directory;
 
     private static String metricsPort() throws IOException {
         return Integer.toString(FreePort.find());
@@ -36,8 +36,8 @@ final class PrometheusIT {
     /** Alarms that would wait for minutes fire at once here; all else is as it is delivered. */
     private Watcher prometheus(int port, String... targets) throws IOException {
         String alarms = Files.readString(ALARMS.resolve("alarms.yml"));
-        Files.writeString(folder.resolve("alarms.yml"), alarms.replaceAll("for: \\d+m", "for: 1s"));
-        Path configuration = folder.resolve("prometheus.yml");
+        Files.writeString(directory.resolve("alarms.yml"), alarms.replaceAll("for: \\d+m", "for: 1s"));
+        Path configuration = directory.resolve("prometheus.yml");
         Files.writeString(configuration, """
                 global: {scrape_interval: 1s, evaluation_interval: 1s}
                 rule_files: [alarms.yml]
@@ -50,7 +50,7 @@ final class PrometheusIT {
                 port,
                 "/-/ready",
                 "--config.file=" + configuration,
-                "--storage.tsdb.path=" + folder.resolve("data"),
+                "--storage.tsdb.path=" + directory.resolve("data"),
                 "--web.listen-address=127.0.0.1:" + port);
     }
 
@@ -83,8 +83,8 @@ final class PrometheusIT {
 
     @Test
     void alarmsFireAtWhatTheyWarnOf() throws Exception {
-        Path test = folder.resolve("alarms-test.yml");
-        Files.copy(ALARMS.resolve("alarms.yml"), folder.resolve("alarms.yml"));
+        Path test = directory.resolve("alarms-test.yml");
+        Files.copy(ALARMS.resolve("alarms.yml"), directory.resolve("alarms.yml"));
         try (var series = Objects.requireNonNull(PrometheusIT.class.getResourceAsStream("alarms-test.yml"))) {
             Files.copy(series, test);
         }

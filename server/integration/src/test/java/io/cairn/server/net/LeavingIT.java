@@ -101,9 +101,9 @@ final class LeavingIT {
         try (RunningServer server = RunningServer.start("--appendfsync", "always")) {
             for (int i = 0; i < 200; i++) {
                 try (RawClient wire = server.connect()) {
-                    long before = server.handle().keyspace().state().offset();
+                    long before = server.context().keyspace().state().offset();
                     wire.send("SET a 1\r\n");
-                    while (server.handle().keyspace().state().offset() == before) {
+                    while (server.context().keyspace().state().offset() == before) {
                         Thread.onSpinWait(); // until it is committed; the log takes longer
                     }
                     wire.send("GET a\r\nQUIT\r\n");

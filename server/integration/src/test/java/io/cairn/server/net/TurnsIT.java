@@ -30,7 +30,7 @@ final class TurnsIT {
                 RawClient wire = server.connect()) {
             assertEquals(":1\r\n", wire.call("INCR", "a"));
             AtomicInteger commits = new AtomicInteger();
-            Wal log = Objects.requireNonNull(server.handle().keyspace().wal());
+            Wal log = Objects.requireNonNull(server.context().keyspace().wal());
             log.onAppend(commits::incrementAndGet);
             wire.send("DEBUG SLEEP 0.2\r\n" + "INCR a\r\n".repeat(MANY));
             assertEquals("+OK\r\n", wire.reply());
@@ -78,7 +78,7 @@ final class TurnsIT {
             AtomicInteger commits = new AtomicInteger();
             CompletableFuture<Void> held = new CompletableFuture<>();
             CompletableFuture<Void> sent = new CompletableFuture<>();
-            Objects.requireNonNull(server.handle().keyspace().wal()).onAppend(() -> {
+            Objects.requireNonNull(server.context().keyspace().wal()).onAppend(() -> {
                 if (commits.incrementAndGet() == 20) {
                     held.complete(null);
                     sent.join();

@@ -43,10 +43,10 @@ final class AppendOnlyFilesIT {
                 "--appendfilename",
                 "the file.aof")) {
             Differential work = new Differential(peer, peer, seed);
-            work.runAlone(COMMANDS, Families.generators());
+            work.runExclusively(COMMANDS, Families.generators());
             peer.call("BGREWRITEAOF");
             await(peer, "aof_rewrite_in_progress:0");
-            work.runAlone(COMMANDS, Families.generators());
+            work.runExclusively(COMMANDS, Families.generators());
             await(peer, "aof_buffer_length:0"); // Redis writes later while a sync is under way
             copy(peer.directory().resolve("appendonlydir"), data.resolve("appendonlydir"));
             try (RunningServer server = RunningServer.start(

@@ -409,13 +409,13 @@ final class FailedCommitIT {
 
     private static void serve(FailingStore store, @Nullable Wal log, Durability durability, Conversation conversation)
             throws IOException {
-        EngineContext handle = new EngineContext();
-        handle.keyspace(new Keyspace(store, log, AppliedState.empty(LogIdentity.of(ID), 16, 0, 0)));
+        EngineContext context = new EngineContext();
+        context.keyspace(new Keyspace(store, log, AppliedState.empty(LogIdentity.of(ID), 16, 0, 0)));
         Counters counters = new Counters();
         AtomicReference<CommandTable> made = new AtomicReference<>();
         Open open = new Open();
         Transactions transactions =
-                new Transactions(handle, new CommandRunner(counters, () -> Objects.requireNonNull(made.get())), open);
+                new Transactions(context, new CommandRunner(counters, () -> Objects.requireNonNull(made.get())), open);
         List<Command> commands = new ArrayList<>(StringCommands.commands());
         commands.addAll(ListCommands.commands());
         commands.addAll(transactions.commands());
@@ -436,11 +436,11 @@ final class FailedCommitIT {
         Waiters waiters = new Waiters();
         Pause pause = new Pause();
         try (Scheduler scheduler =
-                new Scheduler(handle, table, counters, transactions, waiters, pause, owner -> false, 1)) {
+                new Scheduler(context, table, counters, transactions, waiters, pause, owner -> false, 1)) {
             LoopServices services = new LoopServices(
-                    handle,
+                    context,
                     table,
-                    new Admission(table, handle, transactions, open),
+                    new Admission(table, context, transactions, open),
                     transactions,
                     waiters,
                     counters,

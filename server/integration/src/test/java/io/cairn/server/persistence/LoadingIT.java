@@ -38,7 +38,7 @@ final class LoadingIT {
     /** A server whose start takes until it is told to go on. */
     private final class SlowStart implements AutoCloseable {
         private final int port = FreePort.find();
-        private final CountDownLatch goesOn = new CountDownLatch(1);
+        private final CountDownLatch continues = new CountDownLatch(1);
         private final CountDownLatch shutdown = new CountDownLatch(1);
         private final CompletableFuture<Server> server;
 
@@ -62,7 +62,7 @@ final class LoadingIT {
 
         private void at(Step step) {
             try {
-                if (step == Step.STAGED && !goesOn.await(1, TimeUnit.MINUTES)) {
+                if (step == Step.STAGED && !continues.await(1, TimeUnit.MINUTES)) {
                     throw new IllegalStateException("the test has forgotten it");
                 }
             } catch (InterruptedException e) {
@@ -86,7 +86,7 @@ final class LoadingIT {
 
         @Override
         public void close() throws IOException {
-            goesOn.countDown();
+            continues.countDown();
             server.join().close();
         }
     }
@@ -124,7 +124,7 @@ final class LoadingIT {
             assertTrue(wire.call("EXEC").startsWith("-EXECABORT"));
             assertEquals("+OK\r\n", wire.call("WATCH", "a"));
 
-            start.goesOn.countDown();
+            start.continues.countDown();
             start.server.join();
             assertEquals("+OK\r\n", wire.call("MULTI"));
             assertEquals("+QUEUED\r\n", wire.call("GET", "a"));
@@ -181,7 +181,7 @@ final class LoadingIT {
                         task -> new Thread(task, "client").start()));
             }
             assertTrue(answered.await(1, TimeUnit.MINUTES), "nobody is answered");
-            start.goesOn.countDown();
+            start.continues.countDown();
             start.server.join();
         } finally {
             ended.set(true);

@@ -101,8 +101,8 @@ class SnapshotIT {
     void refusesWritesWhileItCannotSaveAndTriesAgain() throws IOException {
         try (RunningServer server = RunningServer.start("--save", "1 1");
                 RawClient wire = server.connect()) {
-            Path inTheWay = server.directory().resolve("dump.rdb").resolve("in the way");
-            Files.createDirectories(inTheWay);
+            Path blocker = server.directory().resolve("dump.rdb").resolve("in the way");
+            Files.createDirectories(blocker);
             wire.call("SET", "a", "1");
             wire.await("persistence", "rdb_last_bgsave_status:err");
             assertTrue(wire.call("SET", "a", "2").startsWith("-MISCONF Redis is configured to save RDB snapshots"));
@@ -110,7 +110,7 @@ class SnapshotIT {
             wire.call("CONFIG", "SET", "stop-writes-on-bgsave-error", "no");
             assertEquals("+OK\r\n", wire.call("SET", "a", "2"));
             wire.call("CONFIG", "SET", "stop-writes-on-bgsave-error", "yes");
-            Files.delete(inTheWay);
+            Files.delete(blocker);
             Files.delete(server.directory().resolve("dump.rdb"));
             wire.await("persistence", "rdb_last_bgsave_status:ok");
             assertEquals("+OK\r\n", wire.call("SET", "a", "3"));

@@ -63,10 +63,10 @@ class RebalanceIT {
 
     private void real(PeerServer program) throws IOException {
         String busPort = Integer.toString(FreePort.find());
-        Path folder = Files.createDirectory(directory.resolve("node-" + busPort));
+        Path dir = Files.createDirectory(directory.resolve("node-" + busPort));
         RedisProcess process = RedisProcess.start(
                 program.program(),
-                folder,
+                dir,
                 "--cluster-enabled",
                 "yes",
                 "--cluster-port",

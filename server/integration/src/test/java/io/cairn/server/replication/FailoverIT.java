@@ -90,8 +90,8 @@ class FailoverIT {
                 RespClient replica = new RespClient(other.port())) {
             replica.succeed("REPLICAOF", LOCAL, one.port());
             awaitInfo(primary, "state=online");
-            other.handle()
-                    .alone(
+            other.context()
+                    .exclusively(
                             () -> { // so it applies nothing, and acknowledges nothing new
                                 try {
                                     primary.succeed("SET", "key", "1");
@@ -123,8 +123,8 @@ class FailoverIT {
             replica.succeed("REPLICAOF", LOCAL, one.port());
             awaitInfo(primary, "state=online");
             CompletableFuture<Object> answer = new CompletableFuture<>();
-            other.handle()
-                    .alone(
+            other.context()
+                    .exclusively(
                             () -> { // so it applies nothing, and acknowledges nothing new
                                 try {
                                     primary.succeed("SET", "key", "1");
@@ -158,8 +158,8 @@ class FailoverIT {
                 RespClient replica = new RespClient(other.port())) {
             replica.succeed("REPLICAOF", LOCAL, one.port());
             awaitInfo(primary, "state=online");
-            other.handle()
-                    .alone(
+            other.context()
+                    .exclusively(
                             () -> { // so it applies nothing, and acknowledges nothing new
                                 try {
                                     primary.succeed("SET", "key", "1");

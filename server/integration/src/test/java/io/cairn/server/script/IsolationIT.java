@@ -180,7 +180,7 @@ final class IsolationIT {
         load("redis.call('set', 'b', 1)" + PAUSE);
         exec(paused, "SET a 1", "FCALL f 0", "SET c 1");
         awaitRunning();
-        var state = server.handle().keyspace().state();
+        var state = server.context().keyspace().state();
         long offset = state.offset();
         server.end();
         assertEquals(offset, state.offset());

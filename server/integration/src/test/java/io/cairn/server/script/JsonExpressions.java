@@ -92,7 +92,7 @@ final class JsonExpressions {
         blank(random, out);
         value(random, out, depth);
         blank(random, out);
-        return Literals.string(Damage.some(random, Draw.bytes(out.toString())));
+        return Literals.string(Corruption.some(random, Draw.bytes(out.toString())));
     }
 
     private static void blank(Random random, StringBuilder out) {

@@ -221,10 +221,10 @@ final class LuaLibrariesIT {
 
     private static final class Unlimited implements Watch {
         @Override
-        public void look() {}
+        public void check() {}
 
         @Override
-        public void lookAhead(long bytes) {}
+        public void checkAllocation(long bytes) {}
 
         @Override
         public long holds(long bytes) {

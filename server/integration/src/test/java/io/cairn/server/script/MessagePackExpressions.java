@@ -46,7 +46,7 @@ final class MessagePackExpressions {
                 message(random, out, 3);
             }
         }
-        return Literals.string(Damage.some(random, out.toByteArray()));
+        return Literals.string(Corruption.some(random, out.toByteArray()));
     }
 
     private static void message(Random random, ByteArrayOutputStream out, int depth) {

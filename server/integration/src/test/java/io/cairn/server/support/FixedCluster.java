@@ -37,7 +37,7 @@ public final class FixedCluster implements ClusterControl {
     private final ConcurrentLinkedQueue<String> published = new ConcurrentLinkedQueue<>();
     private Topology.State state = Topology.State.OK;
     private volatile Topology topology;
-    private volatile boolean remembersMoves = true;
+    private volatile boolean areMigrationsPersisted = true;
 
     /** This node alone, a primary without slots. */
     public FixedCluster() {
@@ -189,18 +189,18 @@ public final class FixedCluster implements ClusterControl {
 
     @Override
     public void migrate(int slot, String toNodeId) {
-        remembersMoves = false;
+        areMigrationsPersisted = false;
         change(() -> migrating.put(slot, toNodeId));
     }
 
     @Override
-    public boolean remembersMoves() {
-        return remembersMoves;
+    public boolean areMigrationsPersisted() {
+        return areMigrationsPersisted;
     }
 
     @Override
-    public void rememberMoves() {
-        remembersMoves = true;
+    public void persistMigrations() {
+        areMigrationsPersisted = true;
     }
 
     @Override

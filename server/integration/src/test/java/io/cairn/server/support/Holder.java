@@ -15,7 +15,7 @@ public final class Holder implements AutoCloseable {
 
     /** Takes the key at once: no other batch may have it. */
     public Holder(RunningServer server, String key) {
-        batch = new CommandBatch(server.handle(), true);
+        batch = new CommandBatch(server.context(), true);
         batch.begin(System.currentTimeMillis());
         assertTrue(batch.tryLock(0, key.getBytes(StandardCharsets.US_ASCII)));
     }

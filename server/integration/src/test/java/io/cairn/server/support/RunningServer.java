@@ -86,10 +86,10 @@ public final class RunningServer implements AutoCloseable {
 
     /** From now on one read in so many says that it would have to wait for the disk. */
     public void reluctant(Random random, int oneIn) {
-        EngineContext handle = handle();
-        handle.alone(() -> {
-            Keyspace willing = handle.keyspace();
-            handle.keyspace(
+        EngineContext context = context();
+        context.exclusively(() -> {
+            Keyspace willing = context.keyspace();
+            context.keyspace(
                     new Keyspace(new ReluctantStore(willing.store(), random, oneIn), willing.wal(), willing.state()));
         });
     }
@@ -123,8 +123,8 @@ public final class RunningServer implements AutoCloseable {
         return Objects.requireNonNull(server.cluster());
     }
 
-    public EngineContext handle() {
-        return server.engine().handle();
+    public EngineContext context() {
+        return server.engine().context();
     }
 
     /** Where its data is. */

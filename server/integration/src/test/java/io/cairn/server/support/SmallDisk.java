@@ -20,7 +20,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class SmallDisk implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(SmallDisk.class);
-    private static final int PIECE_BYTES = 64 << 10;
+    private static final int CHUNK_BYTES = 64 << 10;
 
     private final Path root;
 
@@ -51,7 +51,7 @@ public final class SmallDisk implements AutoCloseable {
     public void leave(long bytes) throws IOException {
         Path file = root.resolve("ballast");
         Files.deleteIfExists(file);
-        byte[] piece = new byte[PIECE_BYTES];
+        byte[] piece = new byte[CHUNK_BYTES];
         try (OutputStream out = Files.newOutputStream(file)) {
             for (long left = Files.getFileStore(root).getUsableSpace() - bytes; left > 0; left -= piece.length) {
                 out.write(piece, 0, (int) Math.min(left, piece.length));

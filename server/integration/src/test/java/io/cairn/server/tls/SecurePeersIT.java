@@ -27,16 +27,16 @@ class SecurePeersIT {
     private static final int KEYS = 5_000;
 
     @TempDir
-    private Path folder;
+    private Path dir;
 
     @BeforeEach
     void writeFiles() throws Exception {
         TestAuthority authority = new TestAuthority("Authority");
-        authority.write(folder, "server", authority.issue("server"));
+        authority.write(dir, "server", authority.issue("server"));
     }
 
     private List<String> directives(int securePort, String... more) {
-        List<String> directives = new ArrayList<>(TestAuthority.directives(folder, "server"));
+        List<String> directives = new ArrayList<>(TestAuthority.directives(dir, "server"));
         directives.addAll(List.of("--tls-port", Integer.toString(securePort), "--tls-replication", "yes"));
         directives.addAll(List.of(more));
         return directives;
@@ -49,7 +49,7 @@ class SecurePeersIT {
     }
 
     private RedisProcess real(PeerServer peer, int securePort, String... more) throws IOException {
-        Path directory = Files.createDirectories(folder.resolve("real-" + securePort));
+        Path directory = Files.createDirectories(dir.resolve("real-" + securePort));
         return RedisProcess.start(
                 peer.program(), directory, directives(securePort, more).toArray(String[]::new));
     }
@@ -153,7 +153,7 @@ class SecurePeersIT {
             throws Exception {
         Await.awaitText("127.0.0.1:" + twoPlain, () -> String.valueOf(plain.call("GET", "foo")));
         Await.awaitText("127.0.0.1:" + threePlain, () -> String.valueOf(plain.call("GET", "a")));
-        try (SecureClient secure = new SecureClient(securePort, folder, "server")) {
+        try (SecureClient secure = new SecureClient(securePort, dir, "server")) {
             assertEquals("-MOVED 12182 127.0.0.1:" + twoSecure, secure.call("GET foo"));
             assertEquals("-MOVED 15495 127.0.0.1:" + threeSecure, secure.call("GET a"));
         }
@@ -181,10 +181,10 @@ class SecurePeersIT {
     void failsOverByASentinelThatSpeaksTls() throws Exception {
         int[] ports = {FreePort.find(), FreePort.find()};
         int sentinelPort = FreePort.find();
-        Path directory = Files.createDirectory(folder.resolve("sentinel"));
+        Path directory = Files.createDirectory(dir.resolve("sentinel"));
         Path file = directory.resolve("sentinel.conf");
         StringBuilder text = new StringBuilder("port " + sentinelPort + "\nbind 127.0.0.1\ndir " + directory + "\n");
-        List<String> certificates = TestAuthority.directives(folder, "server");
+        List<String> certificates = TestAuthority.directives(dir, "server");
         for (int i = 0; i < certificates.size(); i += 2) {
             text.append(certificates.get(i).substring(2))
                     .append(' ')

@@ -20,7 +20,7 @@ import picocli.CommandLine;
 /** What an operator says about a server, and the connection that comes of it. */
 class ServerAddressIT {
     @TempDir
-    private Path folder;
+    private Path directory;
 
     private final String port = Integer.toString(FreePort.find());
 
@@ -29,18 +29,18 @@ class ServerAddressIT {
     @BeforeEach
     void writeFiles() throws Exception {
         TestAuthority authority = new TestAuthority("Authority");
-        authority.write(folder, "server", authority.issue("server"));
-        authority.write(folder, "client", authority.issue("client"));
+        authority.write(directory, "server", authority.issue("server"));
+        authority.write(directory, "client", authority.issue("client"));
     }
 
     private RunningServer start() throws IOException {
-        List<String> directives = new ArrayList<>(TestAuthority.directives(folder, "server"));
+        List<String> directives = new ArrayList<>(TestAuthority.directives(directory, "server"));
         directives.addAll(List.of("--tls-port", port, "--user", "keeper", "on", ">secret", "~*", "+@all"));
         return RunningServer.inMemory(directives.toArray(String[]::new));
     }
 
     private String file(String name) {
-        return folder.resolve(name).toString();
+        return directory.resolve(name).toString();
     }
 
     private static ServerAddress address(String... words) {

@@ -44,7 +44,7 @@ final class Code {
     static final int JUMP_UNLESS = 28;
     static final int EQUAL = 29; // jumps if the result equals a (1 or 0)
     static final int LESS = 30;
-    static final int AT_MOST = 31;
+    static final int LESS_OR_EQUAL = 31;
     static final int FOR_PREPARE = 32; // prepares a numeric for: start a, limit a + 1, step a + 2
     static final int FOR_LOOP = 33; // jumps to the body with the next value in a + 3
     static final int ITERATE = 34; // sets up the iterator call after a, for b variables

@@ -667,14 +667,14 @@ public final class Compiler extends Emitter {
         int instruction = switch (operator) {
             case Lexer.EQUAL, Lexer.UNEQUAL -> Code.EQUAL;
             case '<', '>' -> Code.LESS;
-            case Lexer.AT_MOST, Lexer.AT_LEAST -> Code.AT_MOST;
+            case Lexer.LESS_OR_EQUAL, Lexer.GREATER_OR_EQUAL -> Code.LESS_OR_EQUAL;
             default -> -1;
         };
         if (instruction < 0) {
             return false;
         }
         int[] operands = operands(operation.left, right);
-        boolean isSwapped = operator == '>' || operator == Lexer.AT_LEAST;
+        boolean isSwapped = operator == '>' || operator == Lexer.GREATER_OR_EQUAL;
         int jumpsWhen = when == (operator != Lexer.UNEQUAL) ? 1 : 0;
         emit(operation.line, Code.of(instruction, jumpsWhen, operands[isSwapped ? 1 : 0], operands[isSwapped ? 0 : 1]));
         jumps.add(emit(operation.line, 0));

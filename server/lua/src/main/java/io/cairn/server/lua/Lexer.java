@@ -14,8 +14,8 @@ final class Lexer {
     static final int CONCAT = 259;
     static final int DOTS = 260;
     static final int EQUAL = 261;
-    static final int AT_LEAST = 262;
-    static final int AT_MOST = 263;
+    static final int GREATER_OR_EQUAL = 262;
+    static final int LESS_OR_EQUAL = 263;
     static final int UNEQUAL = 264;
     static final int AND = 265;
     static final int BREAK = 266;
@@ -123,7 +123,7 @@ final class Lexer {
 
     private int read() throws SyntaxError {
         if (at - checkedAt > CHECK_BYTES) {
-            watch.lookAhead((long) (at - checkedAt) * COMPILED);
+            watch.checkAllocation((long) (at - checkedAt) * COMPILED);
             checkedAt = at;
             if (tokens * TOKEN_BYTES > reportAtBytes) {
                 reportAtBytes = watch.holds(tokens * TOKEN_BYTES);
@@ -161,10 +161,10 @@ final class Lexer {
                     return either('=', EQUAL);
                 }
                 case '<' -> {
-                    return either('=', AT_MOST);
+                    return either('=', LESS_OR_EQUAL);
                 }
                 case '>' -> {
-                    return either('=', AT_LEAST);
+                    return either('=', GREATER_OR_EQUAL);
                 }
                 case '~' -> {
                     return either('=', UNEQUAL);

@@ -131,21 +131,21 @@ public final class Lua extends Operations {
     void work(int more) {
         steps -= more;
         if (steps < 0) {
-            look();
+            check();
         }
     }
 
     @Override
     void copy(long bytes) {
         if (bytes > LARGE_BYTES) {
-            watch.lookAhead(bytes);
+            watch.checkAllocation(bytes);
         }
         work((int) Math.min(bytes / STEP_BYTES, STEPS));
     }
 
-    private void look() {
+    private void check() {
         steps = STEPS;
-        watch.look();
+        watch.check();
     }
 
     // ---- calls
@@ -222,7 +222,7 @@ public final class Lua extends Operations {
             throw error("stack overflow", frame);
         }
         if (--steps < 0) {
-            look();
+            check();
         }
         if (caller.depth >= DEEP) {
             memory.add(FRAME_BYTES + (long) closure.code.registers * VALUE_BYTES);
@@ -504,7 +504,7 @@ public final class Lua extends Operations {
                             }
                         }
                     }
-                    case Code.EQUAL, Code.LESS, Code.AT_MOST -> {
+                    case Code.EQUAL, Code.LESS, Code.LESS_OR_EQUAL -> {
                         Object x = b >= Code.CONSTANT ? k[b - Code.CONSTANT] : r[b];
                         Object y = c >= Code.CONSTANT ? k[c - Code.CONSTANT] : r[c];
                         if (compare((int) word & 0xFF, x, y) == (a != 0)) {
@@ -604,7 +604,7 @@ public final class Lua extends Operations {
      * collection is several times slower in Java, and long-running code does little else.
      */
     private @Nullable Object[] checkAndCopyRegisters(Frame f) {
-        look();
+        check();
         f.registers = f.registers.clone();
         return f.registers;
     }
@@ -619,7 +619,7 @@ public final class Lua extends Operations {
     private boolean iterate(LuaTable table, @Nullable Object[] r, int a, int variables) {
         int position = table.after(r[a + 2]);
         if (--steps < 0) {
-            look();
+            check();
         }
         if (position == -2) {
             throw error("invalid key to 'next'", frame);

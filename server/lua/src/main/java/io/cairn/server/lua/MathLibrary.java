@@ -91,11 +91,11 @@ public final class MathLibrary {
         StandardFunctions.add(table, name, (lua, args) -> function.applyAsDouble(Arguments.number(lua, args, 1)));
     }
 
-    private static Object extreme(Lua lua, @Nullable Object[] args, boolean isLeast) {
+    private static Object extreme(Lua lua, @Nullable Object[] args, boolean isMin) {
         double found = Arguments.number(lua, args, 1);
         for (int i = 2; i <= args.length; i++) {
             double next = Arguments.number(lua, args, i);
-            if (isLeast ? next < found : next > found) {
+            if (isMin ? next < found : next > found) {
                 found = next;
             }
         }

@@ -10,7 +10,7 @@ final class Names {
     static final LuaString CALL = LuaString.latin("__call");
     static final LuaString EQUAL = LuaString.latin("__eq");
     static final LuaString LESS = LuaString.latin("__lt");
-    static final LuaString AT_MOST = LuaString.latin("__le");
+    static final LuaString LESS_OR_EQUAL = LuaString.latin("__le");
     static final LuaString CONCAT = LuaString.latin("__concat");
     static final LuaString LENGTH = LuaString.latin("__len");
     static final LuaString TO_STRING = LuaString.latin("__tostring");

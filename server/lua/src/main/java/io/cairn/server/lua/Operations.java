@@ -255,7 +255,7 @@ abstract class Operations {
             double right = n;
             return operation == Code.EQUAL ? left == right : operation == Code.LESS ? left < right : left <= right;
         }
-        return operation == Code.EQUAL ? isEqual(x, y) : operation == Code.LESS ? isLess(x, y) : isAtMost(x, y);
+        return operation == Code.EQUAL ? isEqual(x, y) : operation == Code.LESS ? isLess(x, y) : isLessOrEqual(x, y);
     }
 
     static boolean isSame(@Nullable Object x, @Nullable Object y) {
@@ -295,12 +295,12 @@ abstract class Operations {
         return Conversions.isTrue(first(handle(handler, x, y)));
     }
 
-    boolean isAtMost(@Nullable Object x, @Nullable Object y) {
+    boolean isLessOrEqual(@Nullable Object x, @Nullable Object y) {
         if (x instanceof LuaString m && y instanceof LuaString n) {
             return m.compareTo(n) <= 0;
         }
         boolean isOneType = Conversions.type(x).equals(Conversions.type(y));
-        Object handler = isOneType ? sharedHandler(x, y, Names.AT_MOST) : null;
+        Object handler = isOneType ? sharedHandler(x, y, Names.LESS_OR_EQUAL) : null;
         if (handler != null) {
             return Conversions.isTrue(first(handle(handler, x, y)));
         }

@@ -407,7 +407,7 @@ final class Parser {
         return switch (token) {
             case Lexer.OR -> 1;
             case Lexer.AND -> 2;
-            case '<', '>', Lexer.AT_MOST, Lexer.AT_LEAST, Lexer.EQUAL, Lexer.UNEQUAL -> 3;
+            case '<', '>', Lexer.LESS_OR_EQUAL, Lexer.GREATER_OR_EQUAL, Lexer.EQUAL, Lexer.UNEQUAL -> 3;
             case Lexer.CONCAT -> isRight ? 4 : 5;
             case '+', '-' -> 6;
             case '*', '/', '%' -> 7;

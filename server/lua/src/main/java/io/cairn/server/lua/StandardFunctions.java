@@ -291,14 +291,14 @@ public final class StandardFunctions {
                 Arguments.optional(args, 2) == null ? LuaString.latin("=(load)") : Arguments.string(lua, args, 2);
         ByteArrayOutputStream text = new ByteArrayOutputStream();
         while (true) {
-            Object piece;
+            Object chunk;
             try {
-                piece = lua.first(lua.call(reader));
+                chunk = lua.first(lua.call(reader));
             } catch (LuaError e) {
                 return new Object[] {null, e.value()};
             }
-            LuaString part = Conversions.string(piece);
-            if (piece == null || part != null && part.length() == 0) {
+            LuaString part = Conversions.string(chunk);
+            if (chunk == null || part != null && part.length() == 0) {
                 return compiled(lua, LuaString.of(text.toByteArray()), name);
             } else if (part == null) {
                 return new Object[] {null, LuaString.latin("reader function must return a string")};

@@ -11,21 +11,21 @@ public interface Watch {
      *
      * @throws RuntimeException other than {@link LuaError} to abort the code; Lua code cannot catch it
      */
-    void look();
+    void check();
 
     /**
      * Called before a single operation that takes about as long as copying the given number of bytes.
      *
-     * @throws RuntimeException as {@link #look}
+     * @throws RuntimeException as {@link #check}
      */
-    void lookAhead(long bytes);
+    void checkAllocation(long bytes);
 
     /**
      * Called when the memory in use has passed the last threshold.
      *
      * @param bytes the bytes in use, including a pending allocation
      * @return the threshold for the next call
-     * @throws RuntimeException as {@link #look}
+     * @throws RuntimeException as {@link #check}
      */
     long holds(long bytes);
 }

@@ -7,22 +7,22 @@ import java.nio.charset.StandardCharsets;
 import org.junit.jupiter.api.Test;
 
 class MemoryTest {
-    private static final long MOST_BYTES = 8 << 20;
+    private static final long MAX_BYTES = 8 << 20;
 
     /** Ends what holds too much. */
     private static final class Bound implements Watch {
         @Override
-        public void look() {}
+        public void check() {}
 
         @Override
-        public void lookAhead(long bytes) {}
+        public void checkAllocation(long bytes) {}
 
         @Override
         public long holds(long bytes) {
-            if (bytes > MOST_BYTES) {
+            if (bytes > MAX_BYTES) {
                 throw new IllegalStateException("it holds " + bytes);
             }
-            return Math.max(Math.min(bytes * 2, MOST_BYTES), bytes + MOST_BYTES / 16);
+            return Math.max(Math.min(bytes * 2, MAX_BYTES), bytes + MAX_BYTES / 16);
         }
     }
 

@@ -3,11 +3,11 @@ package io.cairn.server.migration;
 import static io.cairn.server.command.TextBytes.ascii;
 
 import io.cairn.engine.entry.ValueType;
+import io.cairn.engine.keyspace.BlockingBatch;
 import io.cairn.engine.keyspace.CommandBatch;
 import io.cairn.engine.keyspace.DbKey;
 import io.cairn.engine.keyspace.EngineContext;
 import io.cairn.engine.keyspace.MetaRow;
-import io.cairn.engine.keyspace.Obstacle;
 import io.cairn.engine.keyspace.Watches;
 import io.cairn.engine.types.StoredValues;
 import io.cairn.server.command.Call;
@@ -82,7 +82,7 @@ final class KeyMigration {
         }
     }
 
-    private final EngineContext handle;
+    private final EngineContext context;
     private final MigrateTargets targets;
     private final Call call;
     private final CommandBatch batch;
@@ -97,26 +97,26 @@ final class KeyMigration {
     /**
      * @param within whether the command runs inside a transaction
      */
-    KeyMigration(EngineContext handle, MigrateTargets targets, Call call, MigrateRequest request, boolean within) {
-        this.handle = handle;
+    KeyMigration(EngineContext context, MigrateTargets targets, Call call, MigrateRequest request, boolean within) {
+        this.context = context;
         this.targets = targets;
         this.call = call;
         this.batch = call.batch();
         this.request = request;
         this.within = within;
-        this.inCluster = batch.handle().keyspace().state().hasSlots();
+        this.inCluster = batch.context().keyspace().state().hasSlots();
     }
 
     /** Runs the command. The keys are locked on entry. */
     Reply run() {
         long givenBytes = batch.wants().givenBytes();
         long heldBytes = batch.wants().heldBytes();
-        batch.wants().giveHeap(Long.MAX_VALUE); // The command cannot be retried once keys have been sent.
+        batch.wants().grantHeap(Long.MAX_VALUE); // The command cannot be retried once keys have been sent.
         batch.mode().quiet(true); // Migrated keys are unlikely to be read again.
         try {
             return moveAll();
         } finally {
-            batch.wants().giveHeap(givenBytes);
+            batch.wants().grantHeap(givenBytes);
             batch.wants().heldBytes(heldBytes);
         }
     }
@@ -130,15 +130,15 @@ final class KeyMigration {
         if (items.isEmpty()) {
             return Reply.simple("NOKEY");
         }
-        items.forEach(item -> handle.watches().add(call.db(), item.key, item));
+        items.forEach(item -> context.watches().add(call.db(), item.key, item));
         try {
             return move();
         } finally {
-            items.forEach(item -> handle.watches().remove(call.db(), item.key, item));
+            items.forEach(item -> context.watches().remove(call.db(), item.key, item));
             items.forEach(this::unfollow);
             if (inCluster) {
-                items.forEach(
-                        item -> handle.changedAside(call.db(), item.key)); // Each key was deleted in a separate commit.
+                items.forEach(item ->
+                        context.changedAside(call.db(), item.key)); // Each key was deleted in a separate commit.
             }
         }
     }
@@ -148,14 +148,14 @@ final class KeyMigration {
         unfollow(item);
         ModifiedRows writes = new ModifiedRows(row);
         item.writes = writes;
-        handle.watches().listen(writes);
+        context.watches().listen(writes);
         return writes;
     }
 
     private void unfollow(Item item) {
         ModifiedRows writes = item.writes;
         if (writes != null) {
-            handle.watches().ignore(writes);
+            context.watches().ignore(writes);
             item.writes = null;
         }
     }
@@ -169,7 +169,7 @@ final class KeyMigration {
             }
             String error = send(pending, holding);
             if (!holding) {
-                lockOnceWritesGoOn(items);
+                lockOnceWritesResume(items);
             }
             List<Item> modified = taken.stream()
                     .filter(item -> item.isUnfinished || item.hasChanged() && !request.copy())
@@ -187,9 +187,9 @@ final class KeyMigration {
      * Locks the keys once writes are not paused. Whoever paused them may be waiting for replicas to catch up, so
      * deletions must wait until the pause ends.
      */
-    private void lockOnceWritesGoOn(List<Item> which) {
+    private void lockOnceWritesResume(List<Item> which) {
         lock(which);
-        while (handle.isPaused() && !targets.isClosed()) {
+        while (context.isPaused() && !targets.isClosed()) {
             batch.commit();
             LockSupport.parkNanos(PAUSE_NANOS);
             lock(which);
@@ -200,9 +200,11 @@ final class KeyMigration {
         List<DbKey> keys =
                 which.stream().map(item -> new DbKey(call.db(), item.key)).toList();
         batch.begin(System.currentTimeMillis());
-        for (Obstacle obstacle = batch.tryLockAll(keys); obstacle != null; obstacle = batch.tryLockAll(keys)) {
+        for (BlockingBatch blockingBatch = batch.tryLockAll(keys);
+                blockingBatch != null;
+                blockingBatch = batch.tryLockAll(keys)) {
             batch.commit(); // An exclusive batch must not have to wait for this batch as well.
-            obstacle.awaitEnd();
+            blockingBatch.awaitEnd();
             batch.begin(System.currentTimeMillis());
         }
     }
@@ -310,7 +312,7 @@ final class KeyMigration {
         boolean holds = (inCluster || anySize) && !holding;
         List<Item> arrived = new ArrayList<>();
         if (holds) {
-            lockOnceWritesGoOn(which);
+            lockOnceWritesResume(which);
         }
         try {
             for (Item item : which) {
@@ -486,7 +488,7 @@ final class KeyMigration {
 
         private @Nullable String sendRest(boolean replaces) throws IOException {
             if (!holding) {
-                lockOnceWritesGoOn(List.of(item));
+                lockOnceWritesResume(List.of(item));
             }
             try {
                 String error = null;

@@ -88,7 +88,7 @@ final class KeyTransfer {
     /** Sends a key. */
     void restore(byte[] key, long ttlMillis, Payload payload, boolean replace) throws IOException {
         beginRestore(key, ttlMillis, payload.bytes(), replace);
-        for (ByteBuffer chunk : payload.pieces()) {
+        for (ByteBuffer chunk : payload.chunks()) {
             connection.send(chunk);
         }
         endRestore(replace);

@@ -28,8 +28,8 @@ final class ListChunks extends ValueChunks {
     @Override
     void follow(CommandBatch batch, byte[] row) {
         long first = Lists.head(row);
-        long behind = first + Lists.size(row);
-        if (first >= end || behind <= head) {
+        long after = first + Lists.size(row);
+        if (first >= end || after <= head) {
             over = end - head;
             head = first;
             end = first;
@@ -39,9 +39,9 @@ final class ListChunks extends ValueChunks {
             add("LPOP", first - head);
             head = first;
         }
-        if (behind < end) {
-            add("RPOP", end - behind);
-            end = behind;
+        if (after < end) {
+            add("RPOP", end - after);
+            end = after;
         }
     }
 
@@ -49,7 +49,7 @@ final class ListChunks extends ValueChunks {
     boolean resend(CommandBatch batch, byte[] row, byte[] rowKey) {
         Lists.visitRow(batch, row, rowKey, head, end, (position, item) -> {
             add("LSET", position - head, item);
-            readAgain(item.length);
+            reread(item.length);
         });
         return true;
     }
@@ -57,14 +57,14 @@ final class ListChunks extends ValueChunks {
     @Override
     boolean more(CommandBatch batch, byte[] row) {
         long first = Lists.head(row);
-        long behind = first + Lists.size(row);
+        long after = first + Lists.size(row);
         if (first < head) {
             List<byte[]> items = new ArrayList<>(Lists.range(batch, row, 0, head - first - 1));
             Collections.reverse(items);
             add("LPUSH", items);
         }
         head = first;
-        long to = Math.min(behind, end + elements());
+        long to = Math.min(after, end + elements());
         if (to > end) {
             add(commands.add(ValueType.LIST, Lists.range(batch, row, end - first, to - first - 1)));
         }
@@ -74,6 +74,6 @@ final class ListChunks extends ValueChunks {
         }
         appended(to - end);
         end = to;
-        return end == behind;
+        return end == after;
     }
 }

@@ -57,7 +57,7 @@ final class MemberChunks extends ValueChunks {
         if (present.size() == before) {
             gone.add(member);
         }
-        present.subList(before, present.size()).forEach(word -> readAgain(word.length));
+        present.subList(before, present.size()).forEach(word -> reread(word.length));
         return true;
     }
 

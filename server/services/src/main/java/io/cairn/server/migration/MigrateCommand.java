@@ -25,12 +25,12 @@ public final class MigrateCommand implements AutoCloseable {
     private static final long GRACE_MILLIS = 100;
     private static final KeySpec.Options OPTIONS = new KeySpec.Options(6, Map.of("auth", 1, "auth2", 2));
 
-    private final EngineContext handle;
+    private final EngineContext context;
     private final MigrateTargets targets;
 
     /** Creates the command. Its connections originate from {@code source} and use TLS if the cluster bus does. */
-    public MigrateCommand(EngineContext handle, SourceAddress source, Tls tls) {
-        this.handle = handle;
+    public MigrateCommand(EngineContext context, SourceAddress source, Tls tls) {
+        this.context = context;
         this.targets = new MigrateTargets(source, tls);
     }
 
@@ -50,7 +50,7 @@ public final class MigrateCommand implements AutoCloseable {
                                         Access.DELETE,
                                         Access.INCOMPLETE))
                         .logs("DEL key [key ...]")
-                        .secrets(Secrets.behind("auth", 1).and(Secrets.behind("auth2", 2)))
+                        .secrets(Secrets.after("auth", 1).and(Secrets.after("auth2", 2)))
                         .categories("dangerous")
                         .build(),
                 RenameAsking.command());
@@ -64,7 +64,7 @@ public final class MigrateCommand implements AutoCloseable {
     private Reply migrate(Call call) {
         MigrateRequest request = MigrateRequest.parse(call);
         Session session = Session.of(call);
-        Reply reply = new KeyMigration(handle, targets, call, request, !session.mayWait()).run();
+        Reply reply = new KeyMigration(context, targets, call, request, !session.mayWait()).run();
         session.wire().after(MigrateTargets.KEPT_MILLIS + GRACE_MILLIS, targets::expire);
         return reply;
     }

@@ -85,8 +85,8 @@ final class RenameAsking {
         long due = call.integer(3);
         boolean replaces = call.count() > 4 && call.is(4, "replace");
         int at = replaces ? 5 : 4;
-        boolean tellsMore = call.count() > at + COUNTS && call.is(at, "stream");
-        if (tellsMore ? (call.count() - at - 1 - COUNTS) % TIMES != 0 : call.count() > at) {
+        boolean hasMetadata = call.count() > at + COUNTS && call.is(at, "stream");
+        if (hasMetadata ? (call.count() - at - 1 - COUNTS) % TIMES != 0 : call.count() > at) {
             throw CommandException.syntax();
         }
         if (due < MetaRow.NO_EXPIRY) {
@@ -99,8 +99,8 @@ final class RenameAsking {
         if (batch.write(call.db(), key) != null && !replaces) {
             throw new CommandException(BUSY);
         }
-        if (tellsMore) {
-            row = told(call, row, at + 1);
+        if (hasMetadata) {
+            row = restoreMetadata(call, row, at + 1);
         }
         batch.set(call.db(), name, null);
         batch.set(call.db(), key, null); // Makes it a new key, even if it replaces one.
@@ -116,7 +116,7 @@ final class RenameAsking {
     }
 
     /** Restores a stream's producer counters and consumer activity times. These are not replicated. */
-    private static byte[] told(Call call, byte[] row, int from) {
+    private static byte[] restoreMetadata(Call call, byte[] row, int from) {
         Call.require(row, ValueType.STREAM);
         StoredStream stream = StoredStream.of(call.batch(), row);
         new StreamProducers(stream, call.batch().nowMillis()).counts(call.integer(from), call.integer(from + 1));

@@ -36,7 +36,7 @@ import org.jspecify.annotations.Nullable;
  * <p><i>Confined to the batch's thread.</i>
  */
 final class StreamChunks extends ValueChunks {
-    private static final List<byte[]> STAND_IN = List.of(new byte[0], new byte[0]);
+    private static final List<byte[]> PLACEHOLDER = List.of(new byte[0], new byte[0]);
 
     private record Delivery(Consumer consumer, long millis, long deliveries) {}
 
@@ -88,7 +88,7 @@ final class StreamChunks extends ValueChunks {
     @Override
     boolean resend(CommandBatch batch, byte[] row, byte[] rowKey) {
         if (stream.producers().durationSeconds() != producers.durationSeconds()
-                || stream.producers().most() != producers.most()) {
+                || stream.producers().max() != producers.max()) {
             return false; // Changing these settings clears all producer messages.
         }
         StreamRow written = StreamRow.of(rowKey);
@@ -231,12 +231,12 @@ final class StreamChunks extends ValueChunks {
                 if (entry.id().isAfter(to)) {
                     break;
                 }
-                standIn(entries, entry.id());
+                placeholder(entries, entry.id());
                 claim(each.getKey(), entry);
             }
         }
         Map<StreamId, StreamProducers.Message> named = messages.headMap(to, true);
-        named.keySet().forEach(id -> standIn(entries, id));
+        named.keySet().forEach(id -> placeholder(entries, id));
         entries.forEach((id, fields) -> add(commands.entry(id, fields)));
         named.forEach((id, message) -> add(commands.message(message.producer(), message.name(), id)));
         named.clear();
@@ -245,8 +245,8 @@ final class StreamChunks extends ValueChunks {
     }
 
     /** Adds a placeholder for a deleted entry, so that claims and producer messages can refer to it. */
-    private void standIn(Map<StreamId, List<byte[]>> entries, StreamId id) {
-        if (entries.putIfAbsent(id, STAND_IN) == null && isInside(id)) {
+    private void placeholder(Map<StreamId, List<byte[]>> entries, StreamId id) {
+        if (entries.putIfAbsent(id, PLACEHOLDER) == null && isInside(id)) {
             deleted.add(id.text());
         }
     }

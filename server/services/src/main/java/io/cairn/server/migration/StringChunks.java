@@ -23,7 +23,7 @@ final class StringChunks extends ValueChunks {
         int count = (int) (Math.min(position, from + Strings.CHUNK_BYTES) - from);
         if (count > 0) {
             add("SETRANGE", from, Strings.readRange(batch, row, from, count));
-            readAgain(count);
+            reread(count);
         }
         return true;
     }

@@ -34,7 +34,7 @@ abstract class ValueChunks {
     private List<byte[][]> chunk = new ArrayList<>();
     private long elements = 16;
     private long left;
-    private long sentAgain;
+    private long resent;
     private boolean isAtEnd;
 
     /**
@@ -64,13 +64,13 @@ abstract class ValueChunks {
      */
     final @Nullable List<byte[][]> next(CommandBatch batch, byte[] row, Set<ByteBuffer> written, Runnable unlock) {
         chunk = new ArrayList<>();
-        sentAgain = 0;
+        resent = 0;
         follow(batch, row);
         List<byte[]> keys = new ArrayList<>();
         written.forEach(key -> keys.add(key.array()));
         keys.sort(Arrays::compareUnsigned);
         for (byte[] key : keys) {
-            if (sentAgain > ModifiedRows.MAX_BYTES || !resend(batch, row, key)) {
+            if (resent > ModifiedRows.MAX_BYTES || !resend(batch, row, key)) {
                 return null;
             }
         }
@@ -138,8 +138,8 @@ abstract class ValueChunks {
     }
 
     /** Counts resent bytes. */
-    final void readAgain(long bytes) {
-        sentAgain += bytes;
+    final void reread(long bytes) {
+        resent += bytes;
     }
 
     /** Adds a command to the chunk. */

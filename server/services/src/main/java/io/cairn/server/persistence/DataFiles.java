@@ -1,6 +1,6 @@
 package io.cairn.server.persistence;
 
-import io.cairn.engine.resp.Words;
+import io.cairn.engine.resp.ArgumentSplitter;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * <pre>
  *   manifest := line*
  *   line     := ( '#' any* | 'file' name 'seq' number 'type' ( 'b' | 'i' | 'h' ) ( word word )* ) LF
- *   words are quoted as in {@link Words}
+ *   words are quoted as in {@link ArgumentSplitter}
  * </pre>
  *
  * It lists at most one base file (b), incremental files in ascending order (i), and history files
@@ -183,7 +183,7 @@ public record DataFiles(Path named, List<Path> files) {
         }
 
         private void take(byte[] line) throws IOException {
-            List<byte[]> words = Words.split(line, 0, line.length);
+            List<byte[]> words = ArgumentSplitter.split(line, 0, line.length);
             if (words == null || words.isEmpty() || words.size() % 2 != 0) {
                 throw bad("expected pairs of names and values");
             }

@@ -31,7 +31,7 @@ record FileKind(Form form, int start, Charset charset) {
         MANIFEST
     }
 
-    private static final int LOOKED_AT_BYTES = 1 << 16;
+    private static final int PROBE_BYTES = 1 << 16;
     private static final int SHOWN_CHARACTERS = 40;
 
     private static final Pattern REQUEST = Pattern.compile("\\*[0-9].*", Pattern.DOTALL);
@@ -48,7 +48,7 @@ record FileKind(Form form, int start, Charset charset) {
     static FileKind of(Path file) throws IOException {
         byte[] head;
         try (InputStream bytes = Files.newInputStream(file)) {
-            head = bytes.readNBytes(LOOKED_AT_BYTES);
+            head = bytes.readNBytes(PROBE_BYTES);
         }
         String raw = new String(head, StandardCharsets.ISO_8859_1);
         if (raw.startsWith("REDIS") || raw.startsWith("VALKEY")) {

@@ -44,8 +44,8 @@ public final class FileLoad implements InitialData {
     /** The RDB aux fields that announce commands after the snapshot, in Redis 7.0 and in earlier versions. */
     private static final Set<String> FOLLOWED = Set.of("aof-base", "aof-preamble");
 
-    private static final int ERRORS_TOLD = 10;
-    private static final int SET_WORDS = 3;
+    private static final int MAX_REPORTED_ERRORS = 10;
+    private static final int SET_ARGUMENTS = 3;
     private static final byte[] SCRIPT = "SCRIPT".getBytes(StandardCharsets.US_ASCII);
     private static final byte[] LOAD = "LOAD".getBytes(StandardCharsets.US_ASCII);
 
@@ -166,7 +166,7 @@ public final class FileLoad implements InitialData {
                         db = Integer.parseInt(text(args[1]));
                     } else if (isWord(args, 2, "auth") || isWord(args, 1, "ping")) {
                         // nothing to load
-                    } else if (!isWord(args, SET_WORDS, "set")
+                    } else if (!isWord(args, SET_ARGUMENTS, "set")
                             || db >= options.databases()
                             || !known.add(db, args[1])) {
                         return;
@@ -367,7 +367,7 @@ public final class FileLoad implements InitialData {
         if (!rules.skipsErrors()) {
             throw new IOException(what + "; " + rules.toFixErrors(), e);
         }
-        if (++errors <= ERRORS_TOLD) {
+        if (++errors <= MAX_REPORTED_ERRORS) {
             LOG.warn(what);
         }
     }

@@ -64,7 +64,7 @@ public final class FirstStart {
             if (!named.isEmpty()) {
                 LOG.warn("load-rdb ignored, the data directory holds data already file={}", named);
             }
-            tellOfOthers();
+            logOtherFiles();
             return;
         }
         boolean saved = !engine.options().log() && Files.exists(dump.path()) && RdbWriter.hasWritten(dump.path());
@@ -104,7 +104,7 @@ public final class FirstStart {
         return found;
     }
 
-    private void tellOfOthers() throws IOException {
+    private void logOtherFiles() throws IOException {
         for (Path file : found(false)) {
             if (!known.contains(file)) {
                 LOG.warn(

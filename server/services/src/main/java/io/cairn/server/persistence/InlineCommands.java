@@ -1,7 +1,7 @@
 package io.cairn.server.persistence;
 
+import io.cairn.engine.resp.ArgumentSplitter;
 import io.cairn.engine.resp.ProtocolException;
-import io.cairn.engine.resp.Words;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.Charset;
@@ -80,10 +80,10 @@ final class InlineCommands implements CommandReader {
 
     private @Nullable List<byte[]> words(int from, int to) {
         if (unit == 1) {
-            return Words.split(buffer, from, to);
+            return ArgumentSplitter.split(buffer, from, to);
         }
         byte[] line = new String(buffer, from, to - from, charset).getBytes(StandardCharsets.UTF_8);
-        return Words.split(line, 0, line.length);
+        return ArgumentSplitter.split(line, 0, line.length);
     }
 
     /** Returns the end of the line that starts at {@link #at}: its line feed, or the end of the file. */

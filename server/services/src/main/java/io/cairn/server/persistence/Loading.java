@@ -10,7 +10,7 @@ import java.util.Locale;
  */
 public final class Loading {
     private final long startedMillis = System.currentTimeMillis();
-    private volatile boolean underWay = true;
+    private volatile boolean inProgress = true;
     private volatile long loadedBytes;
     private volatile long totalBytes;
     private volatile long expiredKeys;
@@ -19,13 +19,13 @@ public final class Loading {
     public Loading() {}
 
     /** Returns whether loading is in progress. */
-    public boolean isUnderWay() {
-        return underWay;
+    public boolean isInProgress() {
+        return inProgress;
     }
 
     /** Marks loading as complete. */
     public void end() {
-        underWay = false;
+        inProgress = false;
     }
 
     /** Records the progress through the current input. */
@@ -56,12 +56,12 @@ public final class Loading {
 
     /** Adds Redis's INFO fields that show whether the server is loading. */
     public void state(InfoSection.Fields fields) {
-        fields.add("loading", underWay ? 1 : 0).add("async_loading", 0);
+        fields.add("loading", inProgress ? 1 : 0).add("async_loading", 0);
     }
 
     /** Adds Redis's INFO fields that show the progress, while loading. */
     public void progress(InfoSection.Fields fields) {
-        if (!underWay) {
+        if (!inProgress) {
             return;
         }
         long loaded = loadedBytes;

@@ -154,7 +154,7 @@ public final class SaveCommands implements AutoCloseable {
                         try {
                             write();
                         } catch (IOException | RuntimeException | Error e) {
-                            tell(e);
+                            logFailure(e);
                         }
                     },
                     true);
@@ -209,12 +209,12 @@ public final class SaveCommands implements AutoCloseable {
 
     /** Treats the current keyspace as the one that the dump file contains. */
     void beginWithData() {
-        known = new WeakReference<>(engine.handle().keyspace());
+        known = new WeakReference<>(engine.context().keyspace());
     }
 
     /** Returns whether a full resync has replaced the data since the last save. Its keys do not count as changes. */
     boolean isReplaced() {
-        return !known.refersTo(engine.handle().keyspace());
+        return !known.refersTo(engine.context().keyspace());
     }
 
     /** Returns whether the dump file contains all changes. */
@@ -224,7 +224,7 @@ public final class SaveCommands implements AutoCloseable {
 
     /** Returns the number of changes since the last save, or since startup. */
     long changes() {
-        return engine.handle().changeCount() - changesAtLastSave;
+        return engine.context().changeCount() - changesAtLastSave;
     }
 
     /** Returns the free space on the dump file's disk. */
@@ -265,7 +265,7 @@ public final class SaveCommands implements AutoCloseable {
         try {
             run();
         } catch (IOException | RuntimeException | Error e) {
-            tell(e);
+            logFailure(e);
         }
     }
 
@@ -273,7 +273,7 @@ public final class SaveCommands implements AutoCloseable {
         return ofSystem.contains("No space left on device") || ofSystem.contains("Disk quota exceeded");
     }
 
-    private void tell(Throwable failure) {
+    private void logFailure(Throwable failure) {
         if (lacksSpace) {
             LOG.warn(NO_SPACE);
         } else if (failure instanceof InterruptedIOException) { // Caused by BGSAVE CANCEL or by shutdown.
@@ -337,9 +337,9 @@ public final class SaveCommands implements AutoCloseable {
     private void write() throws IOException {
         startedMillis = System.currentTimeMillis();
         lacksSpace = false;
-        Keyspace saving = engine.handle().keyspace();
+        Keyspace saving = engine.context().keyspace();
         long offset = engine.applied();
-        long changes = engine.handle().changeCount();
+        long changes = engine.context().changeCount();
         boolean saved = false;
         try {
             long keys = file.save(engine, () -> !cancelled);
@@ -374,7 +374,7 @@ public final class SaveCommands implements AutoCloseable {
     }
 
     /** Adds Redis's fields of the Persistence section of INFO. */
-    public void figures(InfoSection.Fields fields) {
+    public void infoFields(InfoSection.Fields fields) {
         boolean busy = idle.availablePermits() == 0;
         fields.add("rdb_changes_since_last_save", changes());
         fields.add("rdb_bgsave_in_progress", busy ? 1 : 0);

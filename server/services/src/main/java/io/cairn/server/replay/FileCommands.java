@@ -65,7 +65,7 @@ public final class FileCommands {
         StreamExecutor executor = new StreamExecutor(
                 new CommandTable(ReplicatedCommands.replayed(new Broker(), FunctionEngine.TRUSTING, new Succession())),
                 new Counters());
-        executor.passOverErrors(true);
+        executor.skipErrors(true);
         return executor;
     }
 
@@ -87,9 +87,9 @@ public final class FileCommands {
     }
 
     /** An executor for append-only files that discards published messages. */
-    public static CommandExecutor executor(EngineContext handle) {
+    public static CommandExecutor executor(EngineContext context) {
         Broker unsubscribed = new Broker();
-        return executor(handle, functions -> ReplicatedCommands.stream(unsubscribed, functions));
+        return executor(context, functions -> ReplicatedCommands.stream(unsubscribed, functions));
     }
 
     /**
@@ -98,12 +98,12 @@ public final class FileCommands {
      * @param streamCommands creates the commands of a replication stream for a function engine
      */
     public static CommandExecutor executor(
-            EngineContext handle, Function<FunctionEngine, List<Command>> streamCommands) {
+            EngineContext context, Function<FunctionEngine, List<Command>> streamCommands) {
         AtomicReference<CommandTable> tableRef = new AtomicReference<>();
         Counters counters = new Counters();
         CommandRunner calls = new CommandRunner(counters, () -> Objects.requireNonNull(tableRef.get()));
         Scripts scripts = new Scripts(
-                new ScriptCalls(handle, new Unrestricted(), calls, () -> Objects.requireNonNull(tableRef.get())),
+                new ScriptCalls(context, new Unrestricted(), calls, () -> Objects.requireNonNull(tableRef.get())),
                 () -> NEVER_BUSY_MILLIS,
                 true, // The server that wrote the file accepted its scripts, so no limit applies here.
                 Long.MAX_VALUE);

@@ -58,10 +58,10 @@ final class FeedInput extends ChannelInboundHandlerAdapter {
         if (args.length >= 3
                 && word(args[0]).equals("replconf")
                 && word(args[1]).equals("ack")) {
-            boolean tellsSynced = args.length >= 5 && word(args[3]).equals("fack");
+            boolean reportsSynced = args.length >= 5 && word(args[3]).equals("fack");
             feed.onAck(
                     Numbers.parseLongOr(args[2], -1),
-                    tellsSynced ? Numbers.parseLongOr(args[4], -1) : -1,
+                    reportsSynced ? Numbers.parseLongOr(args[4], -1) : -1,
                     System.currentTimeMillis());
         }
     }

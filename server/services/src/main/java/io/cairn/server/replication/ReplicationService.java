@@ -53,7 +53,7 @@ public final class ReplicationService implements AutoCloseable {
     private final Failover failover;
     private final Executor threads;
     private final RoleRules rules;
-    private final LastWrites lastWrites;
+    private final ReplicaCatchUp lastWrites;
     private volatile Supplier<@Nullable String> nodeId = () -> null;
     private final Waiters waiters;
 
@@ -92,7 +92,7 @@ public final class ReplicationService implements AutoCloseable {
                 new LinkContext(
                         engine,
                         executor,
-                        new CommandBatch(engine.handle(), true),
+                        new CommandBatch(engine.context(), true),
                         network,
                         snapshots,
                         this::settings,
@@ -102,8 +102,8 @@ public final class ReplicationService implements AutoCloseable {
         threads = snapshots;
         failover = new Failover(engine, replication, on -> hold(pause, on), snapshots, System::currentTimeMillis);
         rules = new RoleRules(engine, replication, configuration);
-        lastWrites =
-                new LastWrites(engine, feeds, pause, () -> 1000 * configuration.number(Directives.SHUTDOWN_TIMEOUT));
+        lastWrites = new ReplicaCatchUp(
+                engine, feeds, pause, () -> 1000 * configuration.number(Directives.SHUTDOWN_TIMEOUT));
         withPrimary(replication::expect);
     }
 
@@ -203,7 +203,7 @@ public final class ReplicationService implements AutoCloseable {
 
     private void hold(Pause pause, boolean on) {
         if (on) {
-            engine.handle().alone(() -> pause.changesRole(true)); // Waits for writes in progress.
+            engine.context().exclusively(() -> pause.changesRole(true)); // Waits for writes in progress.
         } else {
             pause.changesRole(false);
         }
@@ -220,7 +220,7 @@ public final class ReplicationService implements AutoCloseable {
     }
 
     /** Returns the wait for replicas that precedes a graceful shutdown. */
-    public LastWrites lastWrites() {
+    public ReplicaCatchUp lastWrites() {
         return lastWrites;
     }
 

@@ -24,7 +24,7 @@ import org.slf4j.LoggerFactory;
  */
 final class SocketPeer implements PeerChannel {
     private static final Logger LOG = LoggerFactory.getLogger(SocketPeer.class);
-    private static final long ON_THEIR_WAY_MAX_BYTES = 1 << 20;
+    private static final long MAX_IN_FLIGHT_BYTES = 1 << 20;
 
     /** A region of a WAL segment that is sent with sendfile. The segment is released afterwards, not closed. */
     private static final class LogRegion extends DefaultFileRegion {
@@ -45,7 +45,7 @@ final class SocketPeer implements PeerChannel {
     private final boolean isSecure;
     private final LongConsumer sentBytes;
     private Runnable onWritable = () -> {};
-    private long onTheirWayBytes;
+    private long inFlightBytes;
     private boolean
             hasFailed; // With TLS, a closed channel stays active until close_notify is sent, which may take seconds.
 
@@ -105,10 +105,10 @@ final class SocketPeer implements PeerChannel {
     }
 
     private void write(Object message, int bytes) {
-        onTheirWayBytes += bytes;
+        inFlightBytes += bytes;
         channel.writeAndFlush(message).addListener(sent -> {
             boolean wasFull = !isWritable();
-            onTheirWayBytes -= bytes;
+            inFlightBytes -= bytes;
             if (!sent.isSuccess()) {
                 fail();
                 return;
@@ -127,7 +127,7 @@ final class SocketPeer implements PeerChannel {
 
     @Override
     public boolean isWritable() {
-        return onTheirWayBytes < ON_THEIR_WAY_MAX_BYTES && !hasFailed && channel.isActive();
+        return inFlightBytes < MAX_IN_FLIGHT_BYTES && !hasFailed && channel.isActive();
     }
 
     @Override

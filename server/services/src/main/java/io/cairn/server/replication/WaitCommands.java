@@ -77,10 +77,10 @@ final class WaitCommands {
             throw new CommandException("ERR WAITAOF cannot be used when numlocal is set but appendonly is disabled.");
         }
         Wanted wanted = new Wanted(written(call), true, local == 1, (int) Math.min(Integer.MAX_VALUE, replicas));
-        return await(call, wanted, timeoutMillis, WaitCommands::figures);
+        return await(call, wanted, timeoutMillis, WaitCommands::counts);
     }
 
-    private static Reply figures(Reached reached) {
+    private static Reply counts(Reached reached) {
         return Reply.array(List.of(Reply.integer(reached.local()), Reply.integer(reached.replicas())));
     }
 
@@ -121,10 +121,10 @@ final class WaitCommands {
             this.wanted = wanted;
             this.answer = answer;
             this.hasTimeout = deadline != Long.MAX_VALUE;
-            this.waiter = replication.feeds().waiters().waiter(wanted, deadline, this::told);
+            this.waiter = replication.feeds().waiters().waiter(wanted, deadline, this::answer);
         }
 
-        private void told(Reached reached) {
+        private void answer(Reached reached) {
             if (reached.equals(Reached.NO_PRIMARY)) {
                 session.wire().complete(deferral, Waiters.ROLE_CHANGED, 0, true);
             } else {

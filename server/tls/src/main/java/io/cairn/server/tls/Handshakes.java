@@ -72,13 +72,13 @@ public final class Handshakes {
         return waiting.size() > MAX_QUEUED;
     }
 
-    /** Whether any handshake is pending, in which case {@link #look} must be called several times per second. */
+    /** Whether any handshake is pending, in which case {@link #closeTimedOut} must be called several times per second. */
     public boolean isAny() {
         return !all.isEmpty();
     }
 
     /** Closes the connections whose handshake has timed out. */
-    public void look(long nowMillis) {
+    public void closeTimedOut(long nowMillis) {
         long elapsed = Math.max(0, Math.min(MAX_INTERVAL_MILLIS, nowMillis - checkedMillis));
         checkedMillis = nowMillis;
         if (!all.isEmpty()) {

@@ -68,7 +68,7 @@ public final class Tls {
     }
 
     /** Reloads changed files if {@code tls-auto-reload-interval} has elapsed. Call it periodically. */
-    public void look() {
+    public void reloadIfChanged() {
         long seconds = configuration.number(TlsDirectives.RELOAD_SECONDS);
         long last = checkedNanos.get();
         long now = System.nanoTime();

@@ -47,7 +47,7 @@ final class Election {
     private long epoch;
 
     private boolean isWon;
-    private String obstacle = "";
+    private String blockingBatch = "";
 
     Election(Members members, NodePorts ports, Messenger messenger, Role role, ManualFailover manualFailover) {
         this.members = members;
@@ -78,8 +78,8 @@ final class Election {
             return;
         }
         String reason = manual ? "" : tooOld();
-        if (!reason.equals(obstacle)) {
-            obstacle = reason;
+        if (!reason.equals(blockingBatch)) {
+            blockingBatch = reason;
             LOG.info(
                     "{}",
                     reason.isEmpty()

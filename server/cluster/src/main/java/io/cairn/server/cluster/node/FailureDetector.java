@@ -32,7 +32,7 @@ final class FailureDetector {
     private long startedMillis;
     private long partitionedMillis;
     private long awayMillis;
-    private boolean isToTell;
+    private boolean mustBroadcast;
     private boolean isSilent;
 
     FailureDetector(Members members, NodePorts ports, Messenger messenger) {
@@ -66,7 +66,7 @@ final class FailureDetector {
         if (!member.isFailing()) {
             LOG.info("node is not responding, marked as PFAIL node={}", member);
             member.set(NodeFlag.SUSPECTED, true);
-            isToTell = true;
+            mustBroadcast = true;
             evaluate(member);
         }
     }
@@ -156,9 +156,9 @@ final class FailureDetector {
                 suspect(member);
             }
         }
-        if (isToTell) {
+        if (mustBroadcast) {
             // Send the failure report now, so that the other primaries need not wait for a random ping.
-            isToTell = false;
+            mustBroadcast = false;
             members.others().stream()
                     .filter(member -> member.isVoter() && !member.isFailing())
                     .forEach(member -> messenger.heartbeat(member.link, BusMessage.Type.PONG));

@@ -41,7 +41,7 @@ public final class NodeControl implements ClusterControl {
     private volatile Topology topology;
     private volatile Map<String, Liveness> liveness = Map.of();
     private volatile List<BusLink> links = List.of();
-    private volatile boolean remembersMoves = true; // The state loaded at startup is already durable.
+    private volatile boolean areMigrationsPersisted = true; // The state loaded at startup is already durable.
     private long moves; // Guarded by the machine.
 
     /**
@@ -80,11 +80,11 @@ public final class NodeControl implements ClusterControl {
     public void tick() {
         synchronized (machine) {
             machine.tick();
-            look();
+            poll();
         }
     }
 
-    private void look() {
+    private void poll() {
         Map<String, Liveness> nextLiveness = new HashMap<>();
         List<BusLink> nextLinks = new ArrayList<>();
         for (Member member : machine.members().all()) {
@@ -238,24 +238,24 @@ public final class NodeControl implements ClusterControl {
     public void migrate(int slot, String toNodeId) {
         step(operator -> {
             moves++;
-            remembersMoves = false;
+            areMigrationsPersisted = false;
             operator.migrate(slot, toNodeId);
         });
     }
 
     @Override
-    public boolean remembersMoves() {
-        return remembersMoves;
+    public boolean areMigrationsPersisted() {
+        return areMigrationsPersisted;
     }
 
     @Override
-    public void rememberMoves() {
+    public void persistMigrations() {
         CountDownLatch kept = new CountDownLatch(1);
         synchronized (machine) {
             long known = moves;
             machine.messenger().whenKept(() -> {
                 if (moves == known) {
-                    remembersMoves = true;
+                    areMigrationsPersisted = true;
                 }
                 kept.countDown();
             });

@@ -35,7 +35,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class MessageReaderTest {
     private static final String FIRST = "0123456789abcdefghijklmnopqrstuvwxyz0123";
     private static final String SECOND = "1123456789abcdefghijklmnopqrstuvwxyz0123";
-    private static final int PUBLICATION_MOST = 1 << 20;
+    private static final int MAX_PUBLICATION = 1 << 20;
 
     /** Collects what a reader finds. */
     private static final class Found implements MessageReader.Receiver {
@@ -56,7 +56,7 @@ class MessageReaderTest {
 
         @Override
         public int maxPublishBytes(String sender) {
-            return isAnyKnown || sender.equals(FIRST) ? PUBLICATION_MOST : 0;
+            return isAnyKnown || sender.equals(FIRST) ? MAX_PUBLICATION : 0;
         }
     }
 
@@ -274,7 +274,7 @@ class MessageReaderTest {
         found.reader.receive(
                 MessageWriter.write(new Publish(BusMessage.Type.PUBLISH, foreign, none, ByteBuffer.allocate(100_000))));
         found.reader.receive(MessageWriter.write(
-                new Publish(BusMessage.Type.PUBLISH, own, none, ByteBuffer.allocate(PUBLICATION_MOST))));
+                new Publish(BusMessage.Type.PUBLISH, own, none, ByteBuffer.allocate(MAX_PUBLICATION))));
         assertEquals(2, found.dropped.size(), found.dropped.toString());
         found.reader.receive(MessageWriter.write(new Plain(BusMessage.Type.MFSTART, own)));
         assertEquals(List.of(new Plain(BusMessage.Type.MFSTART, own)), found.messages);

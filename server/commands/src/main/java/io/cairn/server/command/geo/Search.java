@@ -1,7 +1,7 @@
 package io.cairn.server.command.geo;
 
 import io.cairn.engine.entry.ValueType;
-import io.cairn.engine.keyspace.Gathered;
+import io.cairn.engine.keyspace.HeapReservation;
 import io.cairn.engine.types.element.Scored;
 import io.cairn.engine.types.zset.ScoredCursor;
 import io.cairn.engine.types.zset.SortedSets;
@@ -218,9 +218,9 @@ final class Search {
     private List<Found> find(byte[] stored) {
         Area area = new Area(Objects.requireNonNull(center), Objects.requireNonNull(shape));
         List<Found> found = new ArrayList<>();
-        Gathered gathered = call.batch().wants().gather(0);
+        HeapReservation reservation = call.batch().wants().gather(0);
         for (GeoCell cell : area.cells()) {
-            if (!collect(stored, area, cell, found, gathered)) {
+            if (!collect(stored, area, cell, found, reservation)) {
                 break;
             }
         }
@@ -232,14 +232,14 @@ final class Search {
     }
 
     /** Adds the members of a cell that are in the area. Returns false once enough have been found. */
-    private boolean collect(byte[] stored, Area area, GeoCell cell, List<Found> found, Gathered gathered) {
+    private boolean collect(byte[] stored, Area area, GeoCell cell, List<Found> found, HeapReservation reservation) {
         try (ScoredCursor members = SortedSets.byScore(call.batch(), stored, cell.scores(), false, 0)) {
             while (members.next()) {
                 Scored scored = members.current();
                 Point point = Point.ofScore(scored.score());
                 double meters = area.metersIfInside(point);
                 if (!Double.isNaN(meters)) {
-                    gathered.add(scored.end() - scored.start());
+                    reservation.add(scored.end() - scored.start());
                     found.add(new Found(scored, point, meters));
                     if (any && found.size() >= count) {
                         return false;

@@ -50,7 +50,7 @@ final class HashWrites {
 
     static Reply hsetnx(Call call) {
         HashEdit hash = HashCalls.edit(call);
-        deleteIfDue(call, hash);
+        deleteIfExpired(call, hash);
         if (hash.get(call.arg(2)) != null) {
             return Reply.ZERO;
         }
@@ -80,7 +80,7 @@ final class HashWrites {
     static Reply hincrby(Call call) {
         long increment = call.integer(3);
         HashEdit hash = HashCalls.edit(call);
-        deleteIfDue(call, hash);
+        deleteIfExpired(call, hash);
         byte[] stored = hash.get(call.arg(2));
         if (stored != null && !Numbers.isLong(stored)) {
             throw new CommandException("ERR hash value is not an integer");
@@ -106,7 +106,7 @@ final class HashWrites {
             throw new CommandException("ERR value is NaN or Infinity");
         }
         HashEdit hash = HashCalls.edit(call);
-        deleteIfDue(call, hash);
+        deleteIfExpired(call, hash);
         byte[] stored = hash.get(call.arg(2));
         byte[] sum = LongDouble.sum(stored == null ? ZERO : stored, increment, "ERR hash value is not a float");
         hash.putKeepingExpiry(call.arg(2), sum);
@@ -121,7 +121,7 @@ final class HashWrites {
     }
 
     /** On a primary, deletes the field that the command is about to access if it has expired. */
-    private static void deleteIfDue(Call call, HashEdit hash) {
+    private static void deleteIfExpired(Call call, HashEdit hash) {
         if (hash.removeIfExpired(call.arg(2), call.batch().mode().expiryClockMillis())) {
             call.batch().effect(call.db(), HDEL, call.arg(1), call.arg(2));
             call.notify(Event.HASH, "hexpired", call.arg(1));

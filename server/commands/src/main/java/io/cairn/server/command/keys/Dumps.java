@@ -98,7 +98,7 @@ final class Dumps {
             return Strings.length(row);
         }
         try {
-            return Payload.stream(batch, row, false, piece -> {});
+            return Payload.stream(batch, row, false, chunk -> {});
         } catch (IOException e) {
             throw new IllegalStateException("unexpected I/O error on an in-memory buffer", e);
         }

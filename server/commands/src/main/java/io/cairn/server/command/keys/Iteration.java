@@ -1,7 +1,7 @@
 package io.cairn.server.command.keys;
 
 import io.cairn.engine.keyspace.CommandBatch;
-import io.cairn.engine.keyspace.Gathered;
+import io.cairn.engine.keyspace.HeapReservation;
 import io.cairn.engine.keyspace.KeyChanges;
 import io.cairn.engine.keyspace.KeyWalk;
 import io.cairn.engine.keyspace.MetaRow;
@@ -44,7 +44,7 @@ final class Iteration {
     static Reply keys(Call call) {
         CommandBatch batch = call.batch();
         Glob glob = new Glob(call.arg(1));
-        Gathered heap = batch.wants().gather(0);
+        HeapReservation heap = batch.wants().gather(0);
         List<byte[]> found = new ArrayList<>();
         Map<ByteBuffer, Boolean> changed = new HashMap<>(); // whether the key exists now
         KeyChanges.Visitor note = (key, row) -> {
@@ -100,7 +100,7 @@ final class Iteration {
             if (after == null) {
                 keys.seekToFirst();
             } else {
-                keys.seekBehind(after);
+                keys.seekAfter(after);
             }
             for (long left = caller == null ? Long.MAX_VALUE : scan.count(); left > 0 && keys.valid(); left--) {
                 last = keys.key();

@@ -47,13 +47,13 @@ public final class Payload {
     private static final int FOOTER_BYTES = 10;
     private static final int BUFFER_BYTES = 8 << 10;
     private static final int SELECTION_BYTES = 2;
-    private static final int PIECE_BYTES = 1 << 20;
+    private static final int CHUNK_BYTES = 1 << 20;
     private static final byte LONG_LENGTH = (byte) 0x80;
     private static final byte[] NO_NAME = new byte[0];
     private static final RdbWriteOptions WRITING =
             RdbWriteOptions.FILE.withChecksum(false).withBufferBytes(BUFFER_BYTES);
 
-    private final List<ByteBuffer> pieces = new ArrayList<>();
+    private final List<ByteBuffer> chunks = new ArrayList<>();
     private final RdbOutput output;
     private final long maxBytes;
     private ByteBuffer last = ByteBuffer.allocate(BUFFER_BYTES);
@@ -63,7 +63,7 @@ public final class Payload {
 
     private Payload(long maxBytes) {
         this.maxBytes = maxBytes;
-        this.output = pieces::add;
+        this.output = chunks::add;
     }
 
     private Payload(RdbOutput output) {
@@ -131,8 +131,8 @@ public final class Payload {
                 .put(LONG_LENGTH)
                 .putInt(Math.toIntExact(length))
                 .flip());
-        for (long from = 0; from < length; from += PIECE_BYTES) {
-            int count = (int) Math.min(PIECE_BYTES, length - from);
+        for (long from = 0; from < length; from += CHUNK_BYTES) {
+            int count = (int) Math.min(CHUNK_BYTES, length - from);
             add(ByteBuffer.wrap(Strings.readRange(batch, row, from, count)));
         }
     }
@@ -194,14 +194,14 @@ public final class Payload {
     }
 
     /** The chunks, each to be read from its position to its limit. */
-    public List<ByteBuffer> pieces() {
-        return pieces;
+    public List<ByteBuffer> chunks() {
+        return chunks;
     }
 
     /** The entire payload, which must fit in an array. */
     public byte[] toArray() {
         ByteBuffer all = ByteBuffer.allocate(Math.toIntExact(bytes));
-        pieces.forEach(piece -> all.put(piece.duplicate()));
+        chunks.forEach(chunk -> all.put(chunk.duplicate()));
         return all.array();
     }
 
@@ -229,7 +229,7 @@ public final class Payload {
         while (more.hasRemaining()) {
             if (!last.hasRemaining()) {
                 close();
-                last = ByteBuffer.allocate(PIECE_BYTES);
+                last = ByteBuffer.allocate(CHUNK_BYTES);
             }
             int count = Math.min(more.remaining(), last.remaining());
             last.put(more.slice(more.position(), count));

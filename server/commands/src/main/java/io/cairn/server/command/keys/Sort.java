@@ -3,7 +3,7 @@ package io.cairn.server.command.keys;
 import io.cairn.engine.entry.ValueType;
 import io.cairn.engine.keyspace.CommandBatch;
 import io.cairn.engine.keyspace.Event;
-import io.cairn.engine.keyspace.Gathered;
+import io.cairn.engine.keyspace.HeapReservation;
 import io.cairn.engine.keyspace.KeySlot;
 import io.cairn.engine.keyspace.MetaRow;
 import io.cairn.engine.types.ValueBuilder;
@@ -51,7 +51,7 @@ final class Sort implements SortPattern.Values {
     private record Item(byte[] element, double number, byte @Nullable [] text) {}
 
     private final Call call;
-    private final Gathered gathered;
+    private final HeapReservation reservation;
     private final List<SortPattern> gets = new ArrayList<>();
     private boolean descending;
     private boolean alpha;
@@ -65,7 +65,7 @@ final class Sort implements SortPattern.Values {
 
     private Sort(Call call) {
         this.call = call;
-        this.gathered = call.batch().wants().gather(0);
+        this.reservation = call.batch().wants().gather(0);
     }
 
     static Reply sort(Call call) {
@@ -214,7 +214,7 @@ final class Sort implements SortPattern.Values {
         List<byte[]> elements = new ArrayList<>(end - start);
         if (type == ValueType.LIST) {
             Lists.visit(batch, row, first, last, (bytes, from, to) -> {
-                gathered.add(to - from);
+                reservation.add(to - from);
                 elements.add(Arrays.copyOfRange(bytes, from, to));
             });
             if (reverse) {
@@ -224,7 +224,7 @@ final class Sort implements SortPattern.Values {
             try (ElementCursor members = Sets.cursor(batch, row)) {
                 for (int at = 0; at < end && members.next(); at++) {
                     if (at >= start) {
-                        gathered.add(members.element().member().length);
+                        reservation.add(members.element().member().length);
                         elements.add(members.element().member());
                     }
                 }
@@ -232,7 +232,7 @@ final class Sort implements SortPattern.Values {
         } else {
             try (ScoredCursor members = SortedSets.byRank(batch, row, first, last, reverse)) {
                 while (members.next()) {
-                    gathered.add(members.current().member().length);
+                    reservation.add(members.current().member().length);
                     elements.add(members.current().member());
                 }
             }
@@ -293,7 +293,7 @@ final class Sort implements SortPattern.Values {
             }
             for (SortPattern get : gets) {
                 byte[] found = get.lookup(call.batch(), this, element);
-                gathered.add(found == null ? 0 : found.length);
+                reservation.add(found == null ? 0 : found.length);
                 output.add(found);
             }
         }

@@ -5,7 +5,7 @@ import static io.cairn.server.command.KeySpec.Access.OW;
 import static io.cairn.server.command.KeySpec.Access.RO;
 import static io.cairn.server.command.KeySpec.Access.UPDATE;
 
-import io.cairn.engine.keyspace.Gathered;
+import io.cairn.engine.keyspace.HeapReservation;
 import io.cairn.engine.types.element.Scored;
 import io.cairn.server.command.Call;
 import io.cairn.server.command.Command;
@@ -164,8 +164,8 @@ final class Algebra {
 
     private static Reply store(Call call, String command, Operation operation) {
         Inputs inputs = new Inputs(call, command, 2, operation, true, false);
-        Gathered gathered = call.batch().wants().gather(inputs.maxSize(operation));
-        return RangeCommands.store(call, command, call.arg(1), result(inputs, operation, gathered));
+        HeapReservation reservation = call.batch().wants().gather(inputs.maxSize(operation));
+        return RangeCommands.store(call, command, call.arg(1), result(inputs, operation, reservation));
     }
 
     private static Reply zintercard(Call call) {
@@ -178,29 +178,29 @@ final class Algebra {
         return Reply.integer(count[0]);
     }
 
-    private static List<Scored> result(Inputs inputs, Operation operation, Gathered gathered) {
+    private static List<Scored> result(Inputs inputs, Operation operation, HeapReservation reservation) {
         List<Scored> result = new ArrayList<>();
         switch (operation) {
             case UNION -> {
-                return unite(inputs, gathered);
+                return unite(inputs, reservation);
             }
             case INTERSECTION ->
                 intersect(inputs, scored -> {
-                    gathered.add(scored.end() - scored.start());
+                    reservation.add(scored.end() - scored.start());
                     return result.add(scored);
                 });
             case DIFFERENCE ->
                 subtract(inputs, scored -> {
-                    gathered.add(scored.end() - scored.start());
+                    reservation.add(scored.end() - scored.start());
                     result.add(scored);
                 });
         }
         return result;
     }
 
-    private static List<Scored> unite(Inputs inputs, Gathered gathered) {
+    private static List<Scored> unite(Inputs inputs, HeapReservation reservation) {
         inputs.smallestFirst();
-        Union union = new Union(gathered);
+        Union union = new Union(reservation);
         for (Input input : inputs.inputs) {
             input.forEach(scored -> {
                 double score = zeroIfNan(scored.score() * input.weight());

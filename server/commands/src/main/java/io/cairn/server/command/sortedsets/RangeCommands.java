@@ -7,7 +7,7 @@ import static io.cairn.server.command.KeySpec.Access.UPDATE;
 
 import io.cairn.engine.entry.ValueType;
 import io.cairn.engine.keyspace.Event;
-import io.cairn.engine.keyspace.Gathered;
+import io.cairn.engine.keyspace.HeapReservation;
 import io.cairn.engine.types.element.Scored;
 import io.cairn.engine.types.zset.ScoredCursor;
 import io.cairn.engine.types.zset.SortedSetEdit;
@@ -149,9 +149,9 @@ final class RangeCommands {
         byte[] row = Call.require(call.source(call.arg(2)), ValueType.ZSET);
         List<Scored> members = new ArrayList<>();
         if (row != null) {
-            Gathered gathered = call.batch().wants().gather(0);
+            HeapReservation reservation = call.batch().wants().gather(0);
             options.emit(call, row, member -> {
-                gathered.add(member.end() - member.start());
+                reservation.add(member.end() - member.start());
                 members.add(member);
             });
         }

@@ -1,6 +1,6 @@
 package io.cairn.server.command.sortedsets;
 
-import io.cairn.engine.keyspace.Gathered;
+import io.cairn.engine.keyspace.HeapReservation;
 import io.cairn.engine.types.element.Scored;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -18,13 +18,13 @@ import java.util.function.DoubleBinaryOperator;
 final class Union {
     private static final int MIN_SLOTS = 64;
 
-    private final Gathered gathered;
+    private final HeapReservation reservation;
     private final List<Scored> members = new ArrayList<>();
     private int[] hashes = new int[MIN_SLOTS / 2]; // by member index
     private int[] slots = new int[MIN_SLOTS]; // member index + 1, or 0 if free; at most half full
 
-    Union(Gathered gathered) {
-        this.gathered = gathered;
+    Union(HeapReservation reservation) {
+        this.reservation = reservation;
     }
 
     /** Adds a member, or aggregates its score with the existing one. */
@@ -40,7 +40,7 @@ final class Union {
                 return;
             }
         }
-        gathered.add(scored.end() - scored.start());
+        reservation.add(scored.end() - scored.start());
         if (members.size() == hashes.length) {
             grow();
             slot = freeSlot(hash);

@@ -78,7 +78,7 @@ final class InfoCommands {
         StreamProducers.Tracked tracked =
                 new StreamProducers(stream, call.batch().nowMillis()).tracked();
         add(fields, "idmp-duration", Reply.integer(stream.producers().durationSeconds()));
-        add(fields, "idmp-maxsize", Reply.integer(stream.producers().most()));
+        add(fields, "idmp-maxsize", Reply.integer(stream.producers().max()));
         add(fields, "pids-tracked", Reply.integer(tracked.producers()));
         add(fields, "iids-tracked", Reply.integer(tracked.messages()));
         add(fields, "iids-added", Reply.integer(stream.producers().added()));

@@ -106,7 +106,7 @@ record Production(byte[] producer, byte @Nullable [] message) {
                 ascii("IDMP-DURATION"),
                 Numbers.bytes(state.durationSeconds()),
                 ascii("IDMP-MAXSIZE"),
-                Numbers.bytes(state.most()));
+                Numbers.bytes(state.max()));
         return true;
     }
 
@@ -134,7 +134,7 @@ record Production(byte[] producer, byte @Nullable [] message) {
         StreamProducers producers = new StreamProducers(stream, call.batch().nowMillis());
         if (producers.configure(
                 seconds == NOT_GIVEN ? before.durationSeconds() : seconds,
-                maxSize == NOT_GIVEN ? before.most() : maxSize)) {
+                maxSize == NOT_GIVEN ? before.max() : maxSize)) {
             stream.store(call.db(), call.arg(1));
             call.changed();
         }

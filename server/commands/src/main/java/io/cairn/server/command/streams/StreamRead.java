@@ -97,7 +97,7 @@ final class StreamRead {
             for (ReadRequest.Wanted one : request.wanted()) {
                 millis = Math.min(millis, GroupRead.millisToIdle(call, request, one.key()));
             }
-            call.again(millis);
+            call.retryAfter(millis);
         }
     }
 

@@ -216,7 +216,7 @@ class FieldExpiryModelTest {
         assertEquals(List.of(expected), node.call("HPERSIST", key, "FIELDS", "1", name), what);
     }
 
-    private void deleteIfDue(String key, String name) {
+    private void deleteIfExpired(String key, String name) {
         Field field = model.getOrDefault(key, Map.of()).get(name);
         if (field != null && isDue(field)) {
             model.get(key).remove(name);
@@ -225,7 +225,7 @@ class FieldExpiryModelTest {
     }
 
     private void increment(Node node, Random random, String key, String name, String what) {
-        deleteIfDue(key, name);
+        deleteIfExpired(key, name);
         Map<String, Field> hash = model.computeIfAbsent(key, k -> new LinkedHashMap<>());
         Field field = hash.computeIfAbsent(name, k -> new Field("0", -1));
         field.value = Long.toString(Long.parseLong(field.value) + 7);
@@ -237,7 +237,7 @@ class FieldExpiryModelTest {
     }
 
     private void setIfNew(Node node, String key, String name, String what) {
-        deleteIfDue(key, name);
+        deleteIfExpired(key, name);
         Map<String, Field> hash = model.computeIfAbsent(key, k -> new LinkedHashMap<>());
         boolean isNew = hash.putIfAbsent(name, new Field("1", -1)) == null;
         assertEquals(isNew ? 1L : 0L, node.call("HSETNX", key, name, "1"), what);

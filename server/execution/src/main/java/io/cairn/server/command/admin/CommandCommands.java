@@ -167,7 +167,7 @@ public final class CommandCommands {
         }
         List<Reply> replies = new ArrayList<>();
         for (KeySpec spec : command.keys()) {
-            List<Integer> indices = spec.told(args);
+            List<Integer> indices = spec.keyPositions(args);
             boolean only = spec.isRest() && !indices.isEmpty(); // MIGRATE: an empty key means that the keys follow KEYS
             if (only ? args[command.keys().get(0).begin()].length > 0 : indices.isEmpty() && isNeeded(entry, spec)) {
                 throw new CommandException("ERR Invalid arguments specified for command");

@@ -270,13 +270,13 @@ public final class HotKeysCommands {
         }
         List<Reply> ranges = new ArrayList<>();
         for (int from = slots.nextSetBit(0); from >= 0; ) {
-            int behind = slots.nextClearBit(from);
+            int end = slots.nextClearBit(from);
             List<Reply> ends = new ArrayList<>(List.of(Reply.integer(from)));
-            if (behind > from + 1) {
-                ends.add(Reply.integer(behind - 1));
+            if (end > from + 1) {
+                ends.add(Reply.integer(end - 1));
             }
             ranges.add(Reply.array(ends));
-            from = slots.nextSetBit(behind);
+            from = slots.nextSetBit(end);
         }
         return Reply.array(ranges);
     }

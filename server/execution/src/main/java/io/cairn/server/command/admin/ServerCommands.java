@@ -134,7 +134,7 @@ public final class ServerCommands {
             } else if (call.is(i, "now")) {
                 now = true;
             } else if (call.is(i, "failover")) {
-                if (!call.batch().handle().keyspace().state().hasSlots()) {
+                if (!call.batch().context().keyspace().state().hasSlots()) {
                     throw new CommandException("ERR SHUTDOWN FAILOVER is only supported in cluster mode.");
                 }
                 failover = true;

@@ -173,7 +173,7 @@ public final class ClientCommands {
 
     private static Reply importSource(Call call) {
         boolean isOn = call.is(2, "on");
-        if (!call.is(2, "off") && !call.batch().handle().importMode()) {
+        if (!call.is(2, "off") && !call.batch().context().importMode()) {
             throw new CommandException("ERR Server is not in import mode");
         }
         if (!isOn && !call.is(2, "off")) {

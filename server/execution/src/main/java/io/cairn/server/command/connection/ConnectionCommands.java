@@ -71,7 +71,7 @@ public final class ConnectionCommands {
                 Command.of("hello", -1, this::hello)
                         .flags(LOGIN_FLAGS)
                         .group("connection")
-                        .secrets(Secrets.behind("auth", 2))
+                        .secrets(Secrets.after("auth", 2))
                         .build(),
                 Command.of("select", 2, ConnectionCommands::select)
                         .flags(LOADING, STALE, FAST)

@@ -112,7 +112,7 @@ final class TrackingCommands {
         List<byte[]> all = broadcast ? prefixes(before, prefixes) : List.of();
         Tracking.Mode mode = new Tracking.Mode(broadcast, optIn, optOut, noLoop, redirect, all);
         if (before == null) {
-            session.tracking(new Tracking(session, call.batch().handle().watches(), sessions::find, max, mode));
+            session.tracking(new Tracking(session, call.batch().context().watches(), sessions::find, max, mode));
         } else {
             before.mode(mode);
         }

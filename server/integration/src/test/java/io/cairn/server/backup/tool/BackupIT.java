@@ -37,15 +37,15 @@ import org.junit.jupiter.api.io.TempDir;
 /** The subcommands of the backup tool, and WAL archiving through failures and role changes. */
 final class BackupIT {
     @TempDir
-    private Path folder;
+    private Path directory;
 
     private Path archive;
     private Path restored;
 
     @BeforeEach
     void nameFolders() {
-        archive = folder.resolve("archive");
-        restored = folder.resolve("restored");
+        archive = directory.resolve("archive");
+        restored = directory.resolve("restored");
     }
 
     private RunningServer start(String... directives) throws IOException {
@@ -73,7 +73,8 @@ final class BackupIT {
             assertEquals(
                     new RespClient.Failure("ERR there is no archive: set archive-dir, or name a directory"),
                     client.call("BACKUP"));
-            assertTrue(client.call("BACKUP", "TO", folder.toString()).toString().contains("holds no backups"));
+            assertTrue(
+                    client.call("BACKUP", "TO", directory.toString()).toString().contains("holds no backups"));
             String first = ToolRun.succeed("take", archive, "-p", server.port()).strip();
             Map<Path, FileTime> before = files();
             client.succeed("SET", "b", "2");
@@ -88,10 +89,10 @@ final class BackupIT {
             ToolRun.succeed("prune", archive, "--keep", 1);
             assertFalse(ToolRun.succeed("list", archive).contains(first));
             ToolRun.succeed("verify", archive);
-            ToolRun.succeed("restore", archive, folder.resolve("second"));
+            ToolRun.succeed("restore", archive, directory.resolve("second"));
         }
         assertKeys(restored, "a", "1", "b", null);
-        assertKeys(folder.resolve("second"), "a", "1", "b", "2");
+        assertKeys(directory.resolve("second"), "a", "1", "b", "2");
     }
 
     private static void assertKeys(Path data, String... keysAndValues) throws IOException {
@@ -121,7 +122,7 @@ final class BackupIT {
             assertRefused("holds no FLUSHALL", "restore", archive, restored, "--before", "FLUSHALL");
             assertRefused("there is no base backup x", "restore", archive, restored, "--base", "x");
             assertRefused("is in use by a running process", "restore", archive, server.directory());
-            Path full = Files.createDirectory(folder.resolve("full"));
+            Path full = Files.createDirectory(directory.resolve("full"));
             Files.writeString(full.resolve("letter"), "mine");
             assertRefused("is not empty: it holds letter", "restore", archive, full);
             assertRefused("is not empty, and holds no backups", "take", full, "-p", server.port());
@@ -139,7 +140,7 @@ final class BackupIT {
                 .getMessage());
         assertTrue(noLog.contains("wal no"), noLog);
         try (RunningServer server = start("--engine", "memory", "--wal", "no")) {
-            assertRefused("runs with wal no", "take", folder.resolve("other"), "-p", server.port());
+            assertRefused("runs with wal no", "take", directory.resolve("other"), "-p", server.port());
         }
     }
 
@@ -159,27 +160,28 @@ final class BackupIT {
                     "both have expired",
                     () -> client.call("GET", "cart:7") == null && client.call("HGET", "hash", "field") == null);
             awaitArchived(client);
-            ToolRun gone = ToolRun.of("restore", archive, folder.resolve("gone"), "--offset", offset);
+            ToolRun gone = ToolRun.of("restore", archive, directory.resolve("gone"), "--offset", offset);
             assertTrue(gone.messages().contains("2 of the keys and fields"), gone.messages());
             client.succeed("SET", "cart:7", "pears");
             ToolRun skipped = ToolRun.of(
-                    "export", folder.resolve("gone"), "--keys", "cart:*", "--to-server", "-p", server.port());
+                    "export", directory.resolve("gone"), "--keys", "cart:*", "--to-server", "-p", server.port());
             assertTrue(skipped.messages().contains("1 keys were skipped"), skipped.toString());
             assertEquals("pears", client.text("GET", "cart:7"), "an expired key must not delete the live one");
             ToolRun.succeed("restore", archive, restored, "--offset", offset, "--expired", "kept");
-            ToolRun.succeed("restore", archive, folder.resolve("shifted"), "--offset", offset, "--expired", "shifted");
+            ToolRun.succeed(
+                    "restore", archive, directory.resolve("shifted"), "--offset", offset, "--expired", "shifted");
             assertEquals(
                     "1 keys sent\n",
                     ToolRun.succeed("export", restored, "--keys", "cart:*", "--to-server", "-p", server.port()));
             assertEquals("apples", client.text("GET", "cart:7"));
             assertEquals(-1L, client.call("PTTL", "cart:7"));
-            Path commands = folder.resolve("commands");
+            Path commands = directory.resolve("commands");
             ToolRun.succeed("export", restored, "--keys", "o*", "--commands", commands);
             assertRefused("already exists", "export", restored, "--commands", commands);
             assertTrue(Files.readString(commands, java.nio.charset.StandardCharsets.ISO_8859_1)
                     .contains("RESTORE"));
         }
-        assertKeys(folder.resolve("gone"), "cart:7", null, "other", "1");
+        assertKeys(directory.resolve("gone"), "cart:7", null, "other", "1");
         try (RunningServer server = RunningServer.start("--dir", restored.toString());
                 RespClient client = new RespClient(server.port())) {
             assertEquals("apples", client.text("GET", "cart:7"));
@@ -240,10 +242,10 @@ final class BackupIT {
             Await.await("another history", () -> histories() == 2);
             ToolRun.succeed("verify", archive);
             ToolRun.succeed("restore", archive, restored, "--before", "SET a 2");
-            ToolRun.succeed("restore", archive, folder.resolve("last"));
+            ToolRun.succeed("restore", archive, directory.resolve("last"));
         }
         assertKeys(restored, "a", "1", "b", null);
-        assertKeys(folder.resolve("last"), "a", null, "b", "1");
+        assertKeys(directory.resolve("last"), "a", null, "b", "1");
     }
 
     @Test
@@ -278,7 +280,7 @@ final class BackupIT {
     /** archive-command fails until the retention limit is exceeded; once it works again, a new history starts. */
     @Test
     void aCommandThatFailsForLongLeavesAGap() throws IOException {
-        Path flag = folder.resolve("works");
+        Path flag = directory.resolve("works");
         Files.createFile(flag);
         String command = "test -e " + flag + " && install -D %p " + archive + "/%f";
         try (RunningServer server = start("--archive-command", command, "--archive-log-bytes-max", "100000");
@@ -319,8 +321,8 @@ final class BackupIT {
     /** A different command has a different destination, which lacks the data files. */
     @Test
     void anotherCommandGetsAllRows() throws IOException {
-        Path data = Files.createDirectory(folder.resolve("data"));
-        for (Path there : List.of(folder.resolve("one"), archive)) {
+        Path data = Files.createDirectory(directory.resolve("data"));
+        for (Path there : List.of(directory.resolve("one"), archive)) {
             try (RunningServer server =
                             start("--dir", data.toString(), "--archive-command", "install -D %p " + there + "/%f");
                     RespClient client = new RespClient(server.port())) {
@@ -344,7 +346,7 @@ final class BackupIT {
     }
 
     private static void retain(RunningServer server) throws IOException {
-        Keyspace keyspace = server.handle().keyspace();
+        Keyspace keyspace = server.context().keyspace();
         Wal wal = Objects.requireNonNull(keyspace.wal());
         wal.floor(keyspace.durableOffset());
         wal.retain(System.currentTimeMillis());
@@ -353,8 +355,8 @@ final class BackupIT {
     /** Unarchived WAL is retained across a restart. */
     @Test
     void aRestartWhileACommandFailsLeavesNoGap() throws IOException {
-        Path data = Files.createDirectory(folder.resolve("data"));
-        Path flag = Files.createFile(folder.resolve("works"));
+        Path data = Files.createDirectory(directory.resolve("data"));
+        Path flag = Files.createFile(directory.resolve("works"));
         String[] directives = {
             "--dir",
             data.toString(),
@@ -390,7 +392,7 @@ final class BackupIT {
     /** Clients take priority: unarchived WAL is released before the disk fills up. */
     @Test
     void lowDiskSpaceReleasesUnarchivedWal() throws IOException {
-        Path flag = Files.createFile(folder.resolve("works"));
+        Path flag = Files.createFile(directory.resolve("works"));
         String command = "test -e " + flag + " && install -D %p " + archive + "/%f";
         try (RunningServer server = start("--archive-command", command, "--wal-segment-bytes", "20000");
                 RespClient client = new RespClient(server.port())) {
@@ -410,7 +412,7 @@ final class BackupIT {
     /** While the rest of a replaced WAL is unarchived, it is retained and no base backup is taken. */
     @Test
     void theRestOfALogIsArchivedHoweverLongThatTakes() throws IOException {
-        Path flag = Files.createFile(folder.resolve("works"));
+        Path flag = Files.createFile(directory.resolve("works"));
         String command =
                 "case %f in log/*) test -e " + flag + " || exit 1; sleep 1.5;; esac; install -D %p " + archive + "/%f";
         try (RunningServer one = start();
@@ -446,7 +448,7 @@ final class BackupIT {
     /** A hung command does not block a shutdown. */
     @Test
     void aCommandThatHangsIsEndedWithTheServer() throws IOException {
-        Path began = folder.resolve("began");
+        Path began = directory.resolve("began");
         try (RunningServer server = start("--archive-command", "touch " + began + "; exec sleep 100000")) {
             Await.await("it hangs", () -> Files.exists(began));
             assertTrue(server.port() > 0);
@@ -456,10 +458,10 @@ final class BackupIT {
     /** An unresponsive network file system does not block a shutdown, and the next start resumes archiving. */
     @Test
     void aFolderThatHangsDoesNotKeepAServerFromEnding() throws Exception {
-        Path data = Files.createDirectory(folder.resolve("data"));
+        Path data = Files.createDirectory(directory.resolve("data"));
         String[] directives = {"--dir", data.toString(), "--archive-dir", archive.toString()};
         Path mark = archive.resolve("CAIRN-BACKUP");
-        Path aside = folder.resolve("aside");
+        Path aside = directory.resolve("aside");
         try (RunningServer server = start(directives);
                 RespClient client = new RespClient(server.port());
                 RawClient other = server.connect()) {
@@ -473,7 +475,7 @@ final class BackupIT {
                             .start()
                             .waitFor());
             client.succeed("SET", "b", "2");
-            Path elsewhere = Files.createDirectory(folder.resolve("elsewhere"));
+            Path elsewhere = Files.createDirectory(directory.resolve("elsewhere"));
             Files.createSymbolicLink(elsewhere.resolve("CAIRN-BACKUP"), mark);
             other.send(RawClient.request("BACKUP", "TO", elsewhere.toString()));
             Await.await("both hang", () -> isAtArchive("archiver") && isAtArchive("base"));
@@ -501,8 +503,8 @@ final class BackupIT {
     /** Corrupt WAL causes a gap, after which a new base backup continues the archive. */
     @Test
     void damageInTheLogIsAGap() throws IOException {
-        Path data = Files.createDirectory(folder.resolve("data"));
-        Path flag = Files.createFile(folder.resolve("works"));
+        Path data = Files.createDirectory(directory.resolve("data"));
+        Path flag = Files.createFile(directory.resolve("works"));
         String[] directives = {
             "--dir",
             data.toString(),
@@ -554,7 +556,7 @@ final class BackupIT {
     /** Corrupt staging files are rewritten or discarded, and archiving continues. */
     @Test
     void damagedLeftoversDoNotEndTheArchive() throws IOException {
-        Path data = Files.createDirectory(folder.resolve("data"));
+        Path data = Files.createDirectory(directory.resolve("data"));
         String[] directives = {"--dir", data.toString(), "--archive-dir", archive.toString()};
         try (RunningServer server = start(directives);
                 RespClient client = new RespClient(server.port())) {
@@ -579,7 +581,7 @@ final class BackupIT {
     void aBaseThatFailsLeavesNoRows() throws IOException {
         Files.createDirectory(archive);
         Files.writeString(archive.resolve("CAIRN-BACKUP"), "cairn backup 1\n");
-        Files.createSymbolicLink(archive.resolve("bases"), folder.resolve("nowhere"));
+        Files.createSymbolicLink(archive.resolve("bases"), directory.resolve("nowhere"));
         try (RunningServer server = start();
                 RespClient client = new RespClient(server.port())) {
             client.succeed("SET", "a", "1");
@@ -617,7 +619,7 @@ final class BackupIT {
     /** Otherwise a clock that was wrong once would postpone base backups for years. */
     @Test
     void aBaseOfTheFutureIsFollowedByAnother() throws IOException {
-        Path data = Files.createDirectory(folder.resolve("data"));
+        Path data = Files.createDirectory(directory.resolve("data"));
         String[] directives = {
             "--dir", data.toString(), "--archive-dir", archive.toString(), "--backup-interval", "9999"
         };

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Damage of any kind to a backup is found by {@code verify}, and {@code restore} names the file and restores nothing. */
 final class DamagedBackupIT {
     @TempDir
-    private Path folder;
+    private Path directory;
 
     private Path archive;
     private final Random random = new Random(7);
@@ -29,7 +29,7 @@ final class DamagedBackupIT {
     /** One base and three parts of the log behind it: everything is needed. */
     @BeforeEach
     void archiveSomething() throws IOException {
-        archive = folder.resolve("archive");
+        archive = directory.resolve("archive");
         try (RunningServer server = RunningServer.start(
                         "--archive-dir", archive.toString(), "--archive-timeout", "1", "--backup-interval", "0");
                 RespClient client = new RespClient(server.port())) {
@@ -55,7 +55,7 @@ final class DamagedBackupIT {
         ToolRun verified = ToolRun.of("verify", archive);
         assertEquals(1, verified.status(), damage + " " + file);
         assertTrue(verified.messages().contains(file.getFileName().toString()), damage + " <- " + verified);
-        Path into = folder.resolve("restored");
+        Path into = directory.resolve("restored");
         ToolRun restored = ToolRun.of("restore", archive, into);
         assertEquals(1, restored.status(), damage + " " + file);
         assertTrue(restored.messages().contains(file.getFileName().toString()), damage + " <- " + restored);
@@ -80,7 +80,7 @@ final class DamagedBackupIT {
                 assertEquals(1, ToolRun.of("verify", archive).status());
                 assertEquals(
                         1,
-                        ToolRun.of("restore", archive, folder.resolve("restored"))
+                        ToolRun.of("restore", archive, directory.resolve("restored"))
                                 .status());
             } else if (!isLastPart(file)) { // that looks like log which was not archived yet
                 assertFound(file, "missing");
@@ -95,23 +95,23 @@ final class DamagedBackupIT {
                 List.of("CAIRN-BACKUP", "bases", "log", "rows"),
                 kinds.stream().distinct().toList());
         assertTrue(ToolRun.succeed("verify", archive).contains("files are intact"));
-        ToolRun.succeed("restore", archive, folder.resolve("restored"));
+        ToolRun.succeed("restore", archive, directory.resolve("restored"));
     }
 
     @Test
     void aManifestThatIsMissingBetweenOthers() throws IOException {
         List<String> names = new ArrayList<>();
         try (RunningServer server = RunningServer.start(
-                        "--archive-dir", folder.resolve("another").toString());
+                        "--archive-dir", directory.resolve("another").toString());
                 RespClient client = new RespClient(server.port())) {
             RestoreChecks.awaitArchived(client);
             for (int i = 0; i < 3; i++) {
                 names.add(client.text("BACKUP"));
             }
         }
-        ToolRun.succeed("verify", folder.resolve("another"));
-        Files.delete(folder.resolve("another/bases").resolve(names.get(1)));
-        assertTrue(ToolRun.of("verify", folder.resolve("another"))
+        ToolRun.succeed("verify", directory.resolve("another"));
+        Files.delete(directory.resolve("another/bases").resolve(names.get(1)));
+        assertTrue(ToolRun.of("verify", directory.resolve("another"))
                 .messages()
                 .contains(names.get(1).replaceFirst("Z-.*", "Z* is missing")));
     }

@@ -32,13 +32,13 @@ final class FullDiskIT {
     private static final long MORE_ROOM_BYTES = 24 << 10;
 
     @TempDir
-    private Path folder;
+    private Path directory;
 
     private Path archive;
 
     @BeforeEach
     void nameArchive() {
-        archive = folder.resolve("archive");
+        archive = directory.resolve("archive");
     }
 
     /** Of a key; it cannot be compressed much. */
@@ -88,14 +88,15 @@ final class FullDiskIT {
 
     @Test
     void aBaseIsWholeOrNotThere() throws Exception {
-        try (SmallDisk disk = SmallDisk.mount(folder.resolve("disk"), "16m");
+        try (SmallDisk disk = SmallDisk.mount(directory.resolve("disk"), "16m");
                 RunningServer server = RunningServer.start();
                 RespClient client = new RespClient(server.port())) {
             Path full = disk.root().resolve("backups");
             set(client, 0, 100);
             int tries = 0;
             for (long room = 0; !isTaken(disk, room, full, server); room += MORE_ROOM_BYTES) {
-                assertTrue(ToolRun.of("restore", full, folder.resolve("none")).status() != 0, "there is no base");
+                assertTrue(
+                        ToolRun.of("restore", full, directory.resolve("none")).status() != 0, "there is no base");
                 tries++;
             }
             set(client, 100, 200);
@@ -106,9 +107,9 @@ final class FullDiskIT {
             }
             assertTrue(tries > 10, tries + " tries");
             ToolRun.succeed("verify", full);
-            ToolRun.succeed("restore", full, folder.resolve("restored"));
+            ToolRun.succeed("restore", full, directory.resolve("restored"));
         }
-        assertHolds(folder.resolve("restored"), 200);
+        assertHolds(directory.resolve("restored"), 200);
     }
 
     private static long basesIn(Path full) {
@@ -134,7 +135,7 @@ final class FullDiskIT {
         log.start();
         Logger logger = (Logger) LoggerFactory.getLogger("io.cairn.server.backup");
         logger.addAppender(log);
-        try (SmallDisk disk = SmallDisk.mount(folder.resolve("disk"), "64m")) {
+        try (SmallDisk disk = SmallDisk.mount(directory.resolve("disk"), "64m")) {
             disk.leave(0);
             Path full = disk.root().resolve("backups");
             try (RunningServer server = RunningServer.start(
@@ -160,16 +161,16 @@ final class FullDiskIT {
                 set(client, keys, keys + 1000); // clients do not notice
                 keys += 1000;
                 ToolRun.succeed("verify", full);
-                ToolRun.succeed("restore", full, folder.resolve("early"));
+                ToolRun.succeed("restore", full, directory.resolve("early"));
                 disk.leave(32 << 20);
                 awaitArchived(client);
                 awaitField(client, "archive_last_status", "ok");
                 assertEquals("0", info(client, "archive_gaps"));
                 ToolRun.succeed("verify", full);
-                ToolRun.succeed("restore", full, folder.resolve("late"));
-                assertHolds(folder.resolve("late"), keys);
+                ToolRun.succeed("restore", full, directory.resolve("late"));
+                assertHolds(directory.resolve("late"), keys);
             }
-            assertHolds(folder.resolve("early"), keysIn(folder.resolve("early")));
+            assertHolds(directory.resolve("early"), keysIn(directory.resolve("early")));
             List<String> reasons = log.list.stream()
                     .map(ILoggingEvent::getFormattedMessage)
                     .filter(line -> line.contains("No space left on device"))
@@ -198,7 +199,7 @@ final class FullDiskIT {
     @Test
     void whatAFullServerAcknowledgedIsArchivedLater() throws Exception {
         int keys = 0;
-        try (SmallDisk disk = SmallDisk.mount(folder.resolve("disk"), "24m");
+        try (SmallDisk disk = SmallDisk.mount(directory.resolve("disk"), "24m");
                 RunningServer server = RunningServer.start(
                         "--dir",
                         disk.root().resolve("data").toString(),
@@ -221,9 +222,9 @@ final class FullDiskIT {
             keys++;
             awaitArchived(client);
             ToolRun.succeed("verify", archive);
-            ToolRun.succeed("restore", archive, folder.resolve("restored"));
+            ToolRun.succeed("restore", archive, directory.resolve("restored"));
         }
-        assertHolds(folder.resolve("restored"), keys);
+        assertHolds(directory.resolve("restored"), keys);
     }
 
     @Test
@@ -237,7 +238,7 @@ final class FullDiskIT {
             set(client, 200, 700);
             awaitArchived(client);
         }
-        try (SmallDisk disk = SmallDisk.mount(folder.resolve("disk"), "32m")) {
+        try (SmallDisk disk = SmallDisk.mount(directory.resolve("disk"), "32m")) {
             Path restored = disk.root().resolve("restored");
             boolean wasRefused = false;
             int begun = 0;

@@ -411,9 +411,9 @@ final class RoutingIT {
             assertEquals("$1\r\n1\r\n", client.call("GET", "b"));
             assertEquals("*2\r\n$1\r\n1\r\n$1\r\n2\r\n", client.call("MGET", "b", "{b}c"));
             client.call("DEL", "b");
-            assertFalse(cluster.remembersMoves(), "nothing can be elsewhere yet");
+            assertFalse(cluster.areMigrationsPersisted(), "nothing can be elsewhere yet");
             assertEquals("-ASK " + slot + " 127.0.0.1:" + other.port() + "\r\n", client.call("GET", "b"));
-            assertTrue(cluster.remembersMoves(), "after a crash it would still ask there");
+            assertTrue(cluster.areMigrationsPersisted(), "after a crash it would still ask there");
             assertTrue(client.call("MGET", "b", "{b}c").startsWith("-TRYAGAIN "));
         } finally {
             cluster.stabilize(slot);

@@ -65,15 +65,16 @@ class ManualFailoverIT {
             await("the primary takes writes", () -> acknowledged.get() > WRITES);
             await(
                     "the replica has some",
-                    () -> replica.handle().keyspace().state().keys(0) > 0);
+                    () -> replica.context().keyspace().state().keys(0) > 0);
             await("the replica takes over", () -> takesOver(next));
             writer.join();
             assertTrue(acknowledged.get() > before.get(), "the new primary takes writes");
-            assertEquals(acknowledged.get(), replica.handle().keyspace().state().keys(0));
+            assertEquals(
+                    acknowledged.get(), replica.context().keyspace().state().keys(0));
             await(
                     "the old primary follows",
                     () -> old.topology().myself().is(NodeFlag.REPLICA)
-                            && primary.handle().keyspace().state().keys(0) == acknowledged.get());
+                            && primary.context().keyspace().state().keys(0) == acknowledged.get());
         }
     }
 

@@ -101,7 +101,7 @@ class MessagesIT {
                 writer.succeed("SET", "trail", "north");
                 await(
                         "the replica has the key",
-                        () -> replica.handle().keyspace().state().keys(0) == 1);
+                        () -> replica.context().keyspace().state().keys(0) == 1);
                 for (RespClient subscriber : List.of(here, there)) {
                     assertEquals("pong ", next(ping(subscriber)));
                 }

@@ -24,12 +24,12 @@ import org.junit.jupiter.params.provider.EnumSource;
 /** Tests how a node starts from its data directory and configuration. */
 class NodeStartIT {
     @TempDir
-    private Path folder;
+    private Path directory;
 
     private RunningServer start(String... replicaof) throws IOException {
         String[] directives = new String[2 + replicaof.length];
         directives[0] = "--dir";
-        directives[1] = folder.toString();
+        directives[1] = directory.toString();
         System.arraycopy(replicaof, 0, directives, 2, replicaof.length);
         return RunningServer.clusterNode(directives);
     }
@@ -55,7 +55,7 @@ class NodeStartIT {
     void takesThePlaceOfARealNode(PeerServer program) throws IOException, InterruptedException {
         String id;
         String[] node = {"--cluster-enabled", "yes", "--cluster-port", Integer.toString(FreePort.find())};
-        try (RedisProcess real = RedisProcess.start(program.program(), folder, node);
+        try (RedisProcess real = RedisProcess.start(program.program(), directory, node);
                 RespClient client = real.client()) {
             id = new String((byte[]) client.succeed("CLUSTER", "MYID"), StandardCharsets.US_ASCII);
             client.succeed("CLUSTER", "ADDSLOTSRANGE", "0", "16383");
@@ -66,7 +66,7 @@ class NodeStartIT {
             Topology topology = ours.cluster().topology();
             assertEquals(id, topology.myself().id());
             assertTrue(topology.isMyself(topology.owner(0)) && topology.isMyself(topology.owner(16383)));
-            assertEquals(1, ours.handle().keyspace().state().keys(0));
+            assertEquals(1, ours.context().keyspace().state().keys(0));
         }
     }
 }

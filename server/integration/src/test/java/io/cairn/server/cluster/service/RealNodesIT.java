@@ -57,7 +57,7 @@ class RealNodesIT {
 
     private Real real(PeerServer program, String... more) throws IOException {
         int busPort = FreePort.find();
-        Path folder = Files.createDirectory(directory.resolve("node-" + busPort));
+        Path dir = Files.createDirectory(directory.resolve("node-" + busPort));
         List<String> settings = new ArrayList<>(List.of(
                 "--cluster-enabled",
                 "yes",
@@ -66,7 +66,7 @@ class RealNodesIT {
                 "--cluster-node-timeout",
                 TIMEOUT));
         settings.addAll(List.of(more));
-        RedisProcess process = RedisProcess.start(program.program(), folder, settings.toArray(String[]::new));
+        RedisProcess process = RedisProcess.start(program.program(), dir, settings.toArray(String[]::new));
         running.add(process);
         return new Real(process, busPort);
     }
@@ -135,7 +135,7 @@ class RealNodesIT {
         await(
                 "our node has the key",
                 () -> cluster.topology().myself().is(NodeFlag.REPLICA)
-                        && ours.handle().keyspace().state().keysOf(0) == 1);
+                        && ours.context().keyspace().state().keysOf(0) == 1);
         String myId = cluster.topology().myself().id();
         for (Real node : nodes) {
             await("real nodes see a replica", () -> line(node, myId).contains("slave " + first));
@@ -144,7 +144,7 @@ class RealNodesIT {
         await("our node takes over", () -> isOwner(cluster, myId, 0));
         await("a real node agrees", () -> line(nodes.get(1), myId).endsWith("connected 0-5460"));
         awaitWell(cluster, nodes.subList(1, 3));
-        assertEquals(1, ours.handle().keyspace().state().keysOf(0));
+        assertEquals(1, ours.context().keyspace().state().keysOf(0));
     }
 
     @ParameterizedTest
@@ -202,7 +202,7 @@ class RealNodesIT {
                 "the key is taken",
                 () -> nodes.get(0).call("SET", "{06S}trail", "north").equals("OK")); // slot 0
         cluster.replicate(nodes.get(0).id());
-        await("our node has the key", () -> ours.handle().keyspace().state().keysOf(0) == 1);
+        await("our node has the key", () -> ours.context().keyspace().state().keysOf(0) == 1);
     }
 
     private static boolean isOwner(ClusterControl cluster, String id, int slot) {

@@ -93,8 +93,8 @@ class RealReplicasIT {
             await("it has the keys", () -> keys(replica) == LISTS);
 
             take(second, first);
-            await("clients see none", () -> first.handle().keyspace().state().seenKeys(0) == 0);
-            await("no key is left", () -> first.handle().keyspace().state().keysOf(SLOT) == 0);
+            await("clients see none", () -> first.context().keyspace().state().seenKeys(0) == 0);
+            await("no key is left", () -> first.context().keyspace().state().keysOf(SLOT) == 0);
             await("nor at the replica", () -> keys(replica) == 0);
 
             take(first, second);

@@ -20,14 +20,14 @@ import org.junit.jupiter.api.Test;
 class StrangersIT {
     private static final int HEADER_BYTES = 2256;
     private static final int GOSSIP_BYTES = 104;
-    private static final int MOST_GOSSIP = 65_535;
+    private static final int MAX_GOSSIP = 65_535;
 
     /** A heartbeat that announces as much as there can be, up to its middle. */
     private static byte[] halfOfHeartbeat() {
-        int bytes = HEADER_BYTES + MOST_GOSSIP * GOSSIP_BYTES;
+        int bytes = HEADER_BYTES + MAX_GOSSIP * GOSSIP_BYTES;
         ByteBuffer out = ByteBuffer.allocate(bytes / 2);
         out.put("RCmb".getBytes(StandardCharsets.US_ASCII)).putInt(bytes).putShort((short) 1);
-        out.putShort((short) 7000).putShort((short) 0).putShort((short) MOST_GOSSIP);
+        out.putShort((short) 7000).putShort((short) 0).putShort((short) MAX_GOSSIP);
         out.position(40).put("s".repeat(40).getBytes(StandardCharsets.US_ASCII));
         return out.array();
     }

@@ -145,7 +145,7 @@ final class ProducersIT {
             assertEquals(id, client.text("XADD", "s", "IDMP", "p", name, "*", "any", "thing"));
             byte[] log;
             try (WalReader reader =
-                    Objects.requireNonNull(server.handle().keyspace().wal()).reader(0)) {
+                    Objects.requireNonNull(server.context().keyspace().wal()).reader(0)) {
                 ByteBuffer bytes = ByteBuffer.allocate(1 << 16);
                 while (reader.available() > 0 && reader.read(bytes) > 0) {
                     // as far as it goes

@@ -30,7 +30,7 @@ public final class ClusterClients implements Announcements {
     public static ClusterClients follow(ClusterControl control, SlotRouter router, Waiters waiters, Broker broker) {
         waiters.refusal(router::refusesToWait);
         control.follow(topology -> {
-            waiters.lookAgain();
+            waiters.recheck();
             broker.leaveShards(router::hasChannel);
         });
         return new ClusterClients(control, broker);

@@ -59,7 +59,7 @@ public final class ClusterCommands {
      * The minimum time to wait for commands that started before a slot migration, even if the busy script threshold is
      * lower.
      */
-    private static final long AWAITED_MILLIS_LEAST = 5_000;
+    private static final long MIN_AWAITED_MILLIS = 5_000;
 
     private final @Nullable Node node;
 
@@ -248,16 +248,16 @@ public final class ClusterCommands {
     private Reply keysInSlot(Call call) {
         node();
         long slot = call.integer(2);
-        long most = call.integer(3);
-        if (slot < 0 || slot >= Topology.SLOTS || most < 0) {
+        long max = call.integer(3);
+        if (slot < 0 || slot >= Topology.SLOTS || max < 0) {
             throw new CommandException("ERR Invalid slot or number of keys");
         }
-        long expected = Math.min(most, call.batch().whole().keysInSlot((int) slot));
+        long expected = Math.min(max, call.batch().whole().keysInSlot((int) slot));
         call.batch().wants().expectRows(expected);
         Parts found = call.parts(expected);
         try (KeyWalk keys = KeyWalk.ofSlot(call.batch(), (int) slot)) {
             keys.seekToFirst();
-            for (long left = most; left > 0 && keys.valid(); left--) {
+            for (long left = max; left > 0 && keys.valid(); left--) {
                 found.add(Reply.bulk(keys.key()));
                 keys.next();
             }
@@ -365,7 +365,7 @@ public final class ClusterCommands {
         }
         control().migrate(slot, node);
         long busyMillis = node().configuration().number(Directives.LUA_LIMIT);
-        if (!call.batch().handle().awaitBatches(Math.max(AWAITED_MILLIS_LEAST, busyMillis))) {
+        if (!call.batch().context().awaitBatches(Math.max(MIN_AWAITED_MILLIS, busyMillis))) {
             throw new CommandException(BUSY);
         }
         return Reply.OK;

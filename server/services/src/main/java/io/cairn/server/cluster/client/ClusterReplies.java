@@ -39,14 +39,14 @@ final class ClusterReplies {
         List<Range> ranges = new ArrayList<>();
         for (int first = 0; first < Topology.SLOTS; ) {
             ClusterNode owner = now.owner(first);
-            int behind = first + 1;
-            while (behind < Topology.SLOTS && isSame(now.owner(behind), owner)) {
-                behind++;
+            int end = first + 1;
+            while (end < Topology.SLOTS && isSame(now.owner(end), owner)) {
+                end++;
             }
             if (owner != null) {
-                ranges.add(new Range(first, behind - 1, owner));
+                ranges.add(new Range(first, end - 1, owner));
             }
-            first = behind;
+            first = end;
         }
         return ranges;
     }

@@ -117,10 +117,10 @@ final class ClusterScan {
     private Reply from(Call call, long number, int slot, Topology topology) {
         CommandBatch batch = call.batch();
         Caller caller = Objects.requireNonNull(call.caller());
-        int behind = slot + 1; // The end of the scanned slots, exclusive.
+        int end = slot + 1; // The end of the scanned slots, exclusive.
         ClusterNode owner = topology.owner(slot);
-        while (only == NO_SLOT && behind < Topology.SLOTS && Objects.equals(topology.owner(behind), owner)) {
-            behind++;
+        while (only == NO_SLOT && end < Topology.SLOTS && Objects.equals(topology.owner(end), owner)) {
+            end++;
         }
         batch.wants().expectRows(Math.min(count, batch.whole().keys(0)));
         byte[] after = number == 0 ? null : caller.recallCursor(0, number);
@@ -129,10 +129,10 @@ final class ClusterScan {
             if (after == null || KeySlot.of(after) != slot) {
                 keys.seekToSlot(slot);
             } else {
-                keys.seekBehind(after);
+                keys.seekAfter(after);
             }
             byte[] last = new byte[0];
-            for (long left = count; keys.valid() && KeySlot.of(keys.key()) < behind; left--) {
+            for (long left = count; keys.valid() && KeySlot.of(keys.key()) < end; left--) {
                 if (left == 0) {
                     return reply(cursor(caller.rememberCursor(0, last, number), KeySlot.of(last)), found.list());
                 }
@@ -143,8 +143,8 @@ final class ClusterScan {
                 keys.next();
             }
         }
-        boolean isEnd = only != NO_SLOT || behind == Topology.SLOTS;
-        return isEnd ? Reply.array(List.of(END, Reply.array(found.list()))) : reply(cursor(0, behind), found.list());
+        boolean isEnd = only != NO_SLOT || end == Topology.SLOTS;
+        return isEnd ? Reply.array(List.of(END, Reply.array(found.list()))) : reply(cursor(0, end), found.list());
     }
 
     private boolean isWanted(CommandBatch batch, byte[] key, byte[] row) {

@@ -20,35 +20,35 @@ public final class KeyspaceSlots implements SlotData {
     private static final long PREEMPT_AFTER_NANOS = TimeUnit.SECONDS.toNanos(1);
     private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
 
-    private final EngineContext handle;
+    private final EngineContext context;
     private final CommandBatch batch; // Its monitor guards itself and the following field.
     private final KeyDeletion deletion;
 
     /** Creates a view of the engine's keyspace. */
-    public KeyspaceSlots(EngineContext handle) {
-        this.handle = handle;
-        this.batch = new CommandBatch(handle, true);
-        this.deletion = new KeyDeletion(handle);
+    public KeyspaceSlots(EngineContext context) {
+        this.context = context;
+        this.batch = new CommandBatch(context, true);
+        this.deletion = new KeyDeletion(context);
     }
 
     @Override
     public long keysIn(int slot) {
-        return handle.keyspace().state().keysOf(slot);
+        return context.keyspace().state().keysOf(slot);
     }
 
     @Override
     public boolean isArriving(int slot) {
-        return handle.keyspace().state().imports().slots().get(slot);
+        return context.keyspace().state().imports().slots().get(slot);
     }
 
     @Override
     public boolean isEmpty() {
-        return handle.keyspace().state().keys(0) == 0;
+        return context.keyspace().state().keys(0) == 0;
     }
 
     @Override
     public BitSet lost() {
-        return handle.keyspace().state().imports().lost();
+        return context.keyspace().state().imports().lost();
     }
 
     @Override
@@ -78,7 +78,7 @@ public final class KeyspaceSlots implements SlotData {
                 batch.whole().lose(held);
             });
         }
-        if (!handle.primary()) {
+        if (!context.primary()) {
             return false; // A replica receives the deletions from its primary.
         }
         if (deletion.run(slots)) {
@@ -100,14 +100,14 @@ public final class KeyspaceSlots implements SlotData {
      */
     private void runExclusively(Runnable change) {
         Runnable work = () -> {
-            if (handle.primary()) {
+            if (context.primary()) {
                 change.run();
             }
         };
         long since = System.nanoTime();
         while (batch.tryExclusively(System.currentTimeMillis(), work) != null) {
             if (System.nanoTime() - since > PREEMPT_AFTER_NANOS) {
-                handle.preempt(() -> batch.exclusively(System.currentTimeMillis(), work));
+                context.preempt(() -> batch.exclusively(System.currentTimeMillis(), work));
                 return;
             }
             LockSupport.parkNanos(this, PAUSE_NANOS);

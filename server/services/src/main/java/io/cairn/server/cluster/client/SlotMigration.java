@@ -49,7 +49,7 @@ final class SlotMigration {
                 .sub(commands.declare("migrateslots", -4, commands::migrateSlots)
                         .flags(OFF_LOOP))
                 .sub(commands.declare(
-                        "getslotmigrations", 2, call -> service.get().moves().told()))
+                        "getslotmigrations", 2, call -> service.get().moves().describe()))
                 .sub(commands.declare("cancelslotmigrations", 2, call -> {
                             service.get().exports().cancel();
                             return Reply.OK;
@@ -88,7 +88,7 @@ final class SlotMigration {
             return nodes.apply(call);
         }
         if (call.is(2, "getslotmigrations")) {
-            return service.get().moves().told();
+            return service.get().moves().describe();
         }
         if (!call.is(2, "establish")) {
             throw new CommandException("ERR no slot migration is in progress on this connection");

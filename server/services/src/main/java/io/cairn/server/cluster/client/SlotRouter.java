@@ -156,7 +156,7 @@ public final class SlotRouter implements ClusterRouting {
             return down;
         }
         if (keys.isLeaving && (keys.areSent || keys.missing > 0)) {
-            rememberMoves(keys);
+            persistMigrations(keys);
         }
         if (keys.isMoving() && entry.command().name().equals(MIGRATE)) {
             return null;
@@ -184,14 +184,14 @@ public final class SlotRouter implements ClusterRouting {
      * appear to be missing after a crash. Migrating an empty slot that no client accesses thus never waits for the
      * disk.
      */
-    private void rememberMoves(Keys keys) {
-        if (keys.look == Look.NOT || control.remembersMoves()) {
+    private void persistMigrations(Keys keys) {
+        if (keys.look == Look.NOT || control.areMigrationsPersisted()) {
             return;
         }
         if (keys.look == Look.QUICK || !keys.batch.mayWaitForDisk()) {
             throw WouldBlockException.INSTANCE;
         }
-        control.rememberMoves();
+        control.persistMigrations();
     }
 
     private @Nullable String refusesWhenDown(boolean ofChannels, BooleanSupplier writes) {

@@ -35,8 +35,8 @@ public final class Succession {
     public Succession() {}
 
     /** Sets the listener that receives the ID of the named successor. */
-    public void follow(Consumer<String> told) {
-        successor = told;
+    public void follow(Consumer<String> listener) {
+        successor = listener;
     }
 
     /** Declares the command as it appears in the replication stream. It changes no data. */

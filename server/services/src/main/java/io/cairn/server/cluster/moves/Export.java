@@ -59,8 +59,8 @@ final class Export implements Runnable {
     private boolean isGranted; // guarded by this
     private boolean knowsProducers; // Whether the target supports idempotent stream producers.
     private volatile long keptFrom = Long.MAX_VALUE; // The WAL is retained from this offset.
-    private long toldMillis;
-    private long lookedMillis;
+    private long reportedMillis;
+    private long lastCheckMillis;
     private long triedMillis; // The time of the first attempt to pause writes.
     private long heldNanos; // The time at which writes were paused.
 
@@ -183,15 +183,15 @@ final class Export implements Runnable {
         link.timeout(node.configuration().number(Directives.REPL_TIMEOUT) * 1000);
         link.say(TargetLink.ACK);
         move.heard(now());
-        toldMillis = now();
+        reportedMillis = now();
     }
 
     /** Sends a heartbeat if one is due, and returns the target's next message other than ACK, or null. */
     private @Nullable String listen(TargetLink link, long maxMillis) throws IOException {
         requireMine();
-        if (now() - toldMillis >= ACK_MILLIS) {
+        if (now() - reportedMillis >= ACK_MILLIS) {
             link.say(TargetLink.ACK);
-            toldMillis = now();
+            reportedMillis = now();
         }
         return hear(link, maxMillis);
     }
@@ -242,7 +242,7 @@ final class Export implements Runnable {
                     new KeyCommandWriter(
                             command -> {
                                 link.send(command);
-                                look(link);
+                                poll(link);
                             },
                             knowsProducers));
             link.say("SNAPSHOT-EOF");
@@ -253,9 +253,9 @@ final class Export implements Runnable {
     }
 
     /** Checks the migration and the link, at most ten times per second. No heartbeat is needed while data flows. */
-    private void look(TargetLink link) throws IOException {
-        if (now() - lookedMillis >= IN_SYNC_MILLIS) {
-            lookedMillis = now();
+    private void poll(TargetLink link) throws IOException {
+        if (now() - lastCheckMillis >= IN_SYNC_MILLIS) {
+            lastCheckMillis = now();
             requireMine();
             expectNothing(hear(link, 0));
         }
@@ -271,7 +271,7 @@ final class Export implements Runnable {
 
     /** Streams the WAL until little remains unsent and no long-running batch would prolong the write pause. */
     private void replicate(TargetLink link, SlotChanges changes) throws IOException {
-        EngineContext handle = node.engine().handle();
+        EngineContext context = node.engine().context();
         long behindMillis = 0;
         while (true) {
             send(link, changes, Math.min(wal.end(), changes.position() + LITTLE_BYTES));
@@ -287,7 +287,7 @@ final class Export implements Runnable {
             }
             if (move.state() == State.WAITING_TO_PAUSE
                     && now() - behindMillis >= IN_SYNC_MILLIS
-                    && handle.awaitBatches(BATCH_MILLIS)) {
+                    && context.awaitBatches(BATCH_MILLIS)) {
                 return;
             }
         }
@@ -325,7 +325,7 @@ final class Export implements Runnable {
         long maxMillis = 2 * node.configuration().number(ClusterDirectives.MANUAL_FAILOVER_TIMEOUT);
         link.timeout(maxMillis);
         long untilMillis = now() + maxMillis;
-        if (!node.engine().handle().awaitBatches(HELD_BATCH_MILLIS)) {
+        if (!node.engine().context().awaitBatches(HELD_BATCH_MILLIS)) {
             throw new MoveFailedException("A long-running command may still write to the slots");
         }
         requireMine();

@@ -153,7 +153,7 @@ final class Import {
     }
 
     private void take(byte[][] args) {
-        if (args.length == 0 || isPassedOver(args[0])) {
+        if (args.length == 0 || isSkipped(args[0])) {
             return;
         }
         if (args.length >= 3 && Call.is(args[0], "cluster") && Call.is(args[1], "syncslots")) {
@@ -168,7 +168,7 @@ final class Import {
     }
 
     /** Transaction boundaries can be skipped, because clients cannot see the keys yet. */
-    private static boolean isPassedOver(byte[] name) {
+    private static boolean isSkipped(byte[] name) {
         return Call.is(name, "multi") || Call.is(name, "exec") || Call.is(name, "ping");
     }
 

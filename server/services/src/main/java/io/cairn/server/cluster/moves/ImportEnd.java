@@ -15,14 +15,14 @@ import java.util.stream.Stream;
 final class ImportEnd {
     private static final int TURNS = 6; // About 50 ms.
 
-    private final EngineContext handle;
+    private final EngineContext context;
     private final CommandBatch batch;
     private final KeyDeletion deletion;
 
-    ImportEnd(EngineContext handle) {
-        this.handle = handle;
-        this.batch = new CommandBatch(handle, true);
-        this.deletion = new KeyDeletion(handle);
+    ImportEnd(EngineContext context) {
+        this.context = context;
+        this.batch = new CommandBatch(context, true);
+        this.deletion = new KeyDeletion(context);
     }
 
     /** Deletes some keys of these slots. Returns whether none remain. */
@@ -39,7 +39,7 @@ final class ImportEnd {
     boolean finish(String name, boolean hasSucceeded) {
         boolean[] isSaid = new boolean[1];
         batch.exclusively(System.currentTimeMillis(), () -> {
-            if (handle.deletesByItself()) {
+            if (context.deletesByItself()) {
                 batch.whole().imported(name);
                 batch.logOutOfBand(words(
                         "CLUSTER",

@@ -29,7 +29,7 @@ final class ImportedWrites {
     private static final int COMMANDS_PER_COMMIT = 512;
     private static final long HELD_NANOS = 1_000_000;
 
-    private final EngineContext handle;
+    private final EngineContext context;
     private final CommandExecutor executor;
     private final Supplier<CommandTable> table;
     private final BooleanSupplier ends;
@@ -41,12 +41,13 @@ final class ImportedWrites {
      * @param table the client commands
      * @param ends whether the server is shutting down, which ends any wait
      */
-    ImportedWrites(EngineContext handle, CommandExecutor executor, Supplier<CommandTable> table, BooleanSupplier ends) {
-        this.handle = handle;
+    ImportedWrites(
+            EngineContext context, CommandExecutor executor, Supplier<CommandTable> table, BooleanSupplier ends) {
+        this.context = context;
         this.executor = executor;
         this.table = table;
         this.ends = ends;
-        this.batch = new CommandBatch(handle, true);
+        this.batch = new CommandBatch(context, true);
         batch.mode().streaming(true);
     }
 
@@ -92,10 +93,10 @@ final class ImportedWrites {
     /** Begins a batch, waiting for as long as client writes are stalled too. */
     private void begin(SlotMove move) {
         while (true) {
-            handle.keyspace().awaitRows();
+            context.keyspace().awaitRows();
             batch.begin(System.currentTimeMillis());
             requireWanted(move);
-            if (!handle.isPaused() && !handle.keyspace().isBehind()) {
+            if (!context.isPaused() && !context.keyspace().isBehind()) {
                 return;
             }
             batch.abandon();
@@ -105,12 +106,12 @@ final class ImportedWrites {
 
     /** Checks that the import is still valid: its data has not been flushed, and this node may write. */
     void requireWanted(SlotMove move) {
-        String refusal = handle.writeError();
+        String refusal = context.writeError();
         if (ends.getAsBoolean()) {
             refusal = "The server is shutting down";
-        } else if (!handle.primary()) {
+        } else if (!context.primary()) {
             refusal = "This node has become a replica";
-        } else if (!handle.keyspace().state().imports().arriving().containsKey(move.name())) {
+        } else if (!context.keyspace().state().imports().arriving().containsKey(move.name())) {
             refusal = "Data was flushed";
         }
         if (refusal != null) {

@@ -53,7 +53,7 @@ public final class Imports implements AutoCloseable {
     private static final long REPLICA_LAG_MILLIS = 5_000;
 
     private final SlotMoves moves;
-    private final EngineContext handle;
+    private final EngineContext context;
     private final ClusterControl control;
     private final Configuration configuration;
     private final Supplier<ReplicaFeeds> replicas;
@@ -62,7 +62,7 @@ public final class Imports implements AutoCloseable {
     private final Map<String, Import> open = new ConcurrentHashMap<>();
     private final ScheduledThreadPoolExecutor thread =
             new ScheduledThreadPoolExecutor(1, task -> new Thread(task, "slot-imports"));
-    private @Nullable ScheduledFuture<?> nextLook; // Confined to the import thread.
+    private @Nullable ScheduledFuture<?> nextCheck; // Confined to the import thread.
     private volatile boolean ends;
 
     /**
@@ -77,31 +77,31 @@ public final class Imports implements AutoCloseable {
             CommandExecutor executor,
             Supplier<CommandTable> table) {
         this.moves = moves;
-        this.handle = node.engine().handle();
+        this.context = node.engine().context();
         this.control = node.control();
         this.configuration = node.configuration();
         this.replicas = replicas;
-        this.writes = new ImportedWrites(handle, executor, table, () -> ends);
-        this.end = new ImportEnd(handle);
+        this.writes = new ImportedWrites(context, executor, table, () -> ends);
+        this.end = new ImportEnd(context);
     }
 
     /**
      * Starts the periodic check, which also resolves imports interrupted by a crash. Called once the data is loaded.
      */
     void start() {
-        thread.execute(this::look);
+        thread.execute(this::poll);
     }
 
     /** Checks the imports and schedules the next check, sooner if any are in progress. */
-    private void look() {
-        if (nextLook != null) {
-            nextLook.cancel(false);
+    private void poll() {
+        if (nextCheck != null) {
+            nextCheck.cancel(false);
         }
         tick();
         boolean isAny = !open.isEmpty()
                 || !moves.inProgress(SlotMove.Direction.IMPORT).isEmpty()
-                || !handle.keyspace().state().imports().isEmpty();
-        nextLook = thread.schedule(this::look, isAny ? TICK_MILLIS : REST_MILLIS, TimeUnit.MILLISECONDS);
+                || !context.keyspace().state().imports().isEmpty();
+        nextCheck = thread.schedule(this::poll, isAny ? TICK_MILLIS : REST_MILLIS, TimeUnit.MILLISECONDS);
     }
 
     // ---- starting an import
@@ -134,8 +134,8 @@ public final class Imports implements AutoCloseable {
                 now.myself().id(),
                 State.WAITING_FOR_ACK,
                 System.currentTimeMillis());
-        boolean isArriving =
-                handle.keyspace().state().imports().arriving().values().stream().anyMatch(slots::intersects);
+        boolean isArriving = context.keyspace().state().imports().arriving().values().stream()
+                .anyMatch(slots::intersects);
         require(!isArriving, "Slot is already being imported on the target by a different migration");
         slots.stream()
                 .forEach(slot -> require(
@@ -163,7 +163,7 @@ public final class Imports implements AutoCloseable {
                 LOG.info("slot import started move={} source={}", move, move.source());
                 session.kind(Session.Kind.SLOT_SOURCE);
                 link.open();
-                thread.execute(Imports.this::look);
+                thread.execute(Imports.this::poll);
             }
 
             @Override
@@ -202,7 +202,7 @@ public final class Imports implements AutoCloseable {
             long timeoutMillis = 1000 * configuration.number(Directives.REPL_TIMEOUT);
             open.values().forEach(each -> {
                 each.tick(timeoutMillis);
-                if (!handle.primary()) {
+                if (!context.primary()) {
                     each.fail("This node has become a replica");
                 }
             });
@@ -215,17 +215,17 @@ public final class Imports implements AutoCloseable {
 
     /** Finishes the imports that are recorded in the keyspace but no longer have a link. */
     private void settle() {
-        Set<String> noted = handle.keyspace().state().imports().arriving().keySet();
+        Set<String> noted = context.keyspace().state().imports().arriving().keySet();
         for (SlotMove move : moves.inProgress(SlotMove.Direction.IMPORT)) {
             boolean isOver = move.state() == State.CLEANING_UP || move.state() == State.FAILOVER_GRANTED;
             if (isOver && !open.containsKey(move.name()) && !noted.contains(move.name())) {
                 end(move, others(move.slots()).isEmpty()); // It was ended by a flush or by this node's new primary.
             }
         }
-        if (!handle.deletesByItself() || handle.failure() != null) {
+        if (!context.deletesByItself() || context.failure() != null) {
             return; // Retried later, or done by another node.
         }
-        handle.keyspace().state().imports().arriving().forEach((name, slots) -> {
+        context.keyspace().state().imports().arriving().forEach((name, slots) -> {
             if (!open.containsKey(name)) {
                 settle(name, slots);
             }
@@ -270,9 +270,9 @@ public final class Imports implements AutoCloseable {
     private void whenSafe(long maxMillis, Consumer<Boolean> then) {
         ReplicaFeeds feeds = replicas.get();
         AckWaiters.Wanted all = new AckWaiters.Wanted(
-                handle.keyspace().end(),
+                context.keyspace().end(),
                 false,
-                handle.keyspace().wal() != null,
+                context.keyspace().wal() != null,
                 feeds.goodReplicas(REPLICA_LAG_MILLIS));
         feeds.waiters()
                 .waiter(

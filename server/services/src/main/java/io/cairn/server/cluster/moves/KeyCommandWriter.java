@@ -157,7 +157,7 @@ final class KeyCommandWriter implements EntrySink {
 
     private void ofProducers(StreamPart part) throws IOException {
         if (part instanceof StreamPart.Producers all) {
-            output.command(commands.of("XCFGSET", "IDMP-DURATION", all.durationSeconds(), "IDMP-MAXSIZE", all.most()));
+            output.command(commands.of("XCFGSET", "IDMP-DURATION", all.durationSeconds(), "IDMP-MAXSIZE", all.max()));
         } else if (part instanceof StreamPart.Producer next) {
             producer = next.name();
         } else if (part instanceof StreamPart.Message next && !next.id().isBefore(keptFrom)) {

@@ -21,7 +21,7 @@ public final class KeyDeletion {
     private static final int BYTES_PER_COMMAND = 1 << 20;
     private static final long TIME_SLICE_NANOS = TimeUnit.MILLISECONDS.toNanos(8);
 
-    private final EngineContext handle;
+    private final EngineContext context;
     private final CommandBatch batch;
     private int begun = -1; // The slot whose deletion is in progress.
 
@@ -29,9 +29,9 @@ public final class KeyDeletion {
     private byte[] reached = new byte[0];
 
     /** Creates a deletion for the engine's keyspace. */
-    public KeyDeletion(EngineContext handle) {
-        this.handle = handle;
-        this.batch = new CommandBatch(handle, true);
+    public KeyDeletion(EngineContext context) {
+        this.context = context;
+        this.batch = new CommandBatch(context, true);
         batch.mode().streaming(true); // This node must not expire these keys.
     }
 
@@ -39,7 +39,7 @@ public final class KeyDeletion {
     public boolean run(BitSet slots) {
         long since = System.nanoTime();
         for (int slot = slots.nextSetBit(0); slot >= 0; slot = slots.nextSetBit(slot + 1)) {
-            while (handle.keyspace().state().keysOf(slot) > 0) {
+            while (context.keyspace().state().keysOf(slot) > 0) {
                 if (System.nanoTime() - since > TIME_SLICE_NANOS || !deleteSome(slot)) {
                     return true;
                 }
@@ -50,10 +50,10 @@ public final class KeyDeletion {
 
     /** Deletes some keys that no other batch has locked. Returns false if there were none. */
     private boolean deleteSome(int slot) {
-        handle.keyspace().awaitRows();
+        context.keyspace().awaitRows();
         batch.begin(System.currentTimeMillis());
         try {
-            boolean mayDelete = handle.deletesByItself() && handle.failure() == null;
+            boolean mayDelete = context.deletesByItself() && context.failure() == null;
             List<byte[]> keys = mayDelete ? next(slot) : List.of();
             if (keys.isEmpty()) {
                 return false;
@@ -76,7 +76,7 @@ public final class KeyDeletion {
         int bytes = 0;
         try (KeyWalk walk = KeyWalk.ofSlot(batch, slot)) {
             if (slot == begun) {
-                walk.seekBehind(reached);
+                walk.seekAfter(reached);
             }
             if (slot != begun || !walk.valid()) {
                 walk.seekToFirst();

@@ -1,7 +1,7 @@
 package io.cairn.server.cluster.moves;
 
 import io.cairn.engine.keyspace.KeySlot;
-import io.cairn.engine.keyspace.SlotNote;
+import io.cairn.engine.keyspace.SlotControlRecord;
 import io.cairn.engine.replay.LogCommands;
 import io.cairn.server.command.Call;
 import io.cairn.server.command.CommandTable;
@@ -28,7 +28,7 @@ final class SlotChanges implements Closeable {
     private static final Set<String> OF_ALL = Set.of("flushall", "flushdb");
     private static final Set<String> OF_EACH = Set.of("del", "unlink");
     private static final Set<String> OF_ONE_WORD = Set.of("nomkstream", "acked", "keepref", "delref");
-    private static final int IDMP_WORDS = 3;
+    private static final int IDMP_ARGUMENTS = 3;
 
     private final LogCommands commands;
     private final Pin pin;
@@ -77,8 +77,8 @@ final class SlotChanges implements Closeable {
     }
 
     private byte[][] ofSlots(byte[][] args) throws MoveFailedException {
-        if (SlotNote.isOne(args)) {
-            require(!SlotNote.slots(args).intersects(slots));
+        if (SlotControlRecord.isOne(args)) {
+            require(!SlotControlRecord.slots(args).intersects(slots));
             return NONE;
         }
         CommandTable.Entry entry = table.find(args);
@@ -118,19 +118,19 @@ final class SlotChanges implements Closeable {
         }
         int at = 2;
         while (at < args.length && !Call.is(args[at], "idmp")) {
-            int words = wordsOfOption(args, at);
+            int words = argumentsOfOption(args, at);
             if (words == 0) {
                 return args; // This argument is the entry ID.
             }
             at += words;
         }
         List<byte[]> words = new ArrayList<>(List.of(args));
-        words.subList(at, at + IDMP_WORDS).clear();
+        words.subList(at, at + IDMP_ARGUMENTS).clear();
         return words.toArray(byte[][]::new);
     }
 
     /** Returns the argument count of the XADD option (other than IDMP) at this index, or 0 if there is none. */
-    private static int wordsOfOption(byte[][] args, int at) {
+    private static int argumentsOfOption(byte[][] args, int at) {
         if (OF_ONE_WORD.stream().anyMatch(option -> Call.is(args[at], option))) {
             return 1;
         }

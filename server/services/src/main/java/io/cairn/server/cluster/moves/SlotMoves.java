@@ -78,14 +78,14 @@ public final class SlotMoves {
     }
 
     /** Returns the reply of CLUSTER GETSLOTMIGRATIONS. */
-    public synchronized Reply told() {
+    public synchronized Reply describe() {
         forget();
         List<Reply> all = new ArrayList<>();
-        newestFirst.forEach(move -> all.add(told(move)));
+        newestFirst.forEach(move -> all.add(describe(move)));
         return Reply.array(all);
     }
 
-    private static Reply told(SlotMove move) {
+    private static Reply describe(SlotMove move) {
         List<Reply> fields = new ArrayList<>();
         add(fields, "name", Reply.bulk(move.name()));
         add(fields, "operation", Reply.bulk(move.direction().name()));

@@ -101,7 +101,7 @@ final class BusNetwork implements Executor, AutoCloseable {
         this.maxQueuedBytes = maxQueuedBytes;
         this.heapBudget = heapBudget;
         this.maxUnidentified = maxUnidentified;
-        every(POLL_MILLIS, this::look);
+        every(POLL_MILLIS, this::closeTimedOut);
         names.allowCoreThreadTimeOut(true);
     }
 
@@ -227,11 +227,11 @@ final class BusNetwork implements Executor, AutoCloseable {
     }
 
     /** Closes stalled and idle unidentified connections. */
-    private void look() {
+    private void closeTimedOut() {
         long now = System.currentTimeMillis();
-        handshakes.look(now);
+        handshakes.closeTimedOut(now);
         for (Input input : List.copyOf(accepted)) {
-            if (input.isInTheWay(now)) {
+            if (input.isBlockingOthers(now)) {
                 input.close();
             }
         }
@@ -282,7 +282,7 @@ final class BusNetwork implements Executor, AutoCloseable {
         /**
          * Returns whether the connection is stalled while holding heap that others need, or is unidentified and idle.
          */
-        boolean isInTheWay(long nowMillis) {
+        boolean isBlockingOthers(long nowMillis) {
             return share.isStuck(nowMillis, false, reader.isWithinMessage())
                     || isUnauthenticated && nowMillis - heardMillis > SILENCE_MILLIS;
         }

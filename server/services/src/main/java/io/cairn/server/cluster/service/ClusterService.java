@@ -104,7 +104,7 @@ public final class ClusterService implements NodePorts, AutoCloseable {
         this.replication = replication;
         this.broker = broker;
         this.pause = pause;
-        this.slots = new KeyspaceSlots(engine.handle());
+        this.slots = new KeyspaceSlots(engine.context());
         commits = new CommitWatch(engine);
         Path path =
                 Path.of(configuration.text(Directives.DIR)).resolve(configuration.text(ClusterDirectives.CONFIG_FILE));
@@ -357,12 +357,12 @@ public final class ClusterService implements NodePorts, AutoCloseable {
 
     private void drop(long inMillis, BitSet gone, Runnable dropped) {
         run(inMillis, () -> {
-            long againInMillis = DROP_RETRY_MILLIS;
+            long retryInMillis = DROP_RETRY_MILLIS;
             try {
-                againInMillis = slots.drop(gone) ? DROP_PAUSE_MILLIS : 0;
+                retryInMillis = slots.drop(gone) ? DROP_PAUSE_MILLIS : 0;
             } finally {
-                if (againInMillis > 0) {
-                    drop(againInMillis, gone, dropped);
+                if (retryInMillis > 0) {
+                    drop(retryInMillis, gone, dropped);
                 } else {
                     done(dropped);
                 }
@@ -373,7 +373,7 @@ public final class ClusterService implements NodePorts, AutoCloseable {
     @Override
     public void pause(Runnable paused) {
         run(() -> {
-            engine.handle().alone(() -> pause.changesRole(true));
+            engine.context().exclusively(() -> pause.changesRole(true));
             done(paused);
         });
     }

@@ -28,7 +28,7 @@ final class CommitWatch {
         boolean isBehind = engine.keyspace().isBehind() && nextOffset == offset;
         boolean isUnsynced =
                 wal != null && wal.policy() == SyncPolicy.ALWAYS && nextDurable < nextOffset && nextDurable == durable;
-        if (engine.handle().failure() == null && !isBehind && !isUnsynced) {
+        if (engine.context().failure() == null && !isBehind && !isUnsynced) {
             sinceMillis = 0;
         } else if (sinceMillis == 0) {
             sinceMillis = nowMillis;

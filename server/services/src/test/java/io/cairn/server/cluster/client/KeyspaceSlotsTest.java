@@ -44,13 +44,13 @@ class KeyspaceSlotsTest {
     @Test
     void dropsSlotsKeyByKeyForThoseWhoRunTheLog() throws Exception {
         try (Engine engine = open()) {
-            CommandBatch batch = new CommandBatch(engine.handle(), true);
+            CommandBatch batch = new CommandBatch(engine.context(), true);
             set(batch, "other");
             for (int i = 0; i < KEYS; i++) {
                 set(batch, "{a}" + i);
             }
             batch.commit();
-            KeyspaceSlots slots = new KeyspaceSlots(engine.handle());
+            KeyspaceSlots slots = new KeyspaceSlots(engine.context());
             while (slots.drop(slotOf("{a}"))) {
                 // some after others
             }
@@ -70,13 +70,13 @@ class KeyspaceSlotsTest {
     @Test
     void passesOverAKeyThatIsInUse() throws Exception {
         try (Engine engine = open()) {
-            CommandBatch batch = new CommandBatch(engine.handle(), true);
+            CommandBatch batch = new CommandBatch(engine.context(), true);
             set(batch, "{a}1");
             set(batch, "{a}2");
             lose(batch, "{a}");
             batch.begin(System.currentTimeMillis());
             assertTrue(batch.tryLock(0, "{a}1".getBytes(US_ASCII)));
-            KeyspaceSlots slots = new KeyspaceSlots(engine.handle());
+            KeyspaceSlots slots = new KeyspaceSlots(engine.context());
             assertTrue(slots.drop(slotOf("{a}")));
             assertEquals(1, engine.keyspace().state().keys(0));
             batch.commit();
@@ -89,14 +89,14 @@ class KeyspaceSlotsTest {
     @Test
     void goesOnWhereAnotherProcessHadToEnd() throws Exception {
         try (Engine engine = open()) {
-            CommandBatch batch = new CommandBatch(engine.handle(), true);
+            CommandBatch batch = new CommandBatch(engine.context(), true);
             set(batch, "{a}1");
             lose(batch, "{a}");
         }
         try (Engine engine = open()) {
             assertEquals(0, engine.keyspace().state().seenKeys(0));
             assertEquals(1, engine.keyspace().state().keys(0));
-            KeyspaceSlots slots = new KeyspaceSlots(engine.handle());
+            KeyspaceSlots slots = new KeyspaceSlots(engine.context());
             assertEquals(slotOf("{a}"), slots.lost());
             assertFalse(slots.drop(slots.lost()));
             assertEquals(0, engine.keyspace().state().keys(0));
@@ -108,16 +108,16 @@ class KeyspaceSlotsTest {
     @Test
     void dropsKeysThoughAScriptLasts() throws Exception {
         try (Engine engine = open()) {
-            CommandBatch batch = new CommandBatch(engine.handle(), true);
+            CommandBatch batch = new CommandBatch(engine.context(), true);
             set(batch, "key");
             batch.commit();
             CountDownLatch begun = new CountDownLatch(1);
             Thread script = new Thread(
                     () -> {
-                        CommandBatch lasting = new CommandBatch(engine.handle(), true);
+                        CommandBatch lasting = new CommandBatch(engine.context(), true);
                         lasting.begin(System.currentTimeMillis());
                         begun.countDown();
-                        while (!engine.handle().isPreempted()) {
+                        while (!engine.context().isPreempted()) {
                             Thread.onSpinWait();
                         }
                         lasting.commit();
@@ -128,7 +128,7 @@ class KeyspaceSlotsTest {
             begun.await(180, TimeUnit.SECONDS);
             BitSet all = new BitSet();
             all.set(0, KeySlot.COUNT);
-            assertFalse(new KeyspaceSlots(engine.handle()).drop(all));
+            assertFalse(new KeyspaceSlots(engine.context()).drop(all));
             assertEquals(0, engine.keyspace().state().keys(0));
             script.join();
         }

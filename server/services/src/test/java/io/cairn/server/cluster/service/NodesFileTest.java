@@ -37,13 +37,13 @@ class NodesFileTest {
     @Test
     void keepsATextThatCannotReplaceTheFile() throws IOException, InterruptedException {
         Path path = directory.resolve("nodes.conf");
-        Path inTheWay = directory.resolve("nodes.conf.tmp");
+        Path blocker = directory.resolve("nodes.conf.tmp");
         try (NodesFile file = new NodesFile(path)) {
             for (String text : List.of("first\n", "second\n")) {
                 CountDownLatch saved = new CountDownLatch(1);
                 file.save(text, true, saved::countDown);
                 assertTrue(saved.await(1, TimeUnit.MINUTES));
-                Files.createDirectories(inTheWay);
+                Files.createDirectories(blocker);
             }
         }
         assertEquals("first\n", Files.readString(path));

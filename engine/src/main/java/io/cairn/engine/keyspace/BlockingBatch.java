@@ -13,7 +13,8 @@ import java.util.concurrent.locks.LockSupport;
  * @param entry the value of its keyspace lock counter, which identifies this run of the batch
  * @param notBeforeNanos the earliest time to retry
  */
-public record Obstacle(KeyspaceLock keyspaceLock, int owner, long entry, long notBeforeNanos) implements Need.Until {
+public record BlockingBatch(KeyspaceLock keyspaceLock, int owner, long entry, long notBeforeNanos)
+        implements Need.Until {
     private static final long SLEEP_NANOS = 1_000_000;
 
     @Override

@@ -6,22 +6,22 @@ package io.cairn.engine.keyspace;
  *
  * <p><i>Confined to the batch's thread.</i>
  */
-public final class Gathered {
+public final class HeapReservation {
     /** The heap overhead of one element: array headers, references and its slot in a growing list. */
-    static final int PIECE_BYTES = 80;
+    static final int CHUNK_BYTES = 80;
 
     private final BatchNeeds wants;
     private long expected;
     private long unreservedBytes;
 
     /**
-     * Reserves the overhead of {@code pieces} elements up front, so that a command that must be retried fails early. At
+     * Reserves the overhead of {@code chunks} elements up front, so that a command that must be retried fails early. At
      * most half of the budget is reserved this way, and the rest as the elements arrive.
      */
-    Gathered(BatchNeeds wants, long pieces) {
+    HeapReservation(BatchNeeds wants, long chunks) {
         this.wants = wants;
-        this.expected = Math.min(pieces, wants.maxHeapBytes() / 2 / PIECE_BYTES);
-        reserve(expected * PIECE_BYTES);
+        this.expected = Math.min(chunks, wants.maxHeapBytes() / 2 / CHUNK_BYTES);
+        reserve(expected * CHUNK_BYTES);
     }
 
     /**
@@ -38,7 +38,7 @@ public final class Gathered {
 
     /** Like {@link #add}, for an element that was not read from rows. */
     public void addNew(long bytes) {
-        reserve(--expected >= 0 ? bytes : PIECE_BYTES + bytes);
+        reserve(--expected >= 0 ? bytes : CHUNK_BYTES + bytes);
     }
 
     private void reserve(long bytes) {

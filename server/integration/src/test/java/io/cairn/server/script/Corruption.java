@@ -5,8 +5,8 @@ import java.util.Arrays;
 import java.util.Random;
 
 /** Makes something malformed of something well formed, every third time. */
-final class Damage {
-    private Damage() {}
+final class Corruption {
+    private Corruption() {}
 
     static byte[] some(Random random, byte[] bytes) {
         if (bytes.length == 0 || !Draw.oneIn(random, 3)) {

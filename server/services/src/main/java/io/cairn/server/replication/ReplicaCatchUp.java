@@ -17,8 +17,8 @@ import org.slf4j.LoggerFactory;
  *
  * <p><i>Thread-safe.</i>
  */
-public final class LastWrites implements ServerCommands.Replicas {
-    private static final Logger LOG = LoggerFactory.getLogger(LastWrites.class);
+public final class ReplicaCatchUp implements ServerCommands.Replicas {
+    private static final Logger LOG = LoggerFactory.getLogger(ReplicaCatchUp.class);
 
     private static final long AWAIT_ONE_MILLIS = 1_000;
 
@@ -32,7 +32,7 @@ public final class LastWrites implements ServerCommands.Replicas {
     /**
      * @param maxMillis how long to wait for replicas; 0 to not wait
      */
-    LastWrites(Engine engine, ReplicaFeeds feeds, Pause pause, LongSupplier maxMillis) {
+    ReplicaCatchUp(Engine engine, ReplicaFeeds feeds, Pause pause, LongSupplier maxMillis) {
         this.engine = engine;
         this.feeds = feeds;
         this.pause = pause;
@@ -66,14 +66,14 @@ public final class LastWrites implements ServerCommands.Replicas {
 
     /** Waits up to one second until one replica has caught up. */
     public void awaitOne() {
-        CompletableFuture<AckWaiters.Reached> told = new CompletableFuture<>();
+        CompletableFuture<AckWaiters.Reached> caughtUp = new CompletableFuture<>();
         feeds.waiters()
                 .waiter(
                         new AckWaiters.Wanted(engine.offset(), false, false, 1),
                         System.currentTimeMillis() + AWAIT_ONE_MILLIS,
-                        told::complete)
+                        caughtUp::complete)
                 .begin();
-        told.join();
+        caughtUp.join();
     }
 
     /** Starts the wait or joins the one in progress, so that an abort cancels all shutdown requests. */
@@ -84,14 +84,14 @@ public final class LastWrites implements ServerCommands.Replicas {
         }
         CompletableFuture<Boolean> ended = new CompletableFuture<>();
         waiting = ended;
-        engine.handle().alone(() -> pause.begin(Long.MAX_VALUE, false));
+        engine.context().exclusively(() -> pause.begin(Long.MAX_VALUE, false));
         long offset = engine.offset();
         AckWaiters.Waiter waiter = feeds.waiters()
                 .waiter(
                         new AckWaiters.Wanted(offset, false, false, replicas),
                         System.currentTimeMillis() + millis,
                         reached -> {
-                            tell(reached, replicas, offset);
+                            logOutcome(reached, replicas, offset);
                             ended.complete(true);
                         });
         waiter.begin();
@@ -99,7 +99,7 @@ public final class LastWrites implements ServerCommands.Replicas {
         return ended;
     }
 
-    private static void tell(AckWaiters.Reached reached, int replicas, long offset) {
+    private static void logOutcome(AckWaiters.Reached reached, int replicas, long offset) {
         if (reached.replicas() < replicas) {
             LOG.warn(
                     "shutting down before all replicas have caught up offset={} replicas={} in_sync={}",

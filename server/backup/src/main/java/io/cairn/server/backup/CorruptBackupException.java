@@ -8,18 +8,18 @@ import java.nio.file.Path;
  *
  * <p><i>Immutable.</i>
  */
-public final class DamagedBackupException extends IOException {
+public final class CorruptBackupException extends IOException {
     private static final long serialVersionUID = 1;
 
-    DamagedBackupException(Path file, String found) {
+    CorruptBackupException(Path file, String found) {
         super("file " + file + " " + found);
     }
 
-    DamagedBackupException(Path file, String found, Throwable cause) {
+    CorruptBackupException(Path file, String found, Throwable cause) {
         super("file " + file + " " + found, cause);
     }
 
-    static DamagedBackupException checksumMismatch(Path file) {
-        return new DamagedBackupException(file, "is damaged: checksum mismatch");
+    static CorruptBackupException checksumMismatch(Path file) {
+        return new CorruptBackupException(file, "is damaged: checksum mismatch");
     }
 }

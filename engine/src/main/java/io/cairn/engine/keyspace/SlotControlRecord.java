@@ -18,12 +18,12 @@ import java.util.BitSet;
  *
  * <p><i>Immutable.</i>
  */
-public final class SlotNote {
+public final class SlotControlRecord {
     private static final byte[] PING = "PING".getBytes(StandardCharsets.US_ASCII);
     private static final String LOST = "cairn:lost-slots ";
     private static final String DROPPED = "cairn:dropped-slots ";
 
-    private SlotNote() {}
+    private SlotControlRecord() {}
 
     /** Returns the record for the complete set of slots that are being emptied. */
     static byte[][] lost(BitSet slots) {

@@ -17,12 +17,12 @@ import org.jspecify.annotations.Nullable;
  *
  * <p><i>Immutable.</i>
  */
-public final class Words {
+public final class ArgumentSplitter {
     private final byte[] line;
     private final int end;
     private int at;
 
-    private Words(byte[] line, int from, int to) {
+    private ArgumentSplitter(byte[] line, int from, int to) {
         this.line = line;
         this.at = from;
         this.end = to;
@@ -30,7 +30,7 @@ public final class Words {
 
     /** Returns the arguments of a line, or null if its quotes are unbalanced. */
     public static @Nullable List<byte[]> split(byte[] line, int from, int to) {
-        Words rest = new Words(line, from, to);
+        ArgumentSplitter rest = new ArgumentSplitter(line, from, to);
         List<byte[]> words = new ArrayList<>();
         while (rest.skipBlanks()) {
             byte[] word = rest.word();
