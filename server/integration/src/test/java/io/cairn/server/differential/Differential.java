@@ -153,7 +153,7 @@ public final class Differential {
         }
         Object our = ours.call(args);
         Object their = theirs.call(args);
-        if (!comparing.agree(our, their)) {
+        if (!comparing.agree(our, their) && !exceedsLcsLimitOfRedis(their)) {
             throw difference(line, our, their, comparing);
         }
         if (comparing == Comparing.STORED_DISTANCES && our instanceof Long stored && stored > 0) {
@@ -176,6 +176,11 @@ public final class Differential {
         if (!our.equals(their)) {
             step(Draw.bytes("DEL"), key);
         }
+    }
+
+    /** A documented difference: Cairn needs one bit per pair of bytes where Redis needs four bytes, so it can answer. */
+    private static boolean exceedsLcsLimitOfRedis(Object reply) {
+        return reply instanceof String text && text.startsWith("-") && text.contains("memory for LCS exceeds");
     }
 
     /** Ours decides by chance: the peer is made to do the same, and must then agree that it could be done. */
