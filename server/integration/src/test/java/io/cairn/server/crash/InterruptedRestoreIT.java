@@ -6,8 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.server.backup.tool.BackupTool;
 import io.cairn.server.backup.tool.ToolRun;
-import io.cairn.snapshot.peer.Await;
 import io.cairn.server.support.JavaCommand;
+import io.cairn.snapshot.peer.Await;
 import io.cairn.snapshot.peer.RespClient;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -1,8 +1,8 @@
 package io.cairn.server.crash;
 
 import io.cairn.engine.keyspace.Step;
-import io.cairn.snapshot.peer.Await;
 import io.cairn.server.support.JavaCommand;
+import io.cairn.snapshot.peer.Await;
 import io.cairn.snapshot.peer.RespClient;
 import java.io.BufferedReader;
 import java.io.IOException;

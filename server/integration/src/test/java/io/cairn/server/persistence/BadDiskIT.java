@@ -6,10 +6,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.cairn.server.Main;
+import io.cairn.server.support.JavaCommand;
 import io.cairn.server.support.RawClient;
 import io.cairn.snapshot.peer.Await;
 import io.cairn.snapshot.peer.FreePort;
-import io.cairn.server.support.JavaCommand;
 import io.cairn.snapshot.peer.RedisProcess;
 import io.cairn.snapshot.peer.RespClient;
 import java.io.EOFException;

@@ -4,10 +4,10 @@ import static io.cairn.snapshot.peer.Await.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.cairn.server.Main;
+import io.cairn.server.support.JavaCommand;
 import io.cairn.server.support.RawClient;
 import io.cairn.server.support.RunningServer;
 import io.cairn.snapshot.peer.FreePort;
-import io.cairn.server.support.JavaCommand;
 import io.cairn.snapshot.peer.PeerServer;
 import io.cairn.snapshot.peer.RedisProcess;
 import java.io.Closeable;
