@@ -115,7 +115,7 @@ final class KeyspaceReplacer {
         }
         if (context.keyspace() != next.keyspace()) {
             LOG.info(
-                    "discarding received keyspace: the role or primary changed generation={} id={}",
+                    "discarding the new keyspace because this node's role or primary has changed generation={} id={}",
                     next.name(),
                     next.keyspace().state().identity().id());
             next.close();
@@ -130,7 +130,7 @@ final class KeyspaceReplacer {
         try {
             old[0].close();
         } catch (StorageException e) {
-            LOG.info("replaced keyspace not closed cleanly reason=\"{}\"", e.getMessage());
+            LOG.info("the old keyspace did not close cleanly after it was replaced reason=\"{}\"", e.getMessage());
         }
         next.keyspace().refillCaches();
         context.steps().at(Step.BEFORE_DELETE);
@@ -166,9 +166,17 @@ final class KeyspaceReplacer {
                     earlier != null && install(earlier, isWanted, (rows, detached) -> Replay.all(detached, executor));
         }
         if (isRolledBack) {
-            LOG.info("rolled back id={} from={} to={}", active.identity().id(), end, active.offset());
+            LOG.info(
+                    "rolled back the data to an earlier offset id={} from={} to={}",
+                    active.identity().id(),
+                    end,
+                    active.offset());
         } else {
-            LOG.info("cannot roll back id={} from={} to={}", active.identity().id(), end, tail.position());
+            LOG.info(
+                    "cannot roll back the data to an earlier offset id={} from={} to={}",
+                    active.identity().id(),
+                    end,
+                    tail.position());
         }
         return isRolledBack;
     }

@@ -102,7 +102,11 @@ final class ReplicationHistory {
             active.changeRole(false);
             applier.resume();
             abortImports();
-            LOG.info("promoted id={} previous={} offset={}", next.id(), next.previousId(), next.previousEnd());
+            LOG.info(
+                    "promoted to primary id={} previous={} offset={}",
+                    next.id(),
+                    next.previousId(),
+                    next.previousEnd());
         });
     }
 

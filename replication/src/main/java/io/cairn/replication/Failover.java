@@ -190,7 +190,7 @@ public final class Failover {
     }
 
     private void state(State next, String reason) {
-        LOG.info("failover {} -> {} {}", state.infoName(), next.infoName(), reason);
+        LOG.info("failover state changed {} -> {} {}", state.infoName(), next.infoName(), reason);
         state = next;
     }
 }

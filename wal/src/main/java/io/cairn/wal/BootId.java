@@ -26,7 +26,10 @@ public final class BootId {
         try {
             return Files.readString(FILE).strip();
         } catch (IOException e) {
-            log.warn("cannot read the boot id, file={} reason={}", FILE, e.toString());
+            log.warn(
+                    "cannot read the boot ID; every restart is treated as a reboot file={} reason={}",
+                    FILE,
+                    e.toString());
             return UUID.randomUUID().toString();
         }
     }

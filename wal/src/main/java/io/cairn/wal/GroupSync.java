@@ -124,7 +124,7 @@ public final class GroupSync implements AutoCloseable {
             } catch (IOException e) {
                 if (!stopping) {
                     logger.error(
-                            "WAL sync thread stopped, end={} durable={} reason={}",
+                            "WAL sync thread stopped end={} durable={} reason={}",
                             wal.end(),
                             wal.durable(),
                             e.toString());

@@ -42,7 +42,7 @@ final class Listeners<L> {
             try {
                 call.accept((L) listener);
             } catch (RuntimeException | Error e) {
-                logger.error("WAL listener failed, listener={}", listener, e);
+                logger.error("WAL listener failed listener={}", listener, e);
             }
         }
     }

@@ -62,7 +62,7 @@ final class LogOpener {
         RecoveryReport report =
                 new RecoveryReport(created, recovery.closedCleanly(), recovery.sameBoot(), recovery.end(), identity);
         logger.info(
-                "WAL opened, id={} previous={} previousEnd={} start={} end={} segments={} created={} closedCleanly={}"
+                "WAL opened id={} previous={} previousEnd={} start={} end={} segments={} created={} closedCleanly={}"
                         + " sameBoot={}",
                 identity.id(),
                 identity.previousId(),

@@ -122,7 +122,7 @@ record LogState(Status status, SyncPolicy policy, long start, long durable, LogI
         try {
             new LogState(Status.OPEN, policy, start, durable, identity, NO_BOOT).write(in);
         } catch (IOException e) {
-            LOG.warn("cannot mark the WAL as failed, reason={}", e.toString());
+            LOG.warn("cannot record the failure in the WAL's metadata file reason={}", e.toString());
         }
     }
 

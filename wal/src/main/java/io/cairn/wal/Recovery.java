@@ -244,7 +244,7 @@ final class Recovery {
                 continue;
             }
             logger.warn(
-                    "truncating torn WAL tail, file={} reason=\"{}\" base={} end={} sameBoot={}",
+                    "truncating torn WAL tail file={} reason=\"{}\" base={} end={} sameBoot={}",
                     scan.corruption().file(),
                     scan.corruption().reason(),
                     scan.base(),
@@ -273,7 +273,7 @@ final class Recovery {
     private void deleteSegment(long base, String why) throws IOException {
         for (String name : List.of(SideFormat.sideName(base), SideFormat.logName(base))) {
             if (names.contains(name)) {
-                logger.warn("deleting segment of torn WAL tail, file={} reason={} end={}", name, why, end);
+                logger.warn("deleting a segment of the torn WAL tail file={} reason={} end={}", name, why, end);
                 directory.delete(name);
             }
         }

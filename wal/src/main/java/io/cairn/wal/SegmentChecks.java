@@ -79,7 +79,7 @@ final class SegmentChecks {
     synchronized void markCorrupt(Segment segment, CorruptLogException e) {
         if (segment.end() > intactFrom) {
             intactFrom = segment.end();
-            LOG.error("WAL segment is corrupt; replicas that need it will get a full resync, file={}", e.file(), e);
+            LOG.error("WAL segment is corrupt; replicas that need it will get a full resync file={}", e.file(), e);
         }
     }
 

@@ -97,7 +97,10 @@ final class Syncer {
         try {
             segment.writeFooter();
         } catch (IOException e) {
-            logger.warn("cannot seal WAL segment, base={} reason={}", segment.base(), e.toString());
+            logger.warn(
+                    "cannot write the footer of a full WAL segment; will retry base={} reason={}",
+                    segment.base(),
+                    e.toString());
             return;
         }
         segment.seal();

@@ -166,7 +166,7 @@ public final class Wal implements Closeable {
             writeState(LogState.Status.OPEN, policy, next);
         }
         logger.info(
-                "WAL replication id changed, id={} previous={} previousEnd={}",
+                "WAL replication ID changed id={} previous={} previousEnd={}",
                 next.id(),
                 next.previousId(),
                 next.previousEnd());
@@ -465,7 +465,7 @@ public final class Wal implements Closeable {
             long next = pins.raiseStart(
                     limit -> retention.choose(segments.all(), end(), Math.min(limit, proven), nowMillis, missingBytes));
             if (next > recordedStart) {
-                logger.info("deleting old WAL segments, from={} to={} end={}", recordedStart, next, end());
+                logger.info("deleting old WAL segments from={} to={} end={}", recordedStart, next, end());
                 writeState(LogState.Status.OPEN, policy, identity);
             }
             retention.delete(segments.removeBefore(next));
@@ -535,6 +535,6 @@ public final class Wal implements Closeable {
                 lock.close();
             }
         }
-        logger.info("WAL closed, id={} start={} end={} durable={}", identity.id(), start(), end(), durable());
+        logger.info("WAL closed id={} start={} end={} durable={}", identity.id(), start(), end(), durable());
     }
 }

@@ -61,7 +61,7 @@ final class WalStatus {
             }
         }
         if (isFirst) {
-            logger.error("WAL stopped after a storage failure, end={} durable={}", end, durable, cause);
+            logger.error("WAL stopped after a storage failure end={} durable={}", end, durable, cause);
             listeners.each(listener -> listener.accept(latched));
         }
         return latched;

@@ -312,7 +312,7 @@ public final class DataDirectory implements Closeable {
     public void deleteLeftovers(@Nullable String currentGeneration) throws IOException {
         for (Path generation : generations()) {
             if (!generation.getFileName().toString().equals(currentGeneration)) {
-                LOG.info("deleting leftover generation path={}", generation);
+                LOG.info("deleting an unused generation of the data directory path={}", generation);
                 delete(generation);
             }
         }

@@ -355,7 +355,7 @@ public final class Generation implements Closeable {
     private static Wal continueLostLog(
             DataDirectory data, EngineOptions options, String name, Wal wal, AppliedState state) throws IOException {
         LOG.warn(
-                "the WAL lost its tail and the row store is ahead of it applied={} log_end={} id={}",
+                "the end of the WAL was lost; restarting the WAL at the row store's offset applied={} log_end={} id={}",
                 state.offset(),
                 wal.end(),
                 state.identity().id());

@@ -137,7 +137,10 @@ public final class Staging implements Closeable {
             }
             data.delete(name);
         } catch (IOException | StorageException e) {
-            LOG.warn("failed to delete a staged generation; the next start will delete it generation={}", name, e);
+            LOG.warn(
+                    "failed to delete an unused copy of the data; the next start will delete it generation={}",
+                    name,
+                    e);
         }
     }
 }

@@ -236,7 +236,7 @@ public final class Janitor {
                 active.maintainRollbackPoints(space.isBelow(ROLLBACK_SPACE_FACTOR));
             }
         } catch (StoreFullException e) {
-            LOG.debug("skipping rollback points while the disk is full", e);
+            LOG.debug("skipping rollback checkpoints while the disk is full", e);
         }
         return collector.runOnce();
     }

@@ -103,7 +103,7 @@ final class LogRetentionTask {
         try {
             keyspace.flush();
         } catch (StoreFullException e) {
-            LOG.debug("flush and WAL trimming are waiting for disk space", e);
+            LOG.debug("the flush and the deletion of old WAL segments are waiting for disk space", e);
         }
         context.steps().at(Step.AFTER_FLUSH);
     }

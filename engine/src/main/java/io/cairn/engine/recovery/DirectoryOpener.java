@@ -95,7 +95,7 @@ public final class DirectoryOpener {
             context.keyspace(generation.keyspace());
             data.deleteLeftovers(generation.name());
             LOG.info(
-                    "recovered generation={} id={} offset={} replayed_bytes={} lag_bytes={} millis={}",
+                    "recovery completed generation={} id={} offset={} replayed_bytes={} lag_bytes={} millis={}",
                     generation.name(),
                     generation.keyspace().state().identity().id(),
                     generation.keyspace().end(),

@@ -175,7 +175,7 @@ public final class Applier {
             return true; // the role or keyspace changed; check again
         } catch (UnitFailedException e) {
             closeReplay();
-            LOG.debug("failed to apply an atomic unit", e);
+            LOG.debug("failed to apply a replicated command or transaction", e);
             stop(keyspace, e.command(), String.valueOf(e.getMessage()));
         } catch (OutOfMemoryError e) {
             closeReplay();

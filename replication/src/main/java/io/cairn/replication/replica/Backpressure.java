@@ -63,7 +63,12 @@ final class Backpressure {
             on = paused;
             channel.reading(!paused);
             String action = paused ? "paused reading" : "resumed reading";
-            LOG.info("link {} offset={} applied={} reason=\"{}\"", action, engine.offset(), engine.applied(), reason);
+            LOG.info(
+                    "replication link {} offset={} applied={} reason=\"{}\"",
+                    action,
+                    engine.offset(),
+                    engine.applied(),
+                    reason);
         }
     }
 }

@@ -304,7 +304,7 @@ public final class ReplicaLink {
         }
         if (complete) {
             LOG.info(
-                    "connection closed after the snapshot was received; installing it primary={}:{} reason=\"{}\"",
+                    "connection closed; installing the fully received snapshot primary={}:{} reason=\"{}\"",
                     host,
                     port,
                     reason);
@@ -326,7 +326,7 @@ public final class ReplicaLink {
     private void state(LinkState next, String reason) {
         if (state != next) {
             LOG.info(
-                    "link {} -> {} primary={}:{} id={} offset={} reason=\"{}\"",
+                    "replication link {} -> {} primary={}:{} id={} offset={} reason=\"{}\"",
                     state,
                     next,
                     host,

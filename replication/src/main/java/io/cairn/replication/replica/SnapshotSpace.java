@@ -104,7 +104,10 @@ final class SnapshotSpace {
         if (spare <= neededBytes && context.wallMillis().getAsLong() < retryAtMillis) {
             return false;
         }
-        LOG.info("requesting a snapshot again spare_bytes={} needed_bytes={}", spare, neededBytes);
+        LOG.info(
+                "retrying the full resync that was waiting for disk space spare_bytes={} needed_bytes={}",
+                spare,
+                neededBytes);
         neededBytes = 0;
         return true;
     }

@@ -85,7 +85,7 @@ public final class RocksDirectory {
             Files.write(boot, bootMarker(directory, bootId));
         } catch (IOException e) {
             LOG.warn(
-                    "cannot write the BOOT file; the next start will replay more of the WAL reason=\"{}\"",
+                    "cannot write the boot ID file (BOOT); the next start will replay more of the WAL reason=\"{}\"",
                     e.toString());
         }
         return database;

@@ -103,7 +103,7 @@ final class Archiver {
         try {
             known = Progress.read(progressFile());
         } catch (CorruptBackupException e) {
-            LOG.warn("the archiving progress is unreadable; starting a new history", e);
+            LOG.warn("the archiver's progress file is corrupt; starting a new archive history", e);
         }
         progress = known != null && known.place().equals(destination.place()) ? known : null;
         hold(engine.wal());
@@ -292,7 +292,7 @@ final class Archiver {
             wal.copyTo(FsDirectory.open(making), wal.end(), wal.streamDbAt(wal.end()), wal.identity());
             Files.move(making, rest());
         } catch (IOException | RuntimeException e) {
-            LOG.error("could not preserve the rest of the replaced WAL for archiving end={}", wal.end(), e);
+            LOG.error("could not preserve the unarchived part of the replaced WAL end={}", wal.end(), e);
         }
     }
 
@@ -342,7 +342,7 @@ final class Archiver {
         String reason = IoErrors.reason(e);
         if (!reason.equals(failure)) {
             LOG.warn("WAL archiving failed and will be retried reason=\"{}\"", reason);
-            LOG.debug("stack trace", e);
+            LOG.debug("stack trace of the archiving failure", e);
         }
         failure = reason;
         retryMillis = Math.min(2 * retryMillis, MAX_RETRY_MILLIS);
@@ -442,7 +442,7 @@ final class Archiver {
         try {
             return LogPart.readStaged(left);
         } catch (CorruptBackupException e) {
-            LOG.warn("a staged WAL part is corrupt and will be written again", e);
+            LOG.warn("a WAL file that was staged for archiving is corrupt and will be written again", e);
             return null;
         }
     }
@@ -501,7 +501,7 @@ final class Archiver {
                     known = send(rest, known, isLast ? rest.end() : partEnd(rest, known.position(), bytes));
                 }
             } catch (CorruptLogException e) {
-                LOG.error("the rest of the replaced WAL is corrupt and was not archived", e);
+                LOG.error("the unarchived part of the replaced WAL is corrupt and is discarded", e);
             }
         }
         delete(rest());
@@ -553,7 +553,7 @@ final class Archiver {
             gaps.add(isSame ? 1 : 0);
             LOG.warn(
                     "{}; starting a new history with a new base backup history={} archived={} position={}",
-                    isSame ? "the archived WAL has a gap" : "the archived history has ended",
+                    isSame ? "the archived WAL has a gap" : "the WAL does not continue the archived history",
                     before.history(),
                     before.position(),
                     position);

@@ -232,7 +232,7 @@ public final class BackupService implements AutoCloseable {
             String reason = IoErrors.reason(e);
             failure = elsewhere == null ? reason : failure; // a standalone backup reports to its caller only
             LOG.error("base backup failed reason=\"{}\"", reason);
-            LOG.debug("stack trace", e);
+            LOG.debug("stack trace of the base backup failure", e);
             throw e;
         }
     }

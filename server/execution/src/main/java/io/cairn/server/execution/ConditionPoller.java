@@ -65,7 +65,7 @@ final class ConditionPoller implements AutoCloseable {
             } catch (InterruptedException e) {
                 LOG.warn("ignoring unexpected interrupt", e);
             } catch (RuntimeException | Error e) {
-                LOG.error("polling parked requests failed; continuing", e);
+                LOG.error("polling waiting commands failed; continuing", e);
             }
         }
     }

@@ -144,7 +144,7 @@ final class WorkerPool implements AutoCloseable {
             } catch (InterruptedException e) {
                 LOG.warn("ignoring unexpected interrupt", e);
             } catch (RuntimeException | Error e) {
-                LOG.error("task failed", e);
+                LOG.error("worker thread task failed", e);
             }
         }
     }

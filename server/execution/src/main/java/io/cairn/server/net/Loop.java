@@ -163,7 +163,9 @@ final class Loop {
     void checkLimits(long nowMillis) {
         if (nowMillis - loggedMillis > TimeUnit.SECONDS.toMillis(1)) {
             if (closings > MAX_LOGGED_CLOSINGS) {
-                LOG.warn("more connections were closed for similar reasons count={}", closings - MAX_LOGGED_CLOSINGS);
+                LOG.warn(
+                        "suppressed further log messages about closed connections count={}",
+                        closings - MAX_LOGGED_CLOSINGS);
             }
             loggedMillis = nowMillis;
             closings = 0;

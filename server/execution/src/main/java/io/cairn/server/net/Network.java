@@ -123,7 +123,7 @@ public final class Network implements AutoCloseable {
             watch(loop);
             arriving.closeTimedOut(System.currentTimeMillis());
         } catch (RuntimeException | Error e) {
-            LOG.error("event loop tick failed; continuing", e);
+            LOG.error("periodic event loop task failed; continuing", e);
         }
     }
 

@@ -42,7 +42,7 @@ public final class SourceAddress {
             return new InetSocketAddress(address, 0);
         } catch (IOException e) {
             LOG.warn(
-                    "cannot use bind-source-addr, falling back to the default address={} reason={}",
+                    "cannot use bind-source-addr; using the default source address instead address={} reason={}",
                     name,
                     e.getMessage());
             return null;

@@ -391,7 +391,10 @@ public final class FileLoad implements InitialData {
         if (!rules.takesTorn()) {
             throw new IOException(what + ": " + rules.toTakeTorn() + ", or truncate the file there");
         }
-        LOG.warn("{}: loading it up to there and leaving the file unchanged bytes_skipped={}", what, bytes - whole);
+        LOG.warn(
+                "{}: loading it up to that position and leaving the file unchanged bytes_skipped={}",
+                what,
+                bytes - whole);
     }
 
     private void report(Path file, long position, long bytes) {

@@ -62,7 +62,7 @@ public final class FirstStart {
         String named = configuration.text(Directives.LOAD_RDB);
         if (!engine.isNew()) {
             if (!named.isEmpty()) {
-                LOG.warn("load-rdb ignored, the data directory holds data already file={}", named);
+                LOG.warn("load-rdb ignored, the data directory already contains data file={}", named);
             }
             logOtherFiles();
             return;
@@ -135,7 +135,7 @@ public final class FirstStart {
         loadWithStackForScripts(engine, load);
         long keys = engine.keyspace().state().allKeys();
         LOG.info(
-                "loaded from={} keys={} commands={} millis={}",
+                "data files loaded from={} keys={} commands={} millis={}",
                 files.named(),
                 keys,
                 load.commands(),

@@ -148,7 +148,7 @@ final class LinkNetwork implements Connector, AutoCloseable {
         @Override
         public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
             if (!(cause instanceof java.io.IOException)) {
-                LOG.error("link failed", cause);
+                LOG.error("connection to the primary failed unexpectedly", cause);
             }
             events.closed("connection to the primary failed: " + cause);
             ctx.close();
@@ -164,7 +164,7 @@ final class LinkNetwork implements Connector, AutoCloseable {
         try {
             group.execute(task);
         } catch (RejectedExecutionException e) {
-            LOG.debug("link thread has stopped, task dropped", e);
+            LOG.debug("replication link thread has stopped, task dropped", e);
         }
     }
 
@@ -178,7 +178,7 @@ final class LinkNetwork implements Connector, AutoCloseable {
         try {
             task.run();
         } catch (RuntimeException | Error e) {
-            LOG.error("replication tick failed", e);
+            LOG.error("replication task failed unexpectedly", e);
         }
     }
 

@@ -94,7 +94,9 @@ final class Contexts {
                 .endpointIdentificationAlgorithm(configuration.isYes(TlsDirectives.CHECK_HOST) ? "HTTPS" : null)
                 .build();
         if (!OpenSsl.isAvailable()) {
-            LOG.info("BoringSSL is not available reason={}", String.valueOf(OpenSsl.unavailabilityCause()));
+            LOG.info(
+                    "BoringSSL is not available; using the JDK for TLS reason={}",
+                    String.valueOf(OpenSsl.unavailabilityCause()));
         }
     }
 

@@ -64,7 +64,7 @@ record TrustStore(Set<X509Certificate> certificates, Set<Distrust> distrusted, L
                 try {
                     addCertificates(PemFile.read(TlsDirectives.CA_DIR, file));
                 } catch (ConfigException e) {
-                    LOG.warn("skipping {}", e.getMessage());
+                    LOG.warn("skipping a CA certificate file: {}", e.getMessage());
                 }
             }
         } catch (IOException e) {

@@ -138,7 +138,7 @@ public final class ClusterMachine {
     private void detectStall() {
         long now = ports.nowMillis();
         if (tickedMillis != 0 && now - tickedMillis > ports.settings().timeoutMillis()) {
-            LOG.warn("this node was stalled for {} ms", now - tickedMillis);
+            LOG.warn("this process was stalled for {} ms, longer than cluster-node-timeout", now - tickedMillis);
             tickedMillis = now;
             detector.wasAway();
         }
@@ -181,7 +181,7 @@ public final class ClusterMachine {
         describeMyself();
         for (Member member : members.others()) {
             if (member.is(NodeFlag.HANDSHAKE) && now - member.createdMillis > Math.max(timeout, MIN_HANDSHAKE_MILLIS)) {
-                LOG.info("handshake timed out node={}", member);
+                LOG.info("cluster handshake timed out node={}", member);
                 members.remove(member);
             } else if (member.link == null
                     && !member.is(NodeFlag.NO_ADDRESS)
@@ -214,10 +214,10 @@ public final class ClusterMachine {
                         ports.stuckMillis());
             } else if (isStuck) {
                 LOG.error(
-                        "unable to commit for {} ms: this node stops responding on the cluster bus",
+                        "unable to commit writes for {} ms: this node stops responding on the cluster bus",
                         ports.stuckMillis());
             } else {
-                LOG.info("this node can commit again and resumes responding on the cluster bus");
+                LOG.info("this node can commit writes again and resumes responding on the cluster bus");
             }
             detector.isSilent(isStuck);
         }

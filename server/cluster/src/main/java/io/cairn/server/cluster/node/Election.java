@@ -135,7 +135,11 @@ final class Election {
                     + rank * RANK_MILLIS
                     + shardsBefore(former) * SHARD_MILLIS;
             messenger.broadcastPong(members.replicasOf(former)); // Lets the other replicas rank themselves.
-            LOG.info("election in {} ms rank={} offset={}", dueMillis - ports.nowMillis(), rank, ports.offset());
+            LOG.info(
+                    "failover election starts in {} ms rank={} offset={}",
+                    dueMillis - ports.nowMillis(),
+                    rank,
+                    ports.offset());
         }
     }
 
@@ -172,7 +176,7 @@ final class Election {
         if (votes.size() >= members.majority()) {
             isWon = true;
             long won = epoch;
-            LOG.info("election won epoch={} votes={}", won, votes.size());
+            LOG.info("failover election won epoch={} votes={}", won, votes.size());
             @Nullable Member former = members.myself().primary();
             role.lead(() -> {
                 if (isWon && epoch == won) { // A manual failover may have timed out meanwhile.

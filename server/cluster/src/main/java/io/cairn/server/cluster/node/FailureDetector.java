@@ -103,7 +103,10 @@ final class FailureDetector {
     /** Marks a node as failed, after the majority has agreed. */
     void fail(Member member) {
         if (member != members.myself() && !member.is(NodeFlag.FAILED)) {
-            LOG.warn("node has failed node={} slots={}", member, member.slots.cardinality());
+            LOG.warn(
+                    "node is unreachable for a majority of primaries, marked as FAIL node={} slots={}",
+                    member,
+                    member.slots.cardinality());
             member.set(NodeFlag.FAILED, true);
             member.set(NodeFlag.SUSPECTED, false);
             member.failedMillis = ports.nowMillis();
@@ -184,7 +187,7 @@ final class FailureDetector {
     void evaluate() {
         State next = state();
         if (next != members.state()) {
-            LOG.info("cluster state={} before={}", next, members.state());
+            LOG.info("cluster state changed state={} before={}", next, members.state());
             members.state(next);
         }
     }

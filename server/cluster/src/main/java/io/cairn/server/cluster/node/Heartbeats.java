@@ -54,7 +54,7 @@ final class Heartbeats {
         if (link.isOutgoing && expected != null) {
             if (expected.is(NodeFlag.HANDSHAKE)) {
                 if (sender != null) {
-                    LOG.info("handshake with an already known node node={}", sender);
+                    LOG.info("handshake reached a node that is already known node={}", sender);
                     moved(sender, header, expected.ip());
                     members.remove(expected);
                     return;
@@ -62,7 +62,10 @@ final class Heartbeats {
                 greeted(expected, header);
                 sender = expected;
             } else if (!expected.id().equals(header.sender())) {
-                LOG.warn("node ID mismatch at the address of node={} id={}", expected, header.sender());
+                LOG.warn(
+                        "a node with a different ID answered at the address of node={} id={}",
+                        expected,
+                        header.sender());
                 expected.set(NodeFlag.NO_ADDRESS, true);
                 expected.address("", 0, 0, 0);
                 expected.unlink();

@@ -55,7 +55,7 @@ final class ReplicaMigration {
                 .min(Comparator.comparing(Member::id))
                 .orElse(null);
         if (first == members.myself()) {
-            LOG.info("migrating to an orphaned primary from={} to={}", mine, orphan);
+            LOG.info("this replica is migrating to a primary that has no replicas from={} to={}", mine, orphan);
             role.follow(orphan);
         }
     }

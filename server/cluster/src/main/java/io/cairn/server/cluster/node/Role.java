@@ -32,7 +32,7 @@ final class Role {
     /** Makes this node a replica of the given primary. */
     void follow(Member primary) {
         Member myself = members.myself();
-        LOG.info("this node becomes a replica primary={} slots={}", primary, myself.slots.cardinality());
+        LOG.info("this node is now a replica primary={} slots={}", primary, myself.slots.cardinality());
         changes++;
         isLeading = false;
         members.ownAll(myself, null);
@@ -100,7 +100,7 @@ final class Role {
         }
         myself.configEpoch(epoch);
         members.bind();
-        LOG.info("this node is the primary now epoch={} slots={} before={}", epoch, myself.slots.cardinality(), former);
+        LOG.info("this node is now a primary epoch={} slots={} before={}", epoch, myself.slots.cardinality(), former);
         messenger.broadcastPong(members.others());
     }
 }

@@ -76,10 +76,10 @@ final class SlotClaims {
     /** Handles the loss of slots from this node's shard to another node. */
     private void taken(Member myPrimary, Member by, BitSet slots, BitSet taken) {
         if (myPrimary.slots.isEmpty() || taken.cardinality() > 1) {
-            LOG.info("slots of this shard taken over count={} by={}", taken.cardinality(), by);
+            LOG.info("another node took over slots of this shard count={} by={}", taken.cardinality(), by);
         } else {
             // Typically one of many during resharding.
-            LOG.debug("slot of this shard taken over slot={} by={}", taken.nextSetBit(0), by);
+            LOG.debug("another node took over a slot of this shard slot={} by={}", taken.nextSetBit(0), by);
         }
         boolean isReplaced = slots.equals(taken);
         if (myPrimary.slots.isEmpty() && (isReplaced || ports.settings().replicasMigrate())) {

@@ -97,7 +97,7 @@ final class Import {
         } catch (CommandException e) {
             fail("Failed to process command during slot migration. " + e.reply());
         } catch (RuntimeException | Error e) {
-            LOG.debug("import failed move={}", move, e);
+            LOG.debug("slot import failed move={}", move, e);
             fail("Failed to process command during slot migration. " + e.getMessage());
         } finally {
             writes.abandon();
@@ -122,7 +122,7 @@ final class Import {
     /** Fails the import and closes the link. The source keeps the slots unless it has granted the takeover. */
     void fail(String reason) {
         if (!isOver) {
-            LOG.warn("import failed move={} source={} reason=\"{}\"", move, move.source(), reason);
+            LOG.warn("slot import failed move={} source={} reason=\"{}\"", move, move.source(), reason);
             move.end(State.CLEANING_UP, reason, System.currentTimeMillis());
             end();
         }

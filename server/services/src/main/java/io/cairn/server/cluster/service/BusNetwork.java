@@ -242,7 +242,7 @@ final class BusNetwork implements Executor, AutoCloseable {
         try {
             task.run();
         } catch (RuntimeException | Error e) {
-            LOG.error("cluster task failed", e);
+            LOG.error("cluster bus task failed unexpectedly", e);
         }
     }
 
