@@ -270,8 +270,8 @@ fit_memory() {
 
     # Native memory (write buffer, blocks, row cache) uses huge pages where the system offers them on request, and is
     # not returned to the system after each flush. All threads use one arena, because only the main arena grows by more
-    # than is requested: any other makes a system call for each block that RocksDB reads. docs/benchmarks.md has the
-    # measurements.
+    # than is requested: any other makes a system call for each block that RocksDB reads. docs/decisions.md gives the
+    # measured effect of the single arena.
     malloc=(hugetlb=1 arena_max=1 top_pad=16777216 mmap_threshold=33554432 trim_threshold=268435456)
     printf -v tunables ':glibc.malloc.%s' "${malloc[@]}"
     export GLIBC_TUNABLES=${GLIBC_TUNABLES:-${tunables#:}}
@@ -279,9 +279,9 @@ fit_memory() {
 
 # choose_collector: adds the garbage collector and the size of the young generation, a part of SHARED_MB, to FLAGS.
 #
-# The parallel collector has the cheapest barriers and thus the best throughput (docs/benchmarks.md). CAIRN_JAVA_OPTS
-# can select another one. By default its young generation grows to a third of the heap, and each page must first be
-# faulted in: gigabytes of memory that only make collections less frequent.
+# The parallel collector has the cheapest barriers and thus the best throughput. CAIRN_JAVA_OPTS can select another
+# one. By default its young generation grows to a third of the heap, and each page must first be faulted in: gigabytes
+# of memory that only make collections less frequent. docs/decisions.md has the measurements for the young generation.
 choose_collector() {
     local young_mb
     if [[ "${CAIRN_JAVA_OPTS:-}" != *-XX:+Use*GC* ]]; then
