@@ -46,7 +46,8 @@ import org.slf4j.LoggerFactory;
  * {@link #promote} starts a new history that continues the old one, and {@link #adopt} follows a primary that has done
  * so.
  *
- * <p>Role changes ({@link ReplicationHistory}) and keyspace replacements ({@link KeyspaceReplacer}) are mutually exclusive with each other and with all batches.
+ * <p>Role changes ({@link ReplicationHistory}) and keyspace replacements ({@link KeyspaceReplacer}) are mutually
+ * exclusive with each other and with all batches.
  *
  * <p><i>Thread-safe.</i>
  */

@@ -6,7 +6,10 @@
  * context in which {@link io.cairn.engine.keyspace.CommandBatch}es run and commit (WAL first, rows second, reply last).
  * The engine knows nothing about sockets or the meaning of commands.
  *
- * <p>The subpackages, from the bottom up: {@code rows} stores ordered rows, {@code keyspace} commits batches, {@code types} implements the value types, {@code replay} applies the WAL, {@code directory} manages the files, {@code maintenance} does the background work, {@code recovery} opens the data at startup, and {@code offline} loads and restores it without a server. None of them depends on this package.
+ * <p>The subpackages, from the bottom up: {@code rows} stores ordered rows, {@code keyspace} commits batches,
+ * {@code types} implements the value types, {@code replay} applies the WAL, {@code directory} manages the files,
+ * {@code maintenance} does the background work, {@code recovery} opens the data at startup, and {@code offline} loads
+ * and restores it without a server. None of them depends on this package.
  */
 @NullMarked
 package io.cairn.engine;

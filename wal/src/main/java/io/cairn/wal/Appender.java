@@ -5,7 +5,8 @@ import java.nio.ByteBuffer;
 import java.util.concurrent.atomic.LongAdder;
 
 /**
- * Writes records to the active segment of a {@link Wal}, rolls back failed writes, and starts a new segment when the active one is full.
+ * Writes records to the active segment of a {@link Wal}, rolls back failed writes, and starts a new segment when the
+ * active one is full.
  *
  * <p><i>Not thread-safe:</i> the caller serializes appends. Any thread may subscribe or read the record count.
  */

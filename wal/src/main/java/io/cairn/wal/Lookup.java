@@ -4,7 +4,7 @@ import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds segments and records by position.
+ * Finds WAL segments and records by position.
  *
  * <p><i>Thread-safe.</i>
  */

@@ -7,7 +7,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Makes the appended records of a {@link Wal} durable: syncs the directory and the segments, seals full segments, and advances the durable position.
+ * Makes the appended records of a {@link Wal} durable: syncs the directory and the segments, seals full segments, and
+ * advances the durable position.
  *
  * <p><i>Thread-safe.</i>
  */

@@ -7,7 +7,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The state that appends and syncs share: the end, the durable position, and whether the WAL is closed or has failed. After the first storage failure the WAL permanently rejects writes.
+ * The state that appends and syncs share: the end, the durable position, and whether the WAL is closed or has failed.
+ * After the first storage failure the WAL permanently rejects writes.
  *
  * <p><i>Thread-safe.</i>
  */

@@ -6,7 +6,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.SplittableRandom;
 
 /**
- * Generates the requests of a mix. Keys are named as in {@link KeyLoader}.
+ * Generates the requests of a workload mix. Keys are named as in {@link KeyLoader}.
  *
  * <p><i>Confined to one thread.</i>
  */

@@ -34,8 +34,8 @@ import org.openjdk.jmh.annotations.TearDown;
 import org.openjdk.jmh.annotations.Warmup;
 
 /**
- * The cost of a write without the network: batches of a hundred SETs, committed to the WAL and the row store. Results
- * are per SET.
+ * A JMH benchmark of the cost of a write without the network: batches of a hundred SETs, committed to the WAL and the
+ * row store. Results are per SET.
  *
  * <p><i>Confined to the benchmark's threads.</i>
  */

@@ -14,7 +14,7 @@ import org.openjdk.jmh.annotations.State;
 import org.openjdk.jmh.annotations.Warmup;
 
 /**
- * The CRC64 of snapshots. Results are per byte.
+ * A JMH benchmark of the CRC64 checksum of snapshots. Results are per byte.
  *
  * <p><i>Confined to the benchmark's threads.</i>
  */

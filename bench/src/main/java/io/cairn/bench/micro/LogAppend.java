@@ -21,7 +21,7 @@ import org.openjdk.jmh.annotations.TearDown;
 import org.openjdk.jmh.annotations.Warmup;
 
 /**
- * Appends one batch of requests to the WAL, syncing once per segment. Results are per request.
+ * A JMH benchmark that appends one batch of requests to the WAL, syncing once per segment. Results are per request.
  *
  * <p><i>Confined to the benchmark's threads.</i>
  */

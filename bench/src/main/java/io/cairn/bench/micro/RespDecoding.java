@@ -14,7 +14,7 @@ import org.openjdk.jmh.annotations.State;
 import org.openjdk.jmh.annotations.Warmup;
 
 /**
- * Decodes pipelined SET requests. Results are per request.
+ * A JMH benchmark that decodes pipelined SET requests. Results are per request.
  *
  * <p><i>Confined to the benchmark's threads.</i>
  */

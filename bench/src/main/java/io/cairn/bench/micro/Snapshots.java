@@ -29,7 +29,7 @@ import org.openjdk.jmh.annotations.TearDown;
 import org.openjdk.jmh.annotations.Warmup;
 
 /**
- * The RDB codec on string keys. Results are per key.
+ * A JMH benchmark of the RDB codec on string keys. Results are per key.
  *
  * <p><i>Confined to the benchmark's threads.</i>
  */

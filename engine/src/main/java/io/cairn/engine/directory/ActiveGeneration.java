@@ -130,7 +130,10 @@ public final class ActiveGeneration {
         }
     }
 
-    /** Runs {@code work} while no other batch runs. The keyspace lock is taken first, because it also guards the control batch. */
+    /**
+     * Runs {@code work} while no other batch runs. The keyspace lock is taken first, because it also guards the control
+     * batch.
+     */
     public void exclusively(Runnable work) {
         context.exclusively(() -> control.exclusively(options.wallMillis().getAsLong(), work));
     }

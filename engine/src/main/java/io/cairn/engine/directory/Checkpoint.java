@@ -81,8 +81,8 @@ public final class Checkpoint implements Closeable {
     }
 
     /**
-     * Returns the immutable files that hold the rows, as input for a {@link io.cairn.engine.offline.DirectoryRestore}. They exist until the
-     * checkpoint is closed. With the memory engine, this call writes them.
+     * Returns the immutable files that hold the rows, as input for a {@link io.cairn.engine.offline.DirectoryRestore}.
+     * They exist until the checkpoint is closed. With the memory engine, this call writes them.
      */
     public List<Path> files() throws IOException {
         if (!Files.exists(path)) {

@@ -27,7 +27,8 @@ import org.slf4j.LoggerFactory;
  * <pre>
  *   LOCK                 held by the running process
  *   CURRENT              one line: "cairn 1 gen-000007 primary" (format, current generation, its {@link Stage})
- *   LOADING              names the generation that is being loaded from files, see {@link io.cairn.engine.offline.DirectoryLoad}
+ *   LOADING              names the generation that is being loaded from files, see
+ *                        {@link io.cairn.engine.offline.DirectoryLoad}
  *   gen-000007/store/    the RocksDB row store
  *   gen-000007/image     or the rows of the memory engine at a WAL offset, see {@link Image}
  *   gen-000007/wal/      the WAL

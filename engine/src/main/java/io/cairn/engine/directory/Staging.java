@@ -20,8 +20,8 @@ import org.slf4j.LoggerFactory;
 /**
  * A keyspace that is being received alongside the current one, during a full resync or an import.
  *
- * <p>Keys are sent to {@link #sink()}. Then {@link io.cairn.engine.Engine#install} replaces the current keyspace with this one, or
- * {@link #close()} discards it. A crash before the installation leaves the old keyspace unchanged.
+ * <p>Keys are sent to {@link #sink()}. Then {@link io.cairn.engine.Engine#install} replaces the current keyspace with
+ * this one, or {@link #close()} discards it. A crash before the installation leaves the old keyspace unchanged.
  *
  * <p><i>Confined to the loading thread.</i>
  */

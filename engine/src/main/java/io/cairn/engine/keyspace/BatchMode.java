@@ -1,7 +1,8 @@
 package io.cairn.engine.keyspace;
 
 /**
- * The clock of a {@link CommandBatch} and the origin of its commands: clients, a replication stream or an import source. These determine which keys count as expired and what may be written.
+ * The clock of a {@link CommandBatch} and the origin of its commands: clients, a replication stream or an import
+ * source. These determine which keys count as expired and what may be written.
  *
  * <p><i>Confined to the batch's thread.</i>
  */

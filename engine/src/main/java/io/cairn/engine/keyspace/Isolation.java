@@ -11,11 +11,12 @@ import org.jspecify.annotations.Nullable;
  * Keeps a script or transaction serializable where the locks of its keys are not enough.
  *
  * <ul>
- *   <li><b>The keyspace.</b> Key counts and iterations depend on keys that do not exist yet, so they need the locks of all keys.
- *       {@link WholeDatabases} and {@link KeyWalk} check this, which covers every command that is built on them.
- *   <li><b>The clock</b> is frozen when the unit begins, after its declared keys are locked. An undeclared key that is locked later may
- *       have been written by a unit that read a later time. A unit that reads the clock is then retried with that key locked in advance, so
- *       the times that are stored in a key never decrease.
+ *   <li><b>The keyspace.</b> Key counts and iterations depend on keys that do not exist yet, so they need the locks of
+ *       all keys. {@link WholeDatabases} and {@link KeyWalk} check this, which covers every command that is built on
+ *       them.
+ *   <li><b>The clock</b> is frozen when the unit begins, after its declared keys are locked. An undeclared key that is
+ *       locked later may have been written by a unit that read a later time. A unit that reads the clock is then
+ *       retried with that key locked in advance, so the times that are stored in a key never decrease.
  * </ul>
  *
  * <p><i>Confined to the batch's thread.</i>

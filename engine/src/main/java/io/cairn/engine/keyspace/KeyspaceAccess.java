@@ -4,7 +4,8 @@ import io.cairn.engine.rows.ReadOptions;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A batch's hold on the keyspace lock, and the keyspace that it may use meanwhile. An open batch holds the lock in shared mode, unless it is in exclusive mode, which spans any number of commits.
+ * A batch's hold on the keyspace lock, and the keyspace that it may use meanwhile. An open batch holds the lock in
+ * shared mode, unless it is in exclusive mode, which spans any number of commits.
  *
  * <p><i>Confined to the batch's thread.</i>
  */

@@ -11,7 +11,8 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads and writes rows through a {@link CommandBatch}'s uncommitted changes. The value types store the elements of large collections with it.
+ * Reads and writes rows through a {@link CommandBatch}'s uncommitted changes. The value types store the elements of
+ * large collections with it.
  *
  * <p>Changes are recorded in the batch's undo log and count against its row and heap limits.
  *

@@ -1,5 +1,6 @@
 /**
- * The background work of a running engine: active expiry, eviction, garbage collection of dropped values, WAL retention and monitoring of free disk space.
+ * The background work of a running engine: active expiry, eviction, garbage collection of dropped values, WAL retention
+ * and monitoring of free disk space.
  *
  * <p>{@link io.cairn.engine.maintenance.Janitor} schedules it.
  */

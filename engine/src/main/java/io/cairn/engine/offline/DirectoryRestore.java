@@ -33,7 +33,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Builds a data directory from the files of a {@link io.cairn.engine.directory.Checkpoint} and the commands that were logged after it.
+ * Builds a data directory from the files of a {@link io.cairn.engine.directory.Checkpoint} and the commands that were
+ * logged after it.
  *
  * <pre>
  *   RESTORING := 'cairn 1 ' generation ' ' stage LF what
@@ -43,9 +44,9 @@ import org.jspecify.annotations.Nullable;
  * </pre>
  *
  * <p>{@link #open} locks a directory that is empty or holds an interrupted restore. The caller copies the files into
- * {@link #directory}, opens them with {@link #rows}, executes commands through {@link #context} and calls {@link #finish}.
- * No server can start on the directory before that. If the process exits earlier, the same sequence resumes the
- * restore.
+ * {@link #directory}, opens them with {@link #rows}, executes commands through {@link #context} and calls
+ * {@link #finish}. No server can start on the directory before that. If the process exits earlier, the same sequence
+ * resumes the restore.
  *
  * <p><i>Confined to the restoring thread.</i>
  */

@@ -4,7 +4,8 @@ import io.cairn.engine.keyspace.SlotControlRecord;
 import io.cairn.engine.resp.ProtocolException;
 
 /**
- * The commands that structure a replication stream, as opposed to those that change data.
+ * The commands that structure a replication stream, such as SELECT, MULTI and PING, as opposed to those that change
+ * data.
  *
  * <p><i>Immutable.</i>
  */

@@ -97,8 +97,8 @@ public final class ReplicaLogWriter {
     }
 
     /**
-     * Fails if the WAL was {@link io.cairn.engine.Engine#renew reopened} in the middle of a unit, since the earlier parts are then
-     * lost.
+     * Fails if the WAL was {@link io.cairn.engine.Engine#renew reopened} in the middle of a unit, since the earlier
+     * parts are then lost.
      */
     private Keyspace keyspaceForParts() {
         Keyspace keyspace = current();

@@ -1,7 +1,8 @@
 package io.cairn.engine.replay;
 
 /**
- * Thrown when a stream may no longer change the keyspace. No more of it is accepted.
+ * Thrown when a command stream, such as a replication stream, may no longer change the keyspace. No more of it is
+ * accepted.
  *
  * <p><i>Immutable.</i>
  */

@@ -4,7 +4,8 @@ import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Thrown when an atomic unit of the stream cannot be executed. None of it is applied, and everything before it is.
+ * Thrown when a command or transaction from the WAL or a replication stream cannot be executed. None of it is applied,
+ * and everything before it is.
  *
  * <p><i>Immutable.</i>
  */

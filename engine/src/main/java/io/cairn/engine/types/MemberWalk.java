@@ -9,8 +9,9 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Looks up members of a set or sorted set in rows with a merge join. The members must be requested in row order, as an
- * {@link io.cairn.engine.types.element.ElementCursor} over another collection returns them. Advancing a cursor costs a fraction of a point lookup.
+ * Uses a merge join to look up members of a large set or sorted set, which is stored as element rows. The members must
+ * be requested in row order, as an {@link io.cairn.engine.types.element.ElementCursor} over another collection returns
+ * them. Advancing a cursor costs a fraction of a point lookup.
  *
  * <p>The collection must not be modified meanwhile, and this object must be closed.
  *

@@ -1,5 +1,6 @@
 /**
- * What both roles of replication share: the settings, the capabilities that a replica announces, and the connection to the peer.
+ * What both roles of replication share: the settings, the capabilities that a replica announces, and the connection to
+ * the peer.
  */
 @NullMarked
 package io.cairn.replication.peer;

@@ -6,7 +6,7 @@ import java.nio.ByteBuffer;
 import java.util.function.LongSupplier;
 
 /**
- * Applies the stream as it arrives. Used in memory mode without a WAL, where it cannot be stored first.
+ * Applies the replication stream as it arrives. Used in memory mode without a WAL, where it cannot be stored first.
  *
  * <p><i>Confined to the link thread.</i>
  */

@@ -134,8 +134,8 @@ final class Handshake {
     }
 
     /**
-     * Whether this node must acknowledge offset 0. Redis and Valkey ignore {@link Capabilities#BACKUP_FOLLOWER}, so a backup follower can avoid their
-     * FAILOVER and WAIT only by appearing to lag.
+     * Whether this node must acknowledge offset 0. Redis and Valkey ignore {@link Capabilities#BACKUP_FOLLOWER}, so a
+     * backup follower can avoid their FAILOVER and WAIT only by appearing to lag.
      */
     boolean hidesOffset() {
         return settings.backupFollower() && reportedIds == null;

@@ -6,7 +6,7 @@ import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Buffers the bytes that a link has received but not yet consumed.
+ * Buffers the bytes that a replication link has received but not yet consumed.
  *
  * <p><i>Confined to the link thread.</i>
  */

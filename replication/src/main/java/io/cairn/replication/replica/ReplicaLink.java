@@ -23,9 +23,9 @@ import org.slf4j.LoggerFactory;
  * replica") lists the state transitions.
  *
  * <p>Complete commands and transactions are appended to the WAL verbatim as they arrive, at the primary's offsets, and
- * the {@link io.cairn.engine.replay.Applier} executes them asynchronously. The applied offset is acknowledged every second and
- * on request. Reading pauses while too much of the WAL is unapplied. During a full resync the old keyspace stays
- * unchanged until the snapshot is completely stored.
+ * the {@link io.cairn.engine.replay.Applier} executes them asynchronously. The applied offset is acknowledged every
+ * second and on request. Reading pauses while too much of the WAL is unapplied. During a full resync the old keyspace
+ * stays unchanged until the snapshot is completely stored.
  *
  * <p>The accessors marked as readable by all threads may be called from any thread.
  *

@@ -3,7 +3,8 @@ package io.cairn.replication.replica;
 import java.nio.ByteBuffer;
 
 /**
- * Decides, from the outcome of earlier attempts, whether a link may resume from this node's data or must request a full resync.
+ * Decides, from the outcome of earlier attempts, whether a link may resume from this node's data or must request a full
+ * resync.
  *
  * <p><i>Confined to the link thread.</i>
  */

@@ -21,6 +21,8 @@ public interface RdbEvents {
      */
     default void databaseSize(int db, long keys, long expires) {}
 
-    /** A key that ends at {@code position} was passed to the sink. {@link RdbReader#resumeAfter} can resume from there. */
+    /**
+     * A key that ends at {@code position} was passed to the sink. {@link RdbReader#resumeAfter} can resume from there.
+     */
     default void key(int db, long position) {}
 }

@@ -28,8 +28,8 @@ import org.jspecify.annotations.Nullable;
  * the store is in use, or here if there are so many files that the first writes would stall.
  *
  * <p>Life cycle: {@link #begin}, batches, {@link #finish}; the directory can then be opened like any other store. After
- * an early close or a crash, the directory is valid up to the last {@link #keep}, and {@link #resume} resumes from there.
- * Without such a call, the directory is unusable.
+ * an early close or a crash, the directory is valid up to the last {@link #keep}, and {@link #resume} resumes from
+ * there. Without such a call, the directory is unusable.
  *
  * <p><i>Confined to the loading thread.</i>
  */

@@ -17,7 +17,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The field expiry times of a hash in rows. Each expiring field has two SCORES rows under the hash's version.
+ * The field expiry times of a large hash, which is stored as element rows. Each expiring field has two SCORES rows
+ * under the hash's version.
  *
  * <pre>
  *   by field: key := version(8) 00 hash(4) name    value := expiry(8)

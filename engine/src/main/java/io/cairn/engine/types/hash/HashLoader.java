@@ -17,7 +17,7 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Builds one hash in bulk.
+ * Builds one hash during a bulk load.
  *
  * <p><i>Confined to the loading thread.</i>
  */

@@ -14,7 +14,8 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Builds a list in bulk. Items are buffered while they fit in a meta row, and all move to rows once they do not.
+ * Builds a list during a bulk load. Items are buffered while they fit in a meta row, and all move to rows once they do
+ * not.
  *
  * <p><i>Confined to the loading thread.</i>
  */

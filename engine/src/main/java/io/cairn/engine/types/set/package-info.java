@@ -1,5 +1,6 @@
 /**
- * The set type. {@link io.cairn.engine.types.set.Sets} reads sets, and {@link io.cairn.engine.types.set.SetEdit} modifies them.
+ * The set type. {@link io.cairn.engine.types.set.Sets} reads sets, and {@link io.cairn.engine.types.set.SetEdit}
+ * modifies them.
  */
 @NullMarked
 package io.cairn.engine.types.set;

@@ -15,7 +15,7 @@ import java.nio.ByteBuffer;
 import java.util.Arrays;
 
 /**
- * Sends a stored stream to a sink, row by row.
+ * Sends a stored stream to an entry sink, row by row.
  *
  * <p><i>Confined to the calling thread.</i>
  */

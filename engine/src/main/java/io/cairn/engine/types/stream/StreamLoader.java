@@ -10,7 +10,7 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Builds a stream in bulk.
+ * Builds a stream during a bulk load.
  *
  * <p>A group's pending entries arrive before the consumers that own them. Up to {@link #KEPT_MAX} of them are buffered
  * until the owner is known. If there are more, their rows are written without the consumer, which is stored in a

@@ -16,7 +16,7 @@ import java.util.List;
 import java.util.function.LongSupplier;
 
 /**
- * Builds a sorted set in bulk. It stays packed while it fits in a meta row, and then moves entirely to rows.
+ * Builds a sorted set during a bulk load. It stays packed while it fits in a meta row, and then moves entirely to rows.
  *
  * <p><i>Confined to the loading thread.</i>
  */

@@ -317,7 +317,9 @@ public final class SortedSets {
         return ElementRows.scan(batch, row, cursor, count, element -> visitor.accept(scored(element)));
     }
 
-    /** An element of {@link #cursor} or {@link io.cairn.engine.types.RandomElements#ofSortedSet} as member and score. */
+    /**
+     * An element of {@link #cursor} or {@link io.cairn.engine.types.RandomElements#ofSortedSet} as member and score.
+     */
     public static Scored scored(Element element) {
         double score = ScoreRows.score(element.value());
         return new Scored(element.bytes(), element.start(), element.end(), score);

@@ -26,7 +26,8 @@ import org.jspecify.annotations.Nullable;
  *   bases/TIME-CHECKSUM                   the {@link Manifest} of a base backup
  *   rows/SHA-256                          a data file of one or more base backups
  *   log/HISTORY/OFFSET-CHECKSUM.log.lz4   a {@link LogPart}
- *   pending/SEQUENCE                      announces a base backup that is sent by archive-command, which cannot take the lock
+ *   pending/SEQUENCE                      announces a base backup that is sent by archive-command,
+ *                                         which cannot take the lock
  *   LOCK                                  locked while a base backup is written or the archive is pruned
  * </pre>
  *

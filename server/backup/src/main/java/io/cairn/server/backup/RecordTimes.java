@@ -12,7 +12,8 @@ import net.jpountz.lz4.LZ4Factory;
  * The end offset and timestamp of each record in a {@link LogPart}.
  *
  * <pre>
- *   times = (length:varint elapsed:varint)*   ; milliseconds since the preceding record (the first: since 1970), zigzag-encoded
+ *   times = (length:varint elapsed:varint)*   ; milliseconds since the preceding record
+ *                                             ; (the first: since 1970), zigzag-encoded
  * </pre>
  *
  * <p><i>Immutable.</i>

@@ -10,8 +10,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Iterates over the units of an archived WAL part. A unit is a single command or a transaction, and a restore stops
- * only between units.
+ * Iterates over the units in one archived file of the WAL ({@link LogPart}). A unit is a single command or a
+ * transaction, and a restore stops only between units.
  *
  * <p><i>Confined to the reading thread.</i>
  */

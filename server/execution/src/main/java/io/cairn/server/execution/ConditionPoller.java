@@ -10,7 +10,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Polls the conditions that parked requests wait for. One thread, {@code waits}, polls them all, so a parked request
+ * Polls the conditions that suspended requests wait for. One thread, {@code waits}, polls them all, so such a request
  * occupies no thread.
  *
  * <p>A request may wait for another batch to release its keys, for a pause to end, or for pub/sub back-pressure to

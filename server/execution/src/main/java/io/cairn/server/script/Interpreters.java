@@ -10,7 +10,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A pool of interpreters that grows to the number of threads that use them concurrently.
+ * A pool of Lua interpreters that grows to the number of threads that use them concurrently.
  *
  * <p><i>Thread-safe.</i>
  */

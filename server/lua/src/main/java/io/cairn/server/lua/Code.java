@@ -1,7 +1,7 @@
 package io.cairn.server.lua;
 
 /**
- * The instruction set. Each instruction has 64 bits.
+ * The instruction set of the Lua interpreter. Each instruction has 64 bits.
  *
  * <pre>
  *   operation (8)  a (16)  b (20)  c (20)

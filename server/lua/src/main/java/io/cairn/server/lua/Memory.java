@@ -6,7 +6,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Accounts for the heap that the values of a state occupy.
+ * Accounts for the heap that the values of a Lua state occupy.
  *
  * <p>Allocations are added up. When the sum passes a threshold, the reachable values are measured and the {@link Watch}
  * is notified.

@@ -2,7 +2,10 @@ package io.cairn.server.lua;
 
 import org.jspecify.annotations.Nullable;
 
-/** An empty userdata value with an optional metatable, as {@code newproxy} creates it. Its {@code __gc} metamethod is never called. */
+/**
+ * An empty userdata value with an optional metatable, as {@code newproxy} creates it. Its {@code __gc} metamethod is
+ * never called.
+ */
 final class Proxy {
     final @Nullable LuaTable metatable;
 

@@ -1,7 +1,7 @@
 package io.cairn.server.lua;
 
 /**
- * Monitors running code and can abort it.
+ * Monitors running Lua code and can abort it.
  *
  * <p><i>Confined to the thread that runs the state.</i>
  */

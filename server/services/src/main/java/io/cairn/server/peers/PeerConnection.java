@@ -208,8 +208,8 @@ public final class PeerConnection implements AutoCloseable {
     }
 
     /**
-     * Flushes, and reads the next RESP2 reply. Memory is allocated only for bytes that have arrived, whatever length the
-     * peer announces.
+     * Flushes, and reads the next RESP2 reply. Memory is allocated only for bytes that have arrived, whatever length
+     * the peer announces.
      *
      * @param onError creates the exception for an error reply, from its text without the leading dash
      * @return a {@code byte[]} for a string or an integer, or a list of replies; a null string or array is empty

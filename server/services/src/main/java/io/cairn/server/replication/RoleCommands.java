@@ -16,7 +16,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The commands that set and tell the role: REPLICAOF, SLAVEOF, ROLE.
+ * The commands that change and report the replication role: REPLICAOF, SLAVEOF, ROLE.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -75,8 +75,8 @@ final class RoleCommands {
     }
 
     /**
-     * Defers a role change until after the commit if it is part of a transaction that may write, since a replica could not commit that. The batch
-     * is still exclusive then, so no other client runs a command in between.
+     * Defers a role change until after the commit if it is part of a transaction that may write, since a replica could
+     * not commit that. The batch is still exclusive then, so no other client runs a command in between.
      */
     private boolean defers(Call call, Runnable change) {
         Transaction transaction = Session.of(call).transaction();

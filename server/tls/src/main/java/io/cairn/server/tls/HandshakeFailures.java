@@ -6,7 +6,7 @@ import java.util.Locale;
 import javax.net.ssl.SSLException;
 
 /**
- * Turns the exceptions of both providers into one line for the server log.
+ * Turns the handshake exceptions of both TLS providers into one line for the server log.
  *
  * <p><i>Immutable.</i>
  */

@@ -11,7 +11,7 @@ import java.util.function.Consumer;
 import java.util.function.IntConsumer;
 
 /**
- * The handshakes of connections that one event loop accepts.
+ * The TLS handshakes of connections that one event loop accepts.
  *
  * <p>The number in progress is limited, because each uses memory for an unauthenticated client. The others wait in a
  * queue, which costs little. A handshake that takes too long is closed, and sooner while others wait.
@@ -72,7 +72,9 @@ public final class Handshakes {
         return waiting.size() > MAX_QUEUED;
     }
 
-    /** Whether any handshake is pending, in which case {@link #closeTimedOut} must be called several times per second. */
+    /**
+     * Whether any handshake is pending, in which case {@link #closeTimedOut} must be called several times per second.
+     */
     public boolean isAny() {
         return !all.isEmpty();
     }

@@ -16,7 +16,7 @@ import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLSessionContext;
 
 /**
- * One provider's contexts for incoming connections.
+ * One TLS provider's contexts for incoming connections.
  *
  * <p><i>Immutable.</i>
  */

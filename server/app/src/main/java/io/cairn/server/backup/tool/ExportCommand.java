@@ -19,7 +19,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code export}. */
+/** The subcommand {@code cairn-backup export}. */
 @Command(
         name = "export",
         description =

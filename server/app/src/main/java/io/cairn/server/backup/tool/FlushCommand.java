@@ -8,7 +8,7 @@ import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
-/** {@code flush}. */
+/** The subcommand {@code cairn-backup flush}. */
 @Command(
         name = "flush",
         description =

@@ -11,7 +11,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code follow}. */
+/** The subcommand {@code cairn-backup follow}. */
 @Command(
         name = "follow",
         description = "Archives a Redis, Valkey or Cairn server by running a small replica of it, until it is stopped.",

@@ -12,7 +12,7 @@ import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
-/** {@code list}. */
+/** The subcommand {@code cairn-backup list}. */
 @Command(name = "list", description = "Lists the base backups, oldest first, and the time ranges that can be restored.")
 final class ListCommand implements Callable<Integer> {
     private final Console console;

@@ -10,7 +10,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code prune}. */
+/** The subcommand {@code cairn-backup prune}. */
 @Command(name = "prune", description = "Deletes the oldest base backups, and the WAL that only they need.")
 final class PruneCommand implements Callable<Integer> {
     private final Console console;

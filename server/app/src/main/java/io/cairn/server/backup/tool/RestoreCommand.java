@@ -18,7 +18,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code restore}. */
+/** The subcommand {@code cairn-backup restore}. */
 @Command(
         name = "restore",
         description =

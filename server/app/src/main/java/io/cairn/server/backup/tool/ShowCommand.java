@@ -13,7 +13,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code show}. */
+/** The subcommand {@code cairn-backup show}. */
 @Command(
         name = "show",
         description =

@@ -12,7 +12,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
-/** {@code take}. */
+/** The subcommand {@code cairn-backup take}. */
 @Command(
         name = "take",
         description = "Takes a base backup of a running server and prints its name.",

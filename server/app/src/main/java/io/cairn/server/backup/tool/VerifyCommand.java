@@ -11,7 +11,7 @@ import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
-/** {@code verify}. */
+/** The subcommand {@code cairn-backup verify}. */
 @Command(
         name = "verify",
         description = "Checks every file against its checksum, and reports each one that is corrupt or missing.")

@@ -1,7 +1,7 @@
 package io.cairn.server.cluster.node;
 
 /**
- * The configuration directives that the state machine uses.
+ * The configuration directives that the state machine of a cluster node ({@link ClusterMachine}) uses.
  *
  * <p><i>Immutable.</i>
  *

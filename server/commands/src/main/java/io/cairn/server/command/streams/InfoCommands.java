@@ -21,7 +21,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * XINFO.
+ * The XINFO command, which describes streams, consumer groups and consumers.
  *
  * <p>Redis reports the number of keys and nodes in the radix tree of a stream. Cairn has no such tree and counts each
  * entry as one key.

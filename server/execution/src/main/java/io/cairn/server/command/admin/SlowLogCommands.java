@@ -15,7 +15,7 @@ import io.cairn.server.stats.CommandLog;
 import java.util.List;
 
 /**
- * SLOWLOG.
+ * The SLOWLOG command, which reads and resets the log of slow commands.
  *
  * <p><i>Thread-safe.</i>
  */

@@ -36,8 +36,9 @@ import org.slf4j.LoggerFactory;
  * Manages the atomic slot migrations to this node.
  *
  * <p>Each import is recorded in the keyspace and the WAL from start to finish, and its keys are hidden meanwhile.
- * However the link ends, the slots then have one owner: if it is this node, the keys are kept, and otherwise they are
- * deleted. A restarted node or a promoted replica finds the record and applies the same rule.
+ * When the connection to the source ends for any reason, the slots have exactly one owner. If that is this node, the
+ * keys are kept, and otherwise they are deleted. A restarted node or a promoted replica finds the record and applies
+ * the same rule.
  *
  * <p>One thread runs all imports in time slices.
  *
