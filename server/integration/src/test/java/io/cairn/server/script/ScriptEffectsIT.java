@@ -139,12 +139,16 @@ final class ScriptEffectsIT {
                 what);
     }
 
-    /** Ignores SELECT and the two clocks. HINCRBYFLOAT is logged as HSET here, which Redis 7.0 can replay too. */
+    /**
+     * Ignores SELECT and the two clocks. So that every replica can replay them, Cairn logs HINCRBYFLOAT as HSET, and the
+     * generators' hexadecimal scores in decimal.
+     */
     private static String lines(byte[] stream) {
         List<String> lines = new ArrayList<>();
         for (String line : Logged.lines(stream)) {
             if (!line.startsWith("select ")) {
-                lines.add(line.replaceAll("\\b\\d{13}\\b", "soon")
+                String decimal = line.startsWith("z") ? line.replaceAll(" 0x(1p4|10)\\b", " 16") : line;
+                lines.add(decimal.replaceAll("\\b\\d{13}\\b", "soon")
                         .replaceAll("(?s)^hsetex (.*) KEEPTTL FIELDS 1 ", "hset $1 "));
             }
         }
