@@ -129,7 +129,7 @@ class ReplicationSimulationTest {
 
     private void requireOrder() {
         for (SimulatedNode node : nodes) {
-            if (node.isUp()) {
+            if (node.isObservable()) {
                 long applied = node.engine().applied();
                 long logged = node.engine().offset();
                 assertTrue(applied <= logged, "node " + node.port() + " has applied " + applied + " of " + logged);
@@ -244,7 +244,7 @@ class ReplicationSimulationTest {
     private void requireSameBytes() throws IOException {
         for (SimulatedNode one : nodes) {
             for (SimulatedNode other : nodes) {
-                if (one.port() < other.port() && one.isUp() && other.isUp()) {
+                if (one.port() < other.port() && one.isObservable() && other.isObservable()) {
                     long from = Math.max(one.wal().start(), other.wal().start());
                     long to = Math.min(
                             commonEnd(one, other),

@@ -21,6 +21,8 @@ import io.cairn.replication.primary.Resync;
 import io.cairn.replication.replica.Connector;
 import io.cairn.replication.replica.LinkContext;
 import io.cairn.snapshot.digest.DumpDiff;
+import io.cairn.replication.replica.LinkState;
+import io.cairn.replication.replica.ReplicaLink;
 import io.cairn.wal.LogIdentity;
 import io.cairn.wal.Wal;
 import io.cairn.wal.WalReader;
@@ -206,6 +208,12 @@ final class SimulatedNode {
 
     boolean isUp() {
         return up;
+    }
+
+    /** Whether the node is up, and no real thread is truncating or replacing its WAL outside the simulation's control. */
+    boolean isObservable() {
+        ReplicaLink link = up ? replication.link() : null;
+        return up && (link == null || link.state() != LinkState.GO_BACK && link.state() != LinkState.INSTALL);
     }
 
     int port() {
