@@ -135,7 +135,7 @@ public final class EngineSettings {
             // RocksDB's Java API cannot resize the block cache.
             if (Long.parseLong(value) != sizedFor && !isInMemory()) {
                 LOG.warn(
-                        "restart the server to resize the caches to the new maxmemory maxmemory={} in_use={}",
+                        "maxmemory changed; restart the server to resize the caches maxmemory={} in_use={}",
                         value,
                         sizedFor);
             }

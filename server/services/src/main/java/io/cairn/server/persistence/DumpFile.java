@@ -96,7 +96,7 @@ public final class DumpFile implements SnapshotSource {
             }
             if (writer.streamsWithoutProducerState() > 0) {
                 LOG.warn(
-                        "the dump file omits idempotent producer state, because dump-format is valkey streams={}",
+                        "the dump file omits idempotent producer state (dump-format is valkey) streams={}",
                         writer.streamsWithoutProducerState());
             }
         });

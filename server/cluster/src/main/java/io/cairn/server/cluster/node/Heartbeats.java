@@ -63,7 +63,7 @@ final class Heartbeats {
                 sender = expected;
             } else if (!expected.id().equals(header.sender())) {
                 LOG.warn(
-                        "a node with a different ID answered at the address of node={} id={}",
+                        "a known node's address answered with a different node ID node={} id={}",
                         expected,
                         header.sender());
                 expected.set(NodeFlag.NO_ADDRESS, true);
