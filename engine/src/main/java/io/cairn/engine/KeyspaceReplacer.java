@@ -27,8 +27,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Replaces the keyspace of a running engine: for a full resync, an initial load, a rewind, or to reopen storage after a
- * disk failure. {@link Engine} documents each operation.
+ * Replaces the keyspace of a running engine: for a full resync, an initial load, a rewind to an earlier replication
+ * offset, or to reopen storage after a disk failure. {@link Engine} documents each operation.
  *
  * <p>The new generation is prepared while batches continue, and they are excluded only for the switch. This object's
  * monitor serializes rewinds and reopenings, and is taken before the keyspace lock.

@@ -3,8 +3,8 @@ package io.cairn.engine.keyspace;
 import io.cairn.engine.rows.StorageException;
 
 /**
- * A callback that is told once whether a batch committed, for work done on behalf of a party other than the batch's
- * caller.
+ * A callback that is notified once of whether a batch committed, for work done on behalf of a party other than the
+ * batch's caller.
  *
  * <p>It is called after the batch has released its stripes. It must be cheap and must not throw.
  *

@@ -44,7 +44,7 @@ public enum Refusal {
         return name().toLowerCase(Locale.ROOT);
     }
 
-    /** The reason behind an error reply, or null if the request itself was at fault. */
+    /** The reason for an error reply, or null if the request itself was at fault. */
     public static @Nullable Refusal of(String error) {
         for (Refusal refusal : values()) {
             if (error.startsWith(refusal.text)) {

@@ -4,8 +4,8 @@ package io.cairn.engine.rows.buffer;
  * Decides when writers must stall, so that stalls are frequent and short rather than rare and long.
  *
  * <ul>
- *   <li>While a memtable is being flushed, the next one may fill in step with the flush, with a head start of half a
- *       memtable.
+ *   <li>While a memtable is being flushed, the next one may fill in proportion to the progress of the flush, with a
+ *       head start of half a memtable.
  *   <li>Background writers stall slightly earlier, so that they alone never cause a client to stall.
  *   <li>While compaction is behind, writes are limited to RocksDB's delayed write rate.
  * </ul>

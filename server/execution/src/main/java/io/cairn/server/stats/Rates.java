@@ -1,7 +1,7 @@
 package io.cairn.server.stats;
 
 /**
- * Commands and bytes per second, averaged over the most recent samples.
+ * Commands, network bytes and event loop cycles per second, averaged over the most recent samples.
  *
  * <p><i>Guarded by its monitor.</i>
  */

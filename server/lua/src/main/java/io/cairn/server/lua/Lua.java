@@ -6,7 +6,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A Lua state, which executes compiled code.
+ * An instance of the Lua interpreter (a Lua state), which executes compiled code.
  *
  * <p>Calls between Lua functions do not use the Java stack. Java functions that call Lua functions do, and their
  * nesting is limited. Work is counted in steps, and the {@link Watch} is called at a fixed step interval.

@@ -184,7 +184,7 @@ final class KeyMigration {
     }
 
     /**
-     * Locks the keys once writes are not paused. Whoever paused them may be waiting for replicas to catch up, so
+     * Locks the keys once writes are not paused. The pause may be intended to let replicas catch up, so
      * deletions must wait until the pause ends.
      */
     private void lockOnceWritesResume(List<Item> which) {
