@@ -28,7 +28,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The server as a process: how it starts, how it ends, and what it then still knows. */
+/** Tests the server as a process: startup, shutdown, and the data that survives a restart. */
 final class ProcessIT {
     @TempDir
     private Path directory;

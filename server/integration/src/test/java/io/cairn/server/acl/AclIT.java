@@ -13,7 +13,7 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** ACL and its errors, word for word as real servers have them. */
+/** Checks that the replies and errors of ACL match those of a real server exactly. */
 final class AclIT {
     /** What the installed server answers; later ones show some rules in another order. */
     private static final String LINES = """

@@ -12,7 +12,7 @@ import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Ways around what a client may do, each of them shut. */
+/** Checks that a client cannot bypass its access restrictions by indirect means. */
 final class DoorsIT {
     @Test
     void theDumpFileIsNamedAtTheStartOnly() throws IOException {

@@ -21,8 +21,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * All commands, each with every kind of right missing in turn: a real server and ours refuse the same, with the same words. What is refused
- * is called, too; what is allowed would end the server, or empty it.
+ * Checks every command with each kind of ACL permission missing in turn: Cairn and a real server must deny the same
+ * commands with the same errors. Denied commands are also executed. Permitted ones are not, because they could stop the
+ * server or delete its data.
  */
 final class RightsIT {
     /** A user for each row of the table; every call is about the key k and the channel c. */

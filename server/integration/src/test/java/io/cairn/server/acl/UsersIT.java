@@ -20,7 +20,7 @@ import java.util.Random;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Clients whose users change while they are connected: the same scenes on a real server and on ours. */
+/** Compares Cairn with a real server when ACL users change while their clients are connected. */
 final class UsersIT {
     private static final String ALL = "ACL SETUSER bob reset on nopass ~* &* +@all";
 

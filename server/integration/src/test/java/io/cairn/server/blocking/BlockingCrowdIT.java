@@ -21,8 +21,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Many clients push and many wait, on both loops, while others let them go or end them: every element is had once, in the
- * order in which it was pushed.
+ * Checks that each element is delivered once and in push order while many clients push and block on both event loops,
+ * and other clients unblock or kill them.
  */
 final class BlockingCrowdIT {
     private static final int PRODUCERS = 4;

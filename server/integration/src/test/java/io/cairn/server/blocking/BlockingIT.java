@@ -18,7 +18,7 @@ import java.util.Random;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
-/** Clients that wait: played on a real server and on ours, the same scenes give the same replies and effects. */
+/** Checks that scenarios with blocked clients produce the same replies and effects on Cairn and on a real server. */
 final class BlockingIT {
     private interface Play {
         void on(Scene scene) throws IOException;

@@ -21,8 +21,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Random commands of a few clients, of which some wait, at a real server and at ours in step: one client sends something, and
- * then the clients that the real server answers must be answered the same by ours, and those that it does not must wait there too.
+ * Sends random commands, some of them blocking, from several clients to Cairn and to a real server in lockstep. After
+ * each command, the same clients must receive the same replies, and the same clients must remain blocked.
  */
 final class BlockingStreamsIT {
     private static final int CLIENTS = 5;

@@ -11,8 +11,9 @@ import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * A client waits for two streams. One changes all the time and never has what the client wants, so batches look at the client for
- * nothing; meanwhile a turn on another thread adds what it does want to the other stream. The client is answered each time.
+ * Checks that a client blocked on two streams never misses a wakeup. One stream changes constantly without satisfying
+ * the client, so batches keep retrying its command. Meanwhile, a batch on another thread adds a matching entry to the
+ * other stream.
  */
 final class BlockingTwoKeysIT {
     private static final int WAITS = 500;

@@ -15,9 +15,9 @@ import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * Several clients at once, each with collections of its own, of few and of thousands of elements, while another one reads and
- * copies them all, on a server whose caches have room for a part. Whatever is let go of, read again, waited for and taken back:
- * each client is answered as by a real server.
+ * Checks that concurrent clients get the same replies as from a real server despite cache evictions, disk reads, waits
+ * and rollbacks. Each client has its own small and large collections, another client reads and copies all of them, and
+ * the caches hold only part of the data.
  */
 final class CollectionsCrowdIT {
     private static final int CLIENTS = 3;

@@ -23,7 +23,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** COMMAND describes each of our commands as a real server's does. */
+/** Checks that COMMAND describes each command as a real server does. */
 final class CommandTableIT {
     /** Commands with options of Valkey that change the structure of their arguments. */
     private static final Set<String> WIDENED = Set.of("bitcount", "cluster|replicate", "hsetex");

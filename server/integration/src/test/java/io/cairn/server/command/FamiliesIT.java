@@ -8,7 +8,7 @@ import io.cairn.server.support.RunningServer;
 import io.cairn.wal.simulation.Seeded;
 import java.io.IOException;
 
-/** All families of data commands, alone and in transactions, through sockets, over both engines. */
+/** Tests all families of data commands over sockets, alone and in transactions, on both engines. */
 final class FamiliesIT {
     private static final int ROUNDS = 4;
     private static final int COMMANDS = 2000;

@@ -14,7 +14,10 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 
-/** Unions, intersections and differences of sets and sorted sets of thousands of members, some of them long, are what a map says. */
+/**
+ * Compares unions, intersections and differences of sets and sorted sets with a reference model. The inputs have
+ * thousands of members, some of them long.
+ */
 final class LargeAlgebraIT {
     private static final int NAMES = 6000;
     private static final int SETS = 3;

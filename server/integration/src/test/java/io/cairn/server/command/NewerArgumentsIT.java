@@ -12,7 +12,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Arguments of commands that Redis has taken since 7.0. */
+/** Tests command arguments that were added after Redis 7.0. */
 final class NewerArgumentsIT {
     private static final String LINES = """
             xadd stream 1-1 a b

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
-/** The same bytes to us and to a real server: the same bytes come back. */
+/** Checks that Cairn and a real server reply with the same bytes to the same input. */
 final class TranscriptIT {
     private static Peer peer;
     private static RunningServer ours;

@@ -15,7 +15,7 @@ import java.util.Locale;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Commands that Valkey has and Redis 7.0 has not, or not with these arguments. */
+/** Tests the commands and arguments that Valkey supports and Redis 7.0 does not. */
 final class ValkeyCommandsIT {
     private static final String LINES = """
             script load return#ARGV

@@ -16,7 +16,7 @@ import java.net.ServerSocket;
 import java.net.Socket;
 import org.junit.jupiter.api.Test;
 
-/** What can be set about a server's network while it runs. */
+/** Tests the network settings that can be changed at runtime. */
 final class AddressesIT {
     private static final String OK = "+OK\r\n";
 

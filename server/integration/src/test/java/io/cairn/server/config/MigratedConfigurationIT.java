@@ -32,7 +32,10 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What a {@code redis.conf} asks for beyond plain values: other names of commands, the background, word to systemd. */
+/**
+ * Tests the {@code redis.conf} directives that do more than set a value: renamed commands, daemonizing, and systemd
+ * notification.
+ */
 final class MigratedConfigurationIT {
     @TempDir
     private Path directory;

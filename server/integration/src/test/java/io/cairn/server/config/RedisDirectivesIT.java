@@ -23,7 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Directives, and what a real Redis makes of the same values. */
+/** Compares how Cairn and Redis handle the same directive values. */
 class RedisDirectivesIT {
     /** These also accept the values of Valkey, which the error lists. */
     private static final Set<String> OWN_WORDS = Set.of("shutdown-on-sigint", "repl-diskless-load");

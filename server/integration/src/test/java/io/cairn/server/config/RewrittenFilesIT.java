@@ -21,7 +21,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Every line that {@code CONFIG REWRITE} of a real server writes, once its directives have been set to whatever it accepts. */
+/**
+ * Tests every line that a real server's {@code CONFIG REWRITE} writes after its directives have been set to values that
+ * it accepts.
+ */
 class RewrittenFilesIT {
     private static final String CHOICES = "must be one of the following: ";
 

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Start lines, and what a real server makes of the same. */
+/** Compares how Cairn and a real server interpret the same command lines. */
 class StartLinesIT {
     private static final List<String> COMPARED =
             List.of("save", "timeout", "maxmemory", "maxmemory-samples", "loglevel");

@@ -33,8 +33,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * What a server that died left: its directory recovered in this process, held against the log replayed from its first
- * byte into an empty keyspace.
+ * The state that a crashed server left. Its data directory is recovered in this process and compared with a replay of
+ * the entire WAL into an empty keyspace.
  *
  * <p><i>Immutable.</i>
  *

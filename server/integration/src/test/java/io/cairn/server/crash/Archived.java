@@ -8,7 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Servers that archive their log into the folder {@code archive}, for tests of backups.
+ * Starts servers that archive their WAL to the directory {@code archive}, for backup tests.
  *
  * <p><i>Immutable.</i>
  */

@@ -11,7 +11,10 @@ import java.nio.file.Path;
 import java.util.Random;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A server that is killed while it archives its log and takes a base: the next one goes on, and nothing is missing in the end. */
+/**
+ * Kills a server while it archives its WAL and takes a base backup, and checks that archiving resumes after the restart
+ * with nothing missing.
+ */
 final class ArchivingCrashIT {
     private static final int LIVES = 5;
     private static final int MAX_KEYS = 10_000;

@@ -19,7 +19,7 @@ import java.util.Random;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** An operator has the data of any moment back, whatever becomes of the server. */
+/** Checks that point-in-time restore recovers the data of any moment, whatever happens to the server. */
 final class BackToAMomentIT {
     private static final int MOMENTS = 5;
 

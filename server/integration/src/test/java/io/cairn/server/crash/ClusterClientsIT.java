@@ -31,8 +31,9 @@ import redis.clients.jedis.DefaultJedisClientConfig;
 import redis.clients.jedis.HostAndPort;
 
 /**
- * The cluster clients that Java programs use, unchanged, count up while slots move and while a replica takes over from a primary that was
- * killed. While slots move each call counts once; after the failover they go on by themselves.
+ * Runs unmodified Java cluster clients that increment counters during slot migration and during a failover from a
+ * killed primary. During migration each call takes effect once, and after the failover the clients recover
+ * automatically.
  */
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
 class ClusterClientsIT {

@@ -20,10 +20,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The primary of a shard is killed, or stands still, while clients write; its replica is elected. No write is lost that a replica had
- * confirmed, and the old primary comes back as a replica that needs no snapshot.
+ * Kills or suspends the primary of a shard under write load, so that its replica is elected. No write that a replica
+ * acknowledged is lost, and the old primary rejoins as a replica without a full resync.
  *
- * <p>{@code -Dcairn.rounds=N} makes so many rounds.
+ * <p>{@code -Dcairn.rounds=N} runs N rounds.
  */
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
 class ClusterFailoverIT {

@@ -15,8 +15,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * {@code redis-cli --cluster} moves slots between Cairn and real nodes, in both directions, while clients count up and append. Each
- * acknowledged command has taken effect once, and each key is on one node.
+ * Uses {@code redis-cli --cluster} to migrate slots between Cairn and real nodes in both directions, while clients
+ * increment and append. Each acknowledged command must take effect once, and each key must be on one node.
  */
 @Timeout(value = 15, unit = TimeUnit.MINUTES)
 class ClusterReshardIT {

@@ -25,8 +25,8 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * Everything a store holds, read row by row, and what is wrong with it: counts that are not the number of keys, an expiry
- * index that is not that of the keys, rows that belong to nobody.
+ * The contents of a store, read row by row, and their inconsistencies: wrong key counts, an expiry index that does not
+ * match the keys, and orphaned rows.
  *
  * <p><i>Immutable.</i>
  */

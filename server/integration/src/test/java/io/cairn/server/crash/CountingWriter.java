@@ -12,10 +12,10 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A client of a cluster that counts up and appends, on keys of its own in slots of all nodes, and knows what each of its keys must have: each
- * acknowledged command has taken effect once.
+ * A cluster client that increments and appends to its own keys in slots of all nodes. It tracks the expected value of
+ * each key, to check that each acknowledged command took effect once.
  *
- * <p><i>Thread-safe</i>, but for {@link #require}, which is called when it has ended.
+ * <p><i>Thread-safe</i>, except for {@link #require}, which is called after the writer has stopped.
  */
 final class CountingWriter extends Thread {
     private static final int PATIENCE_MILLIS = 60_000;

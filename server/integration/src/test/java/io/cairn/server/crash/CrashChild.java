@@ -14,8 +14,9 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 
 /**
- * The process of a {@link ServerChild}: a server that halts when it passes the step that the property {@code crash.step}
- * names for the time that {@code crash.passage} says; or, as {@code crash.way} says, of which that thread goes no further, or meets a failure.
+ * The process of a {@link ServerChild}: a server that halts at the step named by the property {@code crash.step}, on
+ * the occurrence given by {@code crash.passage}. With {@code crash.way}, the thread instead hangs or fails at that
+ * step.
  *
  * <p><i>Confined to the main thread.</i>
  */

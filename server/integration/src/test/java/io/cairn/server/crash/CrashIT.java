@@ -15,8 +15,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A server is killed at named steps and at any time, under load, again and again on the same directory: every write that
- * it acknowledged is there, transactions are whole, and the store is what its log comes to.
+ * Repeatedly kills a server under load on the same directory, at named steps and at random times. Every acknowledged
+ * write must survive, transactions must be atomic, and the store must match a replay of its WAL.
  */
 class CrashIT {
     private static final Logger LOG = LoggerFactory.getLogger(CrashIT.class);

@@ -21,8 +21,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * A server does not start on damaged files: it names the file, says what to do, ends with status 1, and leaves every byte
- * as it was.
+ * Checks that a server refuses to start on corrupt files: it names the file, says what to do, exits with status 1, and
+ * modifies nothing.
  */
 class DamageIT {
     @TempDir

@@ -11,7 +11,7 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
- * Whole directories: copied, deleted, compared.
+ * Copies, deletes and compares directory trees.
  *
  * <p><i>Immutable.</i>
  */

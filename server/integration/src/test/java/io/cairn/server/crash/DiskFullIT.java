@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A server whose disk fills up refuses writes and goes on reading; nothing acknowledged is lost. */
+/** Checks that a server with a full disk refuses writes, still serves reads, and loses no acknowledged write. */
 class DiskFullIT {
     private static final int VALUE_BYTES = 20_000;
 

@@ -20,12 +20,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Failovers of a {@link Trio} under writers that ask its Sentinels for the primary, and note what both replicas have confirmed. Between
- * failovers they rest, so that others can be measured beside this.
+ * Runs failovers of a {@link Trio} under write load. The writers ask the Sentinels for the primary and record the
+ * writes that both replicas have acknowledged. They pause between failovers, so that other setups can be measured
+ * alongside this one.
  *
- * <p>Life: some {@link #failOver}; {@link #finish} looks at the data; {@link #close}.
+ * <p>Life cycle: any number of calls to {@link #failOver}, then {@link #finish}, which verifies the data, then
+ * {@link #close}.
  *
- * <p><i>Confined to the thread of the test</i>, but for what writers note.
+ * <p><i>Confined to the thread of the test</i>, except for what the writers record.
  */
 final class Drill implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Drill.class);

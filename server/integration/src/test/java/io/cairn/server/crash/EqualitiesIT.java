@@ -18,8 +18,8 @@ import java.util.Random;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * The same commands, of all families, give the same data in five places: here, in a real server, on a replica of ours, on a
- * real replica of ours, and here after a kill and recovery.
+ * Checks that the same commands of all families produce the same data in five places: Cairn, a real server, a Cairn
+ * replica, a real replica of Cairn, and Cairn after a kill and recovery.
  */
 final class EqualitiesIT {
     private static final int ROUNDS = 3;

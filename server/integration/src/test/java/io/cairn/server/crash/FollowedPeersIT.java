@@ -19,7 +19,10 @@ import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A real server that a Cairn follows and archives has its data from before FLUSHALL back: in a Cairn, and in a dump file that it loads itself. */
+/**
+ * Checks that the data of a real server, which Cairn replicates and archives, can be restored to a point before
+ * FLUSHALL: into Cairn, and into a dump file that the real server loads.
+ */
 final class FollowedPeersIT {
     private static final boolean IS_LONG = Boolean.getBoolean("cairn.long"); // then each run writes for minutes
     private static final int COMMANDS = IS_LONG ? 100_000 : 1500;

@@ -23,12 +23,13 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Data directories that earlier versions left open whole: each is in a file beside this class.
+ * Checks that data directories written by earlier versions open with all their data. Each is stored in a resource file
+ * of this class.
  *
- * <p>Those in {@code former} are named after the commit that made them, and hold {@code expected.rdb} besides: what that version itself
- * found in a copy of the directory, at a start and a SAVE. They have values of all types in all layouts, functions, groups with pending
- * entries, several databases, written half before a SAVE and half behind it. The two others were made by killing a server that had run
- * {@link #COMMANDS}.
+ * <p>Those in {@code former} are named after the commit that wrote them. They also contain {@code expected.rdb}, which
+ * that version produced by starting on a copy of the directory and running SAVE. They hold values of all types in all
+ * layouts, functions, groups with pending entries and several databases, written half before a SAVE and half after it.
+ * The other two were made by killing a server that had run {@link #COMMANDS}.
  */
 class FormerVersionIT {
     private static final String COMMANDS = """

@@ -15,7 +15,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Which node goes on from where it was, and which takes everything anew, when servers start again, change their roles or were copied. */
+/** Tests the choice between partial and full resync after servers restart, change roles or are copied. */
 class HistoriesIT {
     @TempDir
     Path path;

@@ -13,7 +13,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** A first start that dies while it takes another server's files leaves them to the next, which takes them whole. */
+/**
+ * Checks that if the first start crashes while importing another server's files, the next start imports them
+ * completely.
+ */
 final class ImportCrashIT {
     private static final int KEYS = 20_000;
 

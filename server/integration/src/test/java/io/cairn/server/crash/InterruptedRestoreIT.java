@@ -16,7 +16,10 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A restore that is killed goes on, or begins again, when it is called again; no server starts with what it has left. */
+/**
+ * Checks that a killed restore resumes or restarts when it is run again, and that no server starts on its partial
+ * output.
+ */
 final class InterruptedRestoreIT {
     private static final int COUNTS = 300_000;
     private static final int AT_ONCE = 5_000;

@@ -9,11 +9,11 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * All that a server holds, by what it means: whatever the encodings and versions, equal data gives equal values.
+ * The logical contents of a server. Equal data gives equal values, regardless of encodings and versions.
  *
  * <p><i>Immutable.</i>
  *
- * @param values what each key is, with its database before it
+ * @param values the value of each key, with the key prefixed by its database
  */
 record Keys(Map<String, Object> values) {
     private static final int DATABASES = 2;

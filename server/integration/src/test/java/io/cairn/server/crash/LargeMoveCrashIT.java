@@ -26,8 +26,9 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Large values move between two nodes while the connection breaks, or one of the nodes is killed. Each value stays whole at the source, nobody
- * finds a part of it under its key at the target, and the next attempt succeeds, which after a broken connection is made at once.
+ * Migrates large values between two nodes while the connection breaks or a node is killed. Each value stays intact on
+ * the source, no partial value is visible on the target, and the next attempt succeeds. After a broken connection, that
+ * attempt is made immediately.
  */
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
 class LargeMoveCrashIT {

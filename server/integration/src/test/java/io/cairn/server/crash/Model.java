@@ -11,7 +11,7 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the keys of one writer should be: the commands once more, as simply as can be.
+ * The expected state of one writer's keys, computed by a minimal reimplementation of the commands.
  *
  * <p><i>Confined to the test's threads, one after another.</i>
  */

@@ -6,13 +6,13 @@ import java.util.SplittableRandom;
 import java.util.function.Consumer;
 
 /**
- * What a {@link Writer} asks for at once: some commands, and what they do to the model.
+ * One operation of a {@link Writer}: its commands and their effect on the model.
  *
  * <p><i>Immutable.</i>
  *
  * @param db database
  * @param commands to be sent one after another; more than one only as MULTI ... EXEC
- * @param effect on the model
+ * @param effect the effect on the model
  */
 record Operation(int db, List<Object[]> commands, Consumer<Model> effect) {
     /** A time at which no test runs any more. */

@@ -21,8 +21,8 @@ import java.util.List;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Each server that tests talk to is this one's primary and then its replica, under a load of all families of commands. Either
- * side is restarted and goes on partially, and both have the same data.
+ * Runs each supported peer server as Cairn's primary and then as its replica, under a load of all command families.
+ * After either side restarts, replication resumes with a partial resync and both have the same data.
  */
 final class PeersUnderLoadIT {
     private static final int COMMANDS = 800;

@@ -18,8 +18,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A Redis Cluster whose nodes are processes of this machine, each Cairn or a real server: three primaries with a third of the slots each,
- * and replicas, the first one of the first primary and so on. A node keeps its ports and its data over all of its lives.
+ * A Redis Cluster of local processes, each Cairn or a real server. It has three primaries with a third of the slots
+ * each, and replicas that are assigned to the primaries in order. A node keeps its ports and data across restarts.
  *
  * <p><i>Thread-safe</i>, as long as one thread at a time kills and starts nodes.
  */

@@ -14,7 +14,7 @@ import java.util.List;
 import java.util.Random;
 
 /**
- * Commands of all families, alone, in transactions and in scripts, sent to one server; it remembers them.
+ * Sends commands of all families to one server, alone, in transactions and in scripts, and records them.
  *
  * <p><i>Confined to the test's thread.</i>
  */

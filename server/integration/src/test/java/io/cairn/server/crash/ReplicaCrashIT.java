@@ -21,9 +21,8 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * A replica is killed while it receives a snapshot, while it puts one in place, while it applies the stream, and while it
- * has logged what it has not applied. Each time it comes back with what it had or with all of what it received, never
- * with less, and catches up.
+ * Kills a replica while it receives a snapshot, installs a snapshot, applies the stream, or has unapplied records in
+ * its WAL. Each time it must restart with either its previous data or everything that it received, and then catch up.
  */
 class ReplicaCrashIT {
     private static final int OLD_KEYS = 50;

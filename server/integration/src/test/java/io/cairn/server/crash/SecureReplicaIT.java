@@ -14,7 +14,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A replica that is fed over TLS goes on where it was when either side was killed. */
+/** Checks that replication over TLS resumes from its previous offset after either side is killed. */
 class SecureReplicaIT {
     private static final int VALUE_BYTES = 500;
     private static final int KEYS = 20_000; // 10 MB, which are more than buffers take

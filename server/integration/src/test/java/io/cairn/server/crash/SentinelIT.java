@@ -12,12 +12,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Real Sentinels fail over from a primary that is killed or stands still while clients write. Nothing is lost that both replicas had
- * confirmed, and no Cairn takes a snapshot: a node that comes back gives up what only it has, and goes on from there. A real Redis
- * cannot do that, and takes one.
+ * Tests failover by real Sentinels from a primary that is killed or suspended under write load. No write that both
+ * replicas acknowledged is lost, and no Cairn node needs a full resync: a returning node discards the writes that only
+ * it has and resumes from there. Redis needs a full resync in that case.
  *
- * <p>{@code -Dcairn.rounds=N} makes so many rounds, and has three real Redis nodes fail over in turn with ours, so that both meet the same
- * load of the machine. What is logged then is how long clients found no primary that took their writes.
+ * <p>{@code -Dcairn.rounds=N} runs N rounds, alternating with failovers of three Redis nodes so that both see the same
+ * machine load. The test then logs how long clients had no writable primary.
  */
 @Timeout(value = 1, unit = TimeUnit.HOURS)
 class SentinelIT {

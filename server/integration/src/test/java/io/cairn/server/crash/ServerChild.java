@@ -15,9 +15,10 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A server in a process of its own, on a free port.
+ * A server in a child process, on a free port.
  *
- * <p>Life: {@link #start} waits until it listens or has ended; then {@link #kill} or its own end; {@link #close} kills too.
+ * <p>Life cycle: {@link #start} waits until the server listens or has exited. It then runs until {@link #kill} or until
+ * it exits; {@link #close} also kills it.
  *
  * <p><i>Thread-safe.</i>
  */

@@ -8,7 +8,7 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A client of a cluster that goes where it is sent: by MOVED for good, by ASK for once.
+ * A cluster client that follows redirections: MOVED permanently, and ASK for one request.
  *
  * <p><i>Confined to one thread.</i>
  */

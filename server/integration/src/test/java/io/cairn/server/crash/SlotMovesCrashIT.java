@@ -17,8 +17,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * CLUSTER MIGRATESLOTS moves slots between Cairns, and between Cairn and a real Valkey, while clients count up and append, and nodes are killed. Each
- * acknowledged command has taken effect once, each slot has one owner, and nobody has to mend anything.
+ * Runs CLUSTER MIGRATESLOTS between Cairn nodes, and between Cairn and Valkey, while clients increment and append and
+ * nodes are killed. Each acknowledged command must take effect once and each slot must have one owner, without manual
+ * repair.
  */
 @Timeout(value = 15, unit = TimeUnit.MINUTES)
 class SlotMovesCrashIT {

@@ -27,9 +27,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A primary and its replica live through whatever may happen to them, again and again on the same directories, under commands of
- * all families. After each start everything is there that was acknowledged, nothing is there in part, and a replica that was in
- * step goes on without another snapshot.
+ * Repeatedly injects failures into a primary and its replica on the same directories, under commands of all families.
+ * After each restart, all acknowledged writes are present, none is partially applied, and a replica that was in sync
+ * resumes without a full resync.
  */
 class TortureIT {
     private static final Logger LOG = LoggerFactory.getLogger(TortureIT.class);

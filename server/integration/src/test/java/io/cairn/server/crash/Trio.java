@@ -19,8 +19,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A primary and two replicas, each Cairn or Redis, with three real Sentinels that watch over them. A node keeps its port and its data
- * over all of its lives.
+ * A primary and two replicas, each Cairn or Redis, monitored by three real Sentinels. A node keeps its port and data
+ * across restarts.
  *
  * <p><i>Thread-safe</i>, as long as one thread at a time kills and starts nodes.
  */

@@ -16,7 +16,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A replica that comes to a command of the stream which fails here, or which it does not know. */
+/** Tests a replica that receives a command that fails locally or is unknown. */
 class UnrunnableCommandIT {
     @TempDir
     Path path;

@@ -10,13 +10,13 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A client that writes keys of its own, pipelined, and knows which writes were acknowledged.
+ * A client that pipelines writes to its own keys and tracks which were acknowledged.
  *
- * <p>One connection's commands take effect in order. So what is there after a crash must be what some prefix of its
- * operations comes to, and the prefix must reach as far as replies did: nothing lost, nothing out of order, no
- * transaction in part.
+ * <p>The commands of one connection take effect in order. The state after a crash must therefore be the result of a
+ * prefix of its operations that includes all acknowledged ones: no lost or reordered writes, and no partial
+ * transactions.
  *
- * <p>Life: {@link #write} until the server dies, {@link #settle} against what it left, and again.
+ * <p>Life cycle: {@link #write} until the server dies, {@link #settle} against the recovered data, and repeat.
  *
  * <p><i>Confined to the test's threads, one after another.</i>
  */

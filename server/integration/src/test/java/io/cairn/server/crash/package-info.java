@@ -1,9 +1,9 @@
 /**
- * Servers in processes of their own that die at every moment, lose their disk or find their files damaged, and what is
- * there afterwards.
+ * Tests of server processes that crash at arbitrary points, lose their disk or find corrupt files, and of the data that
+ * survives.
  *
- * <p>{@link io.cairn.server.crash.ServerChild} is the process, {@link io.cairn.server.crash.Writer} the client that knows
- * what it was promised, {@link io.cairn.server.crash.Contents} what a store holds.
+ * <p>{@link io.cairn.server.crash.ServerChild} is the process, {@link io.cairn.server.crash.Writer} is the client that
+ * tracks acknowledged writes, and {@link io.cairn.server.crash.Contents} reads the contents of a store.
  */
 @NullMarked
 package io.cairn.server.crash;

@@ -11,7 +11,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * How the answers to a command are compared, where not byte for byte.
+ * The rules for comparing replies that cannot be compared byte for byte.
  *
  * <p><i>Immutable.</i>
  */

@@ -16,7 +16,7 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** What commands declare is what COMMAND INFO and COMMAND DOCS of a real server say. */
+/** Checks that the command declarations match COMMAND INFO and COMMAND DOCS of a real server. */
 final class DeclarationsIT {
     @Test
     void declareWhatARealServerDeclares() throws IOException {

@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What one side dumps the other restores, whatever the type and the encoding. */
+/** Checks that Cairn and a real server can RESTORE each other's DUMP payloads, for all types and encodings. */
 final class DumpIT {
     private static final int COMMANDS = 4000;
 

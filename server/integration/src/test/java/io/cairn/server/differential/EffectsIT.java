@@ -20,8 +20,8 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * What is logged for a command is what a real server propagates for it: its append-only file holds the same commands as
- * its replication stream.
+ * Checks that Cairn logs the same effects for a command as a real server propagates. They are read from the real
+ * server's append-only file, which holds the same commands as its replication stream.
  *
  * <p>These differences are intended:
  *

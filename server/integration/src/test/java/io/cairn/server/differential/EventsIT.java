@@ -22,10 +22,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * The events of keys are those that a real server publishes for the same commands, in the same order.
+ * Checks that keyspace notifications match those of a real server for the same commands, including their order.
  *
- * <p>{@code expired} is compared for commands that write the key: a real server deletes a key that has expired whenever it
- * meets one, ours where a command is about to write it, or in the background.
+ * <p>{@code expired} is compared for commands that write the key. A real server deletes an expired key on any access,
+ * whereas Cairn does so before a write or in the background.
  */
 final class EventsIT {
     private static final int COMMANDS = 4000;

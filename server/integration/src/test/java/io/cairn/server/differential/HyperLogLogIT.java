@@ -11,7 +11,9 @@ import java.util.Arrays;
 import java.util.Random;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Damaged HyperLogLogs are refused where a real server refuses them, and otherwise become what they become there. */
+/**
+ * Checks that corrupt HyperLogLogs are rejected when a real server rejects them, and otherwise give the same results.
+ */
 final class HyperLogLogIT {
     private static final int VALUES = 1500;
 

@@ -20,7 +20,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Commands that want a part of a large collection, which they find without going through the rest, beside a real server. */
+/** Compares Cairn with a real server for commands that access part of a large collection without scanning the rest. */
 final class PartsIT {
     private static final int MEMBERS = 3000;
     private static final int CALLS = 1500;

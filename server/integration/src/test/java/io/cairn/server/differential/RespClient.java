@@ -16,7 +16,7 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * A connection to whatever listens on a local port: RESP2, and RESP3 after HELLO 3.
+ * A client for any server on a local port. It uses RESP2, or RESP3 after HELLO 3.
  *
  * <p><i>Confined to the test's thread.</i>
  */

@@ -9,8 +9,8 @@ import java.util.Random;
 import java.util.Set;
 
 /**
- * A subject whose commands come from scripts: with keys declared or not, by {@code redis.call} or {@code redis.pcall}, alone
- * or between others.
+ * A subject that runs its commands from scripts: with or without declared keys, through {@code redis.call} or
+ * {@code redis.pcall}, alone or among other commands.
  *
  * <p><i>Confined to the test's thread.</i>
  */

@@ -14,7 +14,7 @@ import java.util.List;
 import java.util.Random;
 import java.util.stream.DoubleStream;
 
-/** Patterns and sums of floating point numbers, many of them, against a real server. */
+/** Compares many pattern matches and floating point sums with those of a real server. */
 final class TextIT {
     private static final String[] PIECES = {
         "a", "b", "c", "*", "?", "[", "]", "^", "-", "\\", "[ab]", "[^a]", "[a-c]", "[b-a]", "\u00ff", "\u0080", "A",

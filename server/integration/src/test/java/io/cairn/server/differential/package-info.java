@@ -2,8 +2,9 @@
  * Differential tests: one seeded stream of commands goes to Cairn and to a real {@code redis-server}; replies and final
  * state must be the same.
  *
- * <p>{@link io.cairn.server.differential.Differential} runs and compares; a family of commands takes part by a {@link
- * io.cairn.server.differential.CommandGenerator} and a line in {@link io.cairn.server.differential.Families}.
+ * <p>{@link io.cairn.server.differential.Differential} runs the commands and compares the results. To include a command
+ * family, write a {@link io.cairn.server.differential.CommandGenerator} and register it in
+ * {@link io.cairn.server.differential.Families}.
  */
 @NullMarked
 package io.cairn.server.differential;

@@ -10,7 +10,10 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Commands that go over very many rows do so on the disk threads, though all is in memory: nobody waits for them. */
+/**
+ * Checks that commands that scan many rows run on the disk threads even if all data is in memory, so that they do not
+ * block other clients.
+ */
 final class LongWorkIT {
     private static final int ENTRIES = 20_000;
 

@@ -21,7 +21,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** What many clients at a time may see, and in which order a client gets its replies. */
+/** Tests the isolation of concurrent clients and the order of each client's replies. */
 final class OrderIT {
     private static final int CLIENTS = 8;
 

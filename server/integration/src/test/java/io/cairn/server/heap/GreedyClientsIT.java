@@ -17,7 +17,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
-/** Clients that send or ask for more than is good, mostly without meaning harm: none hangs, and none ends the server. */
+/** Checks that clients that send or request too much data neither hang nor crash the server. */
 final class GreedyClientsIT {
     private static final String LARGE = "v".repeat(6 << 20);
 

@@ -19,7 +19,9 @@ import java.util.concurrent.Future;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
-/** Large requests and replies where there is heap for 8 MiB of them, which is one request of 4 MiB, or 100,000 elements. */
+/**
+ * Tests large requests and replies with a heap budget of 8 MiB, which fits one request of 4 MiB or 100,000 elements.
+ */
 final class HeapBudgetIT {
     private static final String[] SPARE_CAPACITY = {"--maxmemory-clients", "8mb"};
     private static final String VALUE = "0123456789abcdef".repeat((3 << 20) / 16);

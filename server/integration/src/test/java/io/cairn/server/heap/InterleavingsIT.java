@@ -18,10 +18,11 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Clients write and read in every order, with small and large requests, fast and slowly, beside subscribers, blocked clients and
- * long scripts: every reply is right and comes, clients hold a bounded part of the heap, and others are served meanwhile.
+ * Interleaves the writes and reads of fast and slow clients, with small and large requests, alongside subscribers,
+ * blocked clients and long scripts. Every reply must arrive and be correct, the heap usage of clients must stay
+ * bounded, and other clients must still be served.
  *
- * <p>A client that hangs fails the test: each reads with a limit of a minute.
+ * <p>A client that hangs fails the test, because each has a read timeout of one minute.
  */
 final class InterleavingsIT {
     private static final int CLIENTS = 6;

@@ -12,7 +12,7 @@ import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import org.junit.jupiter.api.Test;
 
-/** Large values, and clients that do not read what they asked for. */
+/** Tests large values, and clients that do not read their replies. */
 final class LargeIT {
     private static final int VALUE_BYTES = 50 << 20;
 

@@ -28,7 +28,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A server with as little heap as the smallest container gives it: whatever clients ask for at once, it goes on. */
+/** Checks that a server with the heap of the smallest container survives whatever clients request concurrently. */
 final class SmallHeapIT {
     private static final int CLIENTS = 12;
 

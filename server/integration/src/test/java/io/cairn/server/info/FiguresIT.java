@@ -15,7 +15,7 @@ import java.util.TreeMap;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
-/** What INFO counts, beside a real server that was asked the same. */
+/** Compares the INFO counters with those of a real server that received the same commands. */
 final class FiguresIT {
     /** What each command changes, hits and misses is compared. The last of each line differs in nothing but that. */
     private static final String COMMANDS = """

@@ -15,7 +15,7 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** HOTKEYS finds the keys that cost most. */
+/** Checks that HOTKEYS finds the most expensive keys. */
 final class HotKeysIT {
     private static final String LINES = """
             hotkeys get

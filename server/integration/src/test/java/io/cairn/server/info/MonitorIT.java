@@ -16,7 +16,7 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What a client in MONITOR is shown, compared with a real server's lines. */
+/** Compares the output of MONITOR with that of a real server. */
 final class MonitorIT {
     private static final Pattern TIME = Pattern.compile("^\\+\\d+\\.\\d{6} ");
     private static final Pattern ADDRESS = Pattern.compile("127\\.0\\.0\\.1:\\d+]");

@@ -17,7 +17,7 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/** What operators and their tools ask a server: figures, latencies, modules. */
+/** Tests the commands with which operators and their tools query statistics, latencies and modules. */
 final class OperatorsIT {
     private static String info(RespClient client, String... sections) {
         List<String> call = new ArrayList<>(List.of("INFO"));

@@ -10,7 +10,7 @@ import java.io.IOException;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Passwords are not to be read in the slow log: the same arguments are hidden as on a real server. */
+/** Checks that the slow log hides passwords by redacting the same arguments as a real server. */
 final class SecretsIT {
     private static final List<String> CALLS = List.of(
             "CONFIG SET requirepass secret",

@@ -10,7 +10,7 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** INFO tells how long keys have left on average. */
+/** Checks that INFO reports the average TTL of keys. */
 final class TimesToLiveIT {
     private static final long HOUR_MILLIS = 3_600_000;
 

@@ -11,7 +11,7 @@ import io.cairn.snapshot.peer.RespClient;
 import java.io.IOException;
 import org.junit.jupiter.api.Test;
 
-/** Rows in memory stay below {@code maxmemory}. */
+/** Checks that the rows in memory stay below {@code maxmemory}. */
 final class MaxMemoryIT {
     private static final String OOM = "-OOM command not allowed when used memory > 'maxmemory'.\r\n";
     private static final long LIMIT = 4L << 20;

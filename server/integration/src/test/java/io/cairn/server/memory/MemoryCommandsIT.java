@@ -14,7 +14,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** MEMORY: its errors and the names of its figures are a real server's. */
+/** Checks that the errors and field names of MEMORY match those of a real server. */
 final class MemoryCommandsIT {
     private static final String LINES = """
             set k v

@@ -15,7 +15,10 @@ import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
-/** The server's own figures beside those that prometheus-redis-exporter reads from it: dashboards must not see which of the two tells them. */
+/**
+ * Compares the server's own metrics with those that prometheus-redis-exporter derives from it. Dashboards must work the
+ * same with either source.
+ */
 @SuppressWarnings("try") // some are only to be there
 final class ExporterIT {
     /** About the exporter itself; and what it takes for cached keys, which are fields that expire. */

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** The monitoring port, with clients that do as they should and others. */
+/** Tests the monitoring port with well-behaved and misbehaving clients. */
 @SuppressWarnings("try") // some are only to be there
 final class PortIT {
     /** Sends these bytes and returns all that comes until the server closes. */

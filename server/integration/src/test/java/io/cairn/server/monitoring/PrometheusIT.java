@@ -19,7 +19,7 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The alarms and the dashboard that come with the server, with a real Prometheus. */
+/** Tests the bundled alerts and dashboard with a real Prometheus. */
 @SuppressWarnings("try") // some are only to be there
 final class PrometheusIT {
     private static final Path ALARMS =

@@ -15,7 +15,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** What is told of a server in the states that it can be in. */
+/** Tests what monitoring reports in each state of the server. */
 @SuppressWarnings("try") // some are only to be there
 final class StatesIT {
     /** Status and text of {@code /ready}. */

@@ -11,7 +11,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A program that watches servers, and answers on a port of its own.
+ * An external monitoring program that serves its own port.
  *
  * <p><i>Confined to the test's thread.</i>
  */

@@ -1,5 +1,6 @@
 /**
- * Tests of what the server tells by HTTP, with the programs that read it: Prometheus, its exporter of Redis to compare with, a browser.
+ * Tests of the HTTP monitoring endpoints with the programs that read them: Prometheus, its Redis exporter for
+ * comparison, and a browser.
  */
 @NullMarked
 package io.cairn.server.monitoring;

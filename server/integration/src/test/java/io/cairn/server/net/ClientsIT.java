@@ -39,7 +39,7 @@ import redis.clients.jedis.params.ScanParams;
 import redis.clients.jedis.params.SetParams;
 import redis.clients.jedis.resps.ScanResult;
 
-/** The clients that Java programs use, unchanged. */
+/** Tests the server with unmodified Java client libraries. */
 final class ClientsIT {
     private static final int KEYS = 500;
 

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What becomes of requests whose client sends nothing more. */
+/** Tests what happens to pending requests when their client stops sending. */
 final class LeavingIT {
     @ParameterizedTest
     @ValueSource(strings = {"epoll", "nio"})

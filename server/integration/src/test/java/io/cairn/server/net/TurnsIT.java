@@ -19,7 +19,10 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** An event loop looks at its other sockets before it has run all that one client, or a crowd, has sent. */
+/**
+ * Tests fairness: an event loop polls its other sockets before it has run all requests of one client or of a large
+ * group of clients.
+ */
 final class TurnsIT {
     private static final int MANY = 8000;
 

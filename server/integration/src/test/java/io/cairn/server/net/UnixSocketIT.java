@@ -17,7 +17,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Clients that come through a socket in the file system. */
+/** Tests clients that connect through a Unix socket. */
 final class UnixSocketIT {
     @TempDir
     private Path directory;

@@ -11,7 +11,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Events of keys as subscribers get them. */
+/** Tests keyspace notifications as subscribers receive them. */
 final class KeyEventsIT {
     private static String message(String channel, String text) {
         return "*3\r\n" + bulk("message") + bulk(channel) + bulk(text);

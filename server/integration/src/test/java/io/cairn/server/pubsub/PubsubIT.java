@@ -20,7 +20,7 @@ import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 
-/** Messages to subscribers: what they look like, in which order they come, which clients get them. */
+/** Tests the format, order and recipients of pub/sub messages. */
 final class PubsubIT {
     private static final String MARK = "that-was-all";
     private static final String MARKED = "$" + MARK.length() + "\r\n" + MARK + "\r\n";

@@ -19,7 +19,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
-/** What clients can do while a script runs that does not end. */
+/** Tests what other clients can do while a script runs indefinitely. */
 final class BesideScriptIT {
     private static final Pattern DURATION = Pattern.compile("duration_ms\r\n:(\\d+)");
     private static final int ON_A_THREAD_OF_ITS_OWN_MILLIS = 50;

@@ -4,7 +4,7 @@ import io.cairn.server.differential.Draw;
 import java.util.Random;
 import java.util.StringJoiner;
 
-/** Operations on bits, with operands of all sizes and at times with none. */
+/** Generates bit operations with operands of all sizes, and sometimes without operands. */
 final class BitExpressions {
     private static final String[] FOLDING = {"band", "bor", "bxor"};
     private static final String[] SHIFTING = {"lshift", "rshift", "arshift", "rol", "ror"};

@@ -4,7 +4,7 @@ import io.cairn.server.differential.Draw;
 import java.util.Arrays;
 import java.util.Random;
 
-/** Makes something malformed of something well formed, every third time. */
+/** Corrupts well-formed input one time in three. */
 final class Corruption {
     private Corruption() {}
 

@@ -20,7 +20,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Libraries of functions run wherever they come to: from a real server, to one, through a restart, through a dump file. */
+/**
+ * Checks that function libraries still run after a transfer from or to a real server, a restart, or a load from a dump
+ * file.
+ */
 final class FunctionsIT {
     private static final String ONE = "#!lua name=one\nredis.register_function('f1', function() return 'one' end)";
     private static final String OTHER =

@@ -3,7 +3,7 @@ package io.cairn.server.script;
 import io.cairn.server.differential.Draw;
 import java.util.Random;
 
-/** Values to encode, texts to decode, and settings between them. */
+/** Generates JSON values to encode and texts to decode, interleaved with changes of settings. */
 final class JsonExpressions {
     private static final String[] BLANKS = {"", "", "", "", " ", "\n", "\t\r ", "  "};
     private static final String[] LETTERS = {

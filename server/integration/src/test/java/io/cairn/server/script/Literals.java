@@ -3,7 +3,7 @@ package io.cairn.server.script;
 import io.cairn.server.differential.Draw;
 import java.util.Random;
 
-/** Draws values and writes them in Lua. */
+/** Generates random values as Lua literals. */
 final class Literals {
     private static final String[] ODD = {
         "0/0",

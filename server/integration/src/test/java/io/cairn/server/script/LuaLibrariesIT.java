@@ -28,8 +28,8 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
 /**
- * The libraries of scripts do what those of a real server do: the same expressions there and here, results and errors equal with
- * the line that they blame.
+ * Checks that the Lua libraries behave as in a real server: the same expressions give the same results and errors,
+ * including line numbers.
  */
 final class LuaLibrariesIT {
     private static final int EXPRESSIONS = 600;

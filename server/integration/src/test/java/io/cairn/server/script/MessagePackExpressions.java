@@ -5,7 +5,7 @@ import java.io.ByteArrayOutputStream;
 import java.util.Random;
 import java.util.StringJoiner;
 
-/** Values to pack, and messages to unpack: well formed, damaged, and mere noise. */
+/** Generates MessagePack values to pack, and messages to unpack that are well formed, corrupt or random. */
 final class MessagePackExpressions {
     private MessagePackExpressions() {}
 

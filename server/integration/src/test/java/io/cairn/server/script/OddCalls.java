@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.Random;
 import java.util.Set;
 
-/** Calls of all functions that a script can reach, with arguments that they are not made for. */
+/** Generates calls with invalid arguments to all functions that are available to scripts. */
 public final class OddCalls {
     private static final String[] FUNCTIONS = """
             assert error ipairs rawequal select tonumber tostring type next pairs rawget rawset setmetatable getmetatable

@@ -10,7 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** While writes are paused, scripts are answered that have declared that they do not write; others wait. */
+/** Checks that scripts that are declared read-only run while writes are paused, and that other scripts wait. */
 final class PauseIT {
     private static final String READS = "#!lua flags=no-writes\nreturn redis.call('get', 'k')";
     private static final String WRITES = "#!lua\nreturn 1";

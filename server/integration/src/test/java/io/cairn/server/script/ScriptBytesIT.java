@@ -13,7 +13,7 @@ import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 
-/** Bytes of every value, long strings and many of them pass through scripts unharmed. */
+/** Checks that all byte values, long strings and large numbers of strings pass through scripts unchanged. */
 final class ScriptBytesIT {
     private static final int LARGE = 5 << 20;
     private static final int MANY = 100_000;

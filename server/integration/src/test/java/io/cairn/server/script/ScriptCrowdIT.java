@@ -13,8 +13,8 @@ import java.util.Random;
 import java.util.concurrent.FutureTask;
 
 /**
- * Many clients run scripts on the same keys, declared or not, beside transactions and commands that concern all keys: sums
- * stay what they are, and counters count every call.
+ * Runs scripts from many clients on the same declared and undeclared keys, alongside transactions and commands on the
+ * whole keyspace. Sums must stay constant, and counters must count every call.
  */
 final class ScriptCrowdIT {
     private static final int CLIENTS = 6;

@@ -21,7 +21,7 @@ import java.util.Random;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
-/** What is logged for a script is what a real server propagates for it, to the last MULTI. */
+/** Checks that Cairn logs the same effects for a script as a real server propagates, including every MULTI. */
 final class ScriptEffectsIT {
     private static final int SCRIPTS = 400;
     /** Commands that do not go by chance or by the clock. */

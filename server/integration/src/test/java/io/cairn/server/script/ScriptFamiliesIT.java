@@ -12,7 +12,7 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Random;
 
-/** Commands of all families do in scripts what they do there on a real server, and answer the same. */
+/** Checks that commands of all families have the same effects and replies in scripts as on a real server. */
 final class ScriptFamiliesIT {
     private static final int COMMANDS = 4000;
     private static final int TRANSACTIONS = 100;

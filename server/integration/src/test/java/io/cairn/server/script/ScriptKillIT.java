@@ -10,7 +10,7 @@ import java.io.IOException;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Scripts that would last for ever are ended when somebody asks for it, and leave nothing; others go on meanwhile. */
+/** Checks that endless scripts can be killed and leave no changes, and that other clients are served meanwhile. */
 final class ScriptKillIT {
     private static final String NOT_BUSY = "-NOTBUSY No scripts in execution right now.\r\n";
 

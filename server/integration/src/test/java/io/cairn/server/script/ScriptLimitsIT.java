@@ -11,7 +11,10 @@ import java.io.IOException;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 
-/** What scripts may do on a replica, and where memory is used up, is what they may do on a real server; no call ends ours. */
+/**
+ * Checks that scripts have the same restrictions as in a real server on a replica and when memory is exhausted, and
+ * that no call crashes Cairn.
+ */
 final class ScriptLimitsIT {
     private static final String WRITE = "return redis.call('set', 'k', 'v')";
     private static final String READ = "return redis.call('get', 'k')";

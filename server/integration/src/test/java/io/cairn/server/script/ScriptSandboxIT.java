@@ -8,7 +8,7 @@ import io.cairn.server.support.RunningServer;
 import java.io.IOException;
 import org.junit.jupiter.api.Test;
 
-/** Scripts find no way out, leave nothing that the next script sees, and do not end the process. */
+/** Checks that scripts cannot escape the sandbox, leave state for the next script, or crash the process. */
 final class ScriptSandboxIT {
     /** What no script may come by, whatever it is asked through. */
     private static final String[] FORBIDDEN = {

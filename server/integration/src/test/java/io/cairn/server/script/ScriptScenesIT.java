@@ -17,7 +17,10 @@ import java.util.Map;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 
-/** Scripts among other clients: the same scenes on a real server and on ours give the same replies and effects. */
+/**
+ * Checks that scenarios with scripts and other clients produce the same replies and effects on Cairn and on a real
+ * server.
+ */
 final class ScriptScenesIT {
     private interface Play {
         void on(Scene scene) throws IOException;

@@ -3,7 +3,7 @@ package io.cairn.server.script;
 import io.cairn.server.differential.Draw;
 import java.util.Random;
 
-/** Formats of structures with values, or bytes, that fit them mostly. */
+/** Generates struct formats with values or bytes that usually match them. */
 final class StructExpressions {
     private static final String[] INTEGERS = {"b", "B", "h", "H", "l", "L", "T", "i", "I"};
     private static final String[] CONTROLS = {"<", ">", "!", "!1", "!2", "!4", "!8", "!16", " ", "x"};

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Clients with caches of their own are told when what they have read is out of date. */
+/** Tests client-side caching: clients receive invalidation messages when keys that they have read change. */
 final class TrackingIT {
     /** Which client says what; {@code <} is what it is told then. */
     private static final String SCENE = """

@@ -1,4 +1,4 @@
-/** Tests of what the server counts, and of what it does now and then while clients are there or not. */
+/** Tests of the server's statistics, and of its periodic tasks with and without clients. */
 @NullMarked
 package io.cairn.server.stats;
 

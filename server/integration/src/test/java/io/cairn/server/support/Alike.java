@@ -7,7 +7,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.UnaryOperator;
 
-/** Sends the same lines to two servers, which must answer alike, byte for byte. */
+/** Sends the same commands to two servers and checks that their replies are identical. */
 public final class Alike {
     private Alike() {}
 

@@ -20,7 +20,7 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A cluster as a test says that it is: this node, and others that nobody ever talks to.
+ * A cluster topology that the test defines: this node, and other nodes that are never contacted.
  *
  * <p><i>Thread-safe.</i>
  */

@@ -6,7 +6,7 @@ import io.cairn.engine.keyspace.CommandBatch;
 import java.nio.charset.StandardCharsets;
 
 /**
- * A batch that has a key until it lets go: commands that need the key wait on disk threads meanwhile.
+ * A batch that holds the lock of a key until it is released. Commands that need the key wait on disk threads meanwhile.
  *
  * <p><i>Confined to the test's thread.</i>
  */

@@ -14,7 +14,7 @@ import java.util.Locale;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** What servers have logged. */
+/** Reads the commands that a server has written to its WAL. */
 public final class Logged {
     private Logged() {}
 

@@ -17,7 +17,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/** A connection as bytes: what was sent, and what came back, character for character. */
+/** A client that sends and receives raw bytes. */
 public final class RawClient implements AutoCloseable {
     private static final Charset BYTES = StandardCharsets.ISO_8859_1;
     private static final String MARK = "<<that-was-all>>";

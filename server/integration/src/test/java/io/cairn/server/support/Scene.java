@@ -8,8 +8,8 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Several clients of one server, which act one after another, and what they saw, as text: the same scene played on two servers
- * gives the same text, if they do the same.
+ * A scenario in which several clients of one server act in sequence, with a transcript of what they received. Two
+ * servers that behave the same produce the same transcript.
  *
  * <p><i>Confined to the test's thread.</i>
  */

@@ -10,7 +10,8 @@ import java.net.ServerSocket;
 import java.net.Socket;
 
 /**
- * A port that leads to a server, whose replies take some time: what is sent to it in several pieces is on its way while others work.
+ * A proxy that delays a server's replies, so that a transfer in several chunks is still in progress while other clients
+ * run.
  *
  * <p><i>Thread-safe.</i>
  */

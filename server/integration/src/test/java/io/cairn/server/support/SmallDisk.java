@@ -14,7 +14,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A file system of its own, in memory, that a test fills up and enlarges. Where no file system may be mounted the test is skipped.
+ * A private in-memory file system that a test fills and enlarges. The test is skipped if mounting is not permitted.
  *
  * <p><i>Confined to the test's thread.</i>
  */

@@ -1,7 +1,7 @@
 /**
- * What integration tests share: {@link io.cairn.server.support.RunningServer} is the whole server in this process, {@link
- * io.cairn.server.support.RawClient} talks to it, or to a real {@code redis-server}, over a real socket, and {@link
- * io.cairn.server.support.Scene} has several clients act one after another.
+ * Shared helpers of the integration tests. {@link io.cairn.server.support.RunningServer} is a complete in-process
+ * server, {@link io.cairn.server.support.RawClient} connects to it or to a real {@code redis-server} over a socket, and
+ * {@link io.cairn.server.support.Scene} runs several clients in sequence.
  */
 @NullMarked
 package io.cairn.server.support;

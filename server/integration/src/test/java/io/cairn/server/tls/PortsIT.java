@@ -24,7 +24,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A port with TLS beside one without: clients that speak the other language or nothing, and certificates that change. */
+/**
+ * Tests a TLS port alongside a plaintext port: clients that use the wrong protocol or send nothing, and certificate
+ * changes.
+ */
 class PortsIT {
     @TempDir
     private Path directory;

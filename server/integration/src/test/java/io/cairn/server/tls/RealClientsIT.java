@@ -27,7 +27,7 @@ import redis.clients.jedis.HostAndPort;
 import redis.clients.jedis.Jedis;
 import redis.clients.jedis.Pipeline;
 
-/** The programs and libraries that people use, over TLS with certificates on both sides. */
+/** Tests common client programs and libraries over mutual TLS. */
 class RealClientsIT {
     private static final int PATIENCE_MILLIS = 60_000;
 

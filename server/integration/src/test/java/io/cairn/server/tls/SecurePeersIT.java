@@ -22,7 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Servers that speak TLS with each other: primaries and replicas, nodes of a cluster, Sentinel; Cairn and real ones. */
+/** Tests TLS between Cairn and real servers: replication, cluster nodes and Sentinel. */
 class SecurePeersIT {
     private static final int KEYS = 5_000;
 

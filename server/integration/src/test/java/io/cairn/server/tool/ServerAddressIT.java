@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import picocli.CommandLine;
 
-/** What an operator says about a server, and the connection that comes of it. */
+/** Tests the connection options of the tools and the connections that result from them. */
 class ServerAddressIT {
     @TempDir
     private Path directory;

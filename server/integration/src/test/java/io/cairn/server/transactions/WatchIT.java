@@ -9,7 +9,9 @@ import java.io.IOException;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
-/** Which commands are modifications for WATCH, in forms that change something and in forms that do not: as on a real server. */
+/**
+ * Checks that WATCH treats the same commands as modifications as a real server does, whether or not they change data.
+ */
 final class WatchIT {
     /** What is there; the command. */
     private static final String CASES = """

@@ -1,4 +1,4 @@
-/** Tests of MULTI, EXEC and WATCH beside a real {@code redis-server}. */
+/** Tests that compare MULTI, EXEC and WATCH with a real {@code redis-server}. */
 @NullMarked
 package io.cairn.server.transactions;
 

@@ -18,7 +18,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Damage of any kind to a backup is found by {@code verify}, and {@code restore} names the file and restores nothing. */
+/**
+ * Checks that {@code verify} detects any corruption of a backup, and that {@code restore} names the corrupt file and
+ * restores nothing.
+ */
 final class DamagedBackupIT {
     @TempDir
     private Path directory;

@@ -24,8 +24,9 @@ import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
 
 /**
- * A disk that fills up while a base is taken, the log is archived or data is restored: nothing is lost, nothing half looks whole, and it goes on
- * when there is room. The room grows by little from try to try, so that each step meets the end of it.
+ * Tests a disk that fills up during a base backup, WAL archiving or a restore. No data is lost, no partial result looks
+ * complete, and the operation succeeds once there is space. The free space grows slightly with each attempt, so that
+ * every step runs out of it.
  */
 final class FullDiskIT {
     private static final int VALUE_BYTES = 1500;

@@ -8,7 +8,7 @@ import java.io.PrintStream;
 import java.util.Arrays;
 
 /**
- * One call of {@code cairn-backup} in this process, and what it said.
+ * One in-process run of {@code cairn-backup} and its output.
  *
  * <p><i>Immutable.</i>
  */

@@ -18,7 +18,7 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Searches in polygons find and say what Valkey's do. */
+/** Checks that polygon searches return the same replies as in Valkey. */
 final class PolygonIT {
     private static final int PLACES = 3000;
     private static final int SEARCHES = 400;

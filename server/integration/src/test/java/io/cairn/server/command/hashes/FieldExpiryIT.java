@@ -17,7 +17,10 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Hashes of which fields expire, on whole servers: deleted when due, and carried to wherever data goes. */
+/**
+ * Tests hash field expiration on complete servers: fields are deleted when they expire, and their TTLs are preserved
+ * when data is transferred.
+ */
 final class FieldExpiryIT {
     private static final long FAR_MILLIS = 4_000_000_000_000L;
     private static final int LARGE = 1500;

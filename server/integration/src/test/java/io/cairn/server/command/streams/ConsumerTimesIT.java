@@ -15,7 +15,7 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** When a consumer came last, and when it was last given an entry. */
+/** Tests the times of a stream consumer's last interaction and last delivery. */
 final class ConsumerTimesIT {
     private static final int MOMENT_MILLIS = 40;
 

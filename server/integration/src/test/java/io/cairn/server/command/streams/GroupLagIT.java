@@ -16,7 +16,10 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.io.TempDir;
 
-/** How far a group is behind is told as by Redis 8.6, whatever was deleted, trimmed and set. Redis 7.0 has it wrong. */
+/**
+ * Checks that consumer group lag is reported as in Redis 8.6 after entries are deleted or trimmed, or IDs are set.
+ * Redis 7.0 reports it incorrectly.
+ */
 final class GroupLagIT {
     private static final int STREAMS = 150;
     private static final int STEPS = 25;

@@ -24,7 +24,7 @@ import java.util.Objects;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What producers have sent to a stream is known wherever the stream goes: to replicas, dump files, and through a restart. */
+/** Checks that a stream's idempotent producer state is preserved on replicas, in dump files and across restarts. */
 final class ProducersIT {
     @TempDir
     private Path directory;
