@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import picocli.CommandLine;
 
-/** Runs each benchmark with counts so small that its numbers say nothing, but that it works does. */
+/** Smoke-tests each benchmark, with counts that are too small for meaningful results. */
 class RunnerIT {
     @TempDir
     Path directory;

@@ -3,7 +3,7 @@ package io.cairn.engine;
 import java.io.IOException;
 
 /**
- * Has an engine without background threads do what they would: keep earlier rows.
+ * Creates rollback checkpoints for an engine that runs without background threads.
  *
  * <p><i>Thread-safe.</i>
  */

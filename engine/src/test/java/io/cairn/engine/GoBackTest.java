@@ -30,7 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A former primary gives up what the new one never had. */
+/** Checks that a former primary discards the writes that the new primary never received. */
 class GoBackTest {
     private static final String SELECTED = "*2\r\n$6\r\nSELECT\r\n$1\r\n";
 

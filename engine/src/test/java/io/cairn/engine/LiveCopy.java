@@ -13,8 +13,8 @@ import java.util.stream.Stream;
 /**
  * A copy of a data directory in use, as a kill at that moment would leave it.
  *
- * <p>RocksDB's background threads make and delete files meanwhile, so a copy counts only if names and sizes were the same
- * before and after; else it is taken again. The caller itself writes nothing meanwhile.
+ * <p>RocksDB's background threads create and delete files during the copy, so it is repeated until the file names and
+ * sizes are the same before and after. The caller must not write meanwhile.
  *
  * <p><i>Thread-safe.</i>
  */

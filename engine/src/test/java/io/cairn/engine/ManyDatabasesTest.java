@@ -18,7 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A database for each tenant: thousands, in a directory that has had fewer or more. */
+/** Tests thousands of databases, one per tenant, in a directory that previously had fewer or more. */
 class ManyDatabasesTest {
     private final SimpleCommands commands = new SimpleCommands();
 

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Writes have stopped after a failure, and come back. */
+/** Checks that writes resume after a storage failure has stopped them. */
 class StorageReopenerTest {
     private static final long NOW = 1_000_000;
 

@@ -23,7 +23,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What stays when something that changes the data directory ends half way, and what must not be opened. */
+/** Tests what an interrupted change of the data directory leaves, and which of these states must not be opened. */
 class UnfinishedTest {
     @TempDir
     Path path;

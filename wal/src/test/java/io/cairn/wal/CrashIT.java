@@ -12,7 +12,7 @@ import java.nio.file.Path;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A process is killed while it appends, rolls, syncs and trims; the next one finds all that it had acknowledged. */
+/** Kills a process while it appends, rolls, syncs and trims, and checks that all acknowledged records are recovered. */
 class CrashIT {
     @TempDir
     Path path;

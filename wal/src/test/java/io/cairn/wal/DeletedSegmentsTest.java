@@ -15,7 +15,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /**
- * Segments that somebody has deleted: the log begins behind them if they are the oldest and nobody needs them.
+ * Tests segments that were deleted externally. The WAL starts after them if they are the oldest and are not needed.
  *
  * <p>The log under test has a record of 60 bytes in each of its segments at 1000, 1060 and 1120, and one of 10 in the active one at 1180.
  */

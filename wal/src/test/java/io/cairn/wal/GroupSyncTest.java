@@ -17,7 +17,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
-/** When the group sync syncs. */
+/** Tests when group commit syncs the WAL. */
 class GroupSyncTest {
     private final SimulatedDirectory directory = new SimulatedDirectory(5);
     private final AtomicLong nanos = new AtomicLong();

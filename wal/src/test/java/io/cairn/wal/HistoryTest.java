@@ -13,7 +13,7 @@ import java.io.IOException;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Replication ids of a log: the present one, and the former ones with their ends. */
+/** Tests the replication IDs of a WAL: the current one, and the former ones with their end offsets. */
 class HistoryTest {
     private final SimulatedDirectory directory = new SimulatedDirectory(1);
 

@@ -13,7 +13,7 @@ import java.io.IOException;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** The beginning of a log as a log of its own. */
+/** Tests the use of a prefix of a WAL as a separate WAL. */
 class LogPrefixTest {
     private static final String LONG = "x".repeat(60); // a segment each
 

@@ -7,8 +7,8 @@ import java.util.List;
 import java.util.function.IntUnaryOperator;
 
 /**
- * Makes of a log that a killed process left one that a power cut left: some of the last records are gone, and the kernel has been
- * started anew.
+ * Turns the WAL of a killed process into one after a power loss: some of the last records are lost, and the machine has
+ * rebooted.
  *
  * <p><i>Immutable.</i>
  */

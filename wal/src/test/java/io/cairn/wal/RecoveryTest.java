@@ -15,7 +15,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /**
- * Damage of every kind, and what opening makes of it.
+ * Tests how opening a WAL handles each kind of corruption.
  *
  * <p>The log under test has three segments of two records each: two sealed ones at 1000 and 1060 and an active one at
  * 1120. Its process was killed; the fifth record was durable when the sixth was appended.

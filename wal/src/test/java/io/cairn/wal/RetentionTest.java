@@ -13,7 +13,7 @@ import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** What the log keeps: ten segments of 60 bytes from 1000 on, one a second from second 1 on. */
+/** Tests WAL retention with ten segments of 60 bytes from offset 1000, written one per second from second 1. */
 class RetentionTest {
     private final SimulatedDirectory directory = new SimulatedDirectory(8);
     private Wal wal;

@@ -29,8 +29,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 
 /**
- * States every allowed arrow between modules, packages and libraries. A new library or a new arrow is a line in one of the
- * tables here, so that it is a decision and not an accident.
+ * Lists every allowed dependency between modules, packages and libraries. A new library or dependency needs a line in
+ * one of these tables, so that it cannot be added by accident.
  */
 class ArchitectureTest {
     /** The modules in their line, each with the libraries that it may use; it sees all modules before it. */

@@ -13,8 +13,8 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * Circles of classes inside packages: sets of classes of which each needs all others, directly or through one another. Nested classes
- * count as the one around them.
+ * Finds dependency cycles within packages: sets of classes in which each depends on all others, directly or
+ * transitively. A nested class counts as its enclosing class.
  */
 final class Circles {
     private Circles() {}

@@ -8,7 +8,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
-/** Replies are counted wherever their bytes are cut, and keys are drawn as often as a distribution says. */
+/** Checks that replies are counted wherever their bytes are split, and that keys follow the chosen distribution. */
 class RepliesTest {
     private static final String SIX = "+OK\r\n$5\r\na\r\nb\n\r\n$-1\r\n*3\r\n$1\r\nx\r\n$-1\r\n:3\r\n*0\r\n-ERR no\r\n";
 

@@ -11,7 +11,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** The output of redis-benchmark 7.0 is understood. */
+/** Tests the parsing of the output of redis-benchmark 7.0. */
 class RedisBenchmarkTest {
     private static final String OUTPUT = """
             SET: rps=0.0 (overall: 0.0) avg_msec=-nan (overall: -nan)\r\

@@ -6,7 +6,7 @@ import java.util.function.BiFunction;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** What every source file keeps to. A rule looks at one file and returns its breaches as {@code path:line: rule}. */
+/** The rules for all source files. A rule checks one file and returns its violations as {@code path:line: rule}. */
 enum Rule {
     NO_VAGUE_PACKAGES("a helper lives with its only user, or gets a name that says what it is", (source, rule) -> {
         Matcher vague = Pattern.compile("/(util|utils|common|misc|helpers?)/").matcher(source.path());

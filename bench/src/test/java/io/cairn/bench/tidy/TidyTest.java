@@ -17,7 +17,7 @@ import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 
-/** Reads the sources of all modules and holds them to {@link Rule}; then holds each rule to an example that breaks it. */
+/** Checks the sources of all modules against each {@link Rule}, and each rule against an example that violates it. */
 class TidyTest {
     private static final Path ROOT = root();
     private static final List<Source> SOURCES = Source.all(ROOT);

@@ -36,7 +36,9 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Rows in memory are there again after every way in which a node can end: image and log always lead to all of them. */
+/**
+ * Checks that the in-memory rows are fully recovered from the image and the WAL after any kind of shutdown or crash.
+ */
 class ImageTest {
     private final SimpleCommands commands = new SimpleCommands();
 

@@ -8,7 +8,7 @@ import java.util.Arrays;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 
-/** Slots as a real node tells them with CLUSTER KEYSLOT. */
+/** Checks that hash slots match the results of CLUSTER KEYSLOT on a real node. */
 class KeySlotTest {
     @Test
     void isTheChecksumOfTheKey() {

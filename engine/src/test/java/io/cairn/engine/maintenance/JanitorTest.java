@@ -25,7 +25,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What must happen every moment waits for nothing that lasts. */
+/** Checks that time-critical maintenance never waits for long-running work. */
 class JanitorTest {
     private static final long MORE_THAN_ANY_DISK_HAS = 1L << 50;
 

@@ -22,7 +22,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What the janitor does when less is left than {@code min-free-disk-bytes}, which is set above what any disk has. */
+/** Tests the janitor when free space is below {@code min-free-disk-bytes}, which is set higher than any disk's size. */
 class NearlyFullDiskTest {
     private static final long MORE_THAN_ANY_DISK_HAS = 1L << 50;
 

@@ -45,8 +45,8 @@ import org.junit.jupiter.api.io.TempDir;
 import org.rocksdb.LiveFileMetaData;
 
 /**
- * Large collections whose rows reach the store before their commit: whatever ends the batch, the process or the machine, each key has one
- * whole collection, and no row is left that belongs to none.
+ * Tests large collections whose rows reach the store before their commit. However the batch, the process or the machine
+ * stops, each key has one complete collection and no orphaned rows remain.
  */
 class NewRowsTest {
     private static final int KEYS = 3;

@@ -52,7 +52,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A node of a cluster keeps its keys slot by slot. */
+/** Checks that a cluster node stores its keys by slot. */
 class SlotsTest {
     /** SET key value [expiry], DEL key. */
     private static final CommandExecutor COMMANDS = new CommandExecutor() {

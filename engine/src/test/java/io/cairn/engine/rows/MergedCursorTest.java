@@ -16,7 +16,7 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Cursors over rows of which some wait and some are applied, against an ordered map; rows that come, go and come back. */
+/** Compares cursors over buffered and applied rows with a sorted map, while rows are added, deleted and added again. */
 class MergedCursorTest {
     private static final int KEYS = 400;
 

@@ -15,7 +15,7 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A row store too simple to be wrong: a sorted map a family.
+ * A minimal reference row store, with one sorted map per column family.
  *
  * <p><i>Confined to the test's thread.</i>
  */

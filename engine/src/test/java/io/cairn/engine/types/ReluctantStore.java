@@ -17,8 +17,7 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A store that, asked for what is in memory, now and then says that it would have to wait for the disk, and never
- * otherwise.
+ * A store that occasionally reports that a memory-only read would block on the disk. Other reads never do.
  *
  * <p><i>Thread-safe.</i>
  */

@@ -14,7 +14,7 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The models of the types over the store on disk; on their own they run over the one in memory. */
+/** Runs the model tests of the data types on the disk store. By default they use the in-memory store. */
 class TypesOnDiskTest {
     private static RowStore open(Path directory) {
         return RocksRowStore.open(directory.resolve("rows"), RocksOptions.small());

@@ -20,7 +20,7 @@ import java.util.List;
 import java.util.Random;
 
 /**
- * One turn over a store, without a log: what the models of types run on.
+ * One batch over a store without a WAL, on which the model tests of the data types run.
  *
  * <p><i>Confined to the calling thread.</i>
  */

@@ -37,7 +37,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The link's part in a conversation whose other side the test plays, all on one thread. */
+/** Tests the replica's side of the replication protocol on one thread, with the test acting as the primary. */
 class ReplicaLinkTest {
     private static final String MARK = "m".repeat(40);
     private static final String PRIMARY = "f".repeat(40);

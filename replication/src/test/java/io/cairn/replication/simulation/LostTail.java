@@ -10,8 +10,8 @@ import java.util.Random;
 import java.util.stream.Stream;
 
 /**
- * What a power cut takes from the log of a data directory: some of the last records that were not synced. Those in front of the
- * newest segment are left, so that no file is missing.
+ * Simulates a power loss by removing some of the last unsynced records from the WAL of a data directory. Records before
+ * the newest segment are kept, so that no file is missing.
  */
 final class LostTail {
     private static final int SLOT_BYTES = 32;

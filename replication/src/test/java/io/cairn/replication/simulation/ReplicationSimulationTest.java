@@ -16,10 +16,10 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Four nodes, writes, cuts, restarts, crashes, power cuts, copies of directories of which both go on, promotions, chains,
- * and appliers that come behind at their own pace. After each step: as far as two nodes say that they have a history in
- * common they hold the same bytes, nobody has applied more than is logged, and a primary all of it. At the end, when peace
- * returns: everybody holds the same keys.
+ * Simulates four nodes with writes, disconnections, restarts, crashes, power losses, copied directories that both stay
+ * in use, promotions, chained replicas and lagging appliers. After each step, nodes must hold the same bytes for the
+ * history that they claim to share, no node may have applied more than it has logged, and a primary must have applied
+ * all of it. Once the faults stop, all nodes must hold the same keys.
  */
 class ReplicationSimulationTest {
     private static final int NODES = 4;

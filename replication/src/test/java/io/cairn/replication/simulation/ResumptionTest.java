@@ -11,7 +11,10 @@ import java.util.Random;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Replicas whose every byte their primary has go on from there, whatever ids the two had meanwhile. */
+/**
+ * Checks that a replica resumes with a partial resync if its primary has all of its bytes, however their replication
+ * IDs have changed.
+ */
 class ResumptionTest {
     private static final int PRIMARY = 9000;
     private static final int REPLICA = 9001;

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
 
-/** What logrotate does to a log file. */
+/** Tests the log file when logrotate rotates it. */
 class ServerLogFileTest {
     private final LoggerContext context = (LoggerContext) LoggerFactory.getILoggerFactory();
     private long millis = 1_000_000;

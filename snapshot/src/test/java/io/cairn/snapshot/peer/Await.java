@@ -6,7 +6,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
- * Waits for what servers do after a while, with patience for a busy machine.
+ * Waits for a condition on a server, with a timeout that allows for a busy machine.
  *
  * <p><i>Thread-safe.</i>
  */

@@ -8,11 +8,10 @@ import java.util.SplittableRandom;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * Ports for servers that must be told where to listen.
+ * Allocates ports for servers that need an explicit port number.
  *
- * <p>They lie below those that the kernel gives to clients. Of those one could be taken by any connection before the
- * server listens; and a client that tries again and again to reach a server that does not listen yet may be given the
- * very port that it calls, and then is connected to itself.
+ * <p>The ports are below the kernel's ephemeral range. An ephemeral port could be taken by any connection before the
+ * server listens, and a client that keeps retrying could be assigned its own target port and connect to itself.
  *
  * <p><i>Thread-safe.</i>
  */

@@ -13,8 +13,8 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * A small keyspace in memory that holds its sink's callers to the grammar of calls. Bytes are kept as Latin-1 strings, so
- * that a failed comparison can be read.
+ * A small in-memory keyspace that checks that its sink is called in a valid order. Bytes are kept as Latin-1 strings,
+ * so that failed comparisons are readable.
  */
 public final class Dump implements EntrySink {
     /** One key. */

@@ -15,7 +15,10 @@ import java.util.Objects;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/** Streams with every encoding there ever was, with what is in them. A real server loads them, too: see OldEncodingsIT. */
+/**
+ * RDB streams in every historical encoding, with their expected contents. OldEncodingsIT checks that a real server
+ * loads them too.
+ */
 final class OldEncodings {
     /** A stream and its keys. */
     record Fixture(byte[] rdb, Dump expected) {}

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A real server reads in the fixtures what they are said to hold. */
+/** Checks that a real server reads the expected contents from the fixtures. */
 class OldEncodingsIT {
     @TempDir
     Path directory;

@@ -5,7 +5,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 
-/** Puts RDB streams and the blobs in them together byte by byte, right or wrong. */
+/** Builds valid or invalid RDB streams and their blobs byte by byte. */
 final class RdbBytes {
     private final ByteArrayOutputStream out = new ByteArrayOutputStream();
 

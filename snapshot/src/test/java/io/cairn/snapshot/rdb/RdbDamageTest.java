@@ -23,7 +23,10 @@ import java.util.Random;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
 
-/** Valid streams, damaged in every way: no damage passes a checksum, and without one nothing worse than a refusal comes. */
+/**
+ * Corrupts valid streams in every way. The checksum must detect all corruption, and without a checksum the worst
+ * outcome must be a rejection.
+ */
 class RdbDamageTest {
     private static final ThreadMXBean THREADS = (ThreadMXBean) ManagementFactory.getThreadMXBean();
     private static final long MEGABYTE = 1 << 20;

@@ -26,7 +26,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What real servers save is read, and what is written they load. */
+/** Checks that Cairn reads the dump files of real servers, and that they load the files that Cairn writes. */
 class RedisDumpIT {
     @TempDir
     Path directory;

@@ -9,7 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 
-/** A stream in its parts, told apart by what they say (and not by what is only a hint or is not replicated). */
+/** The logical parts of a stream, for comparisons that ignore hints and state that is not replicated. */
 final class StreamParts {
     private final List<StreamPart> parts;
     private final List<String> lines = new ArrayList<>();

@@ -15,7 +15,7 @@ import java.util.Map;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;
 
-/** Hashes of which fields expire, in the encodings of Redis 7.4 and Valkey 9. */
+/** Tests hashes with field expiration in the encodings of Redis 7.4 and Valkey 9. */
 class TimedHashTest {
     private static final long FIRST = 1_700_000_000_000L;
     private static final Map<String, String> EXPECTED =

@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  *   <li>{@link #capacity}: the disk fills up; a write is then done in part and fails.
  *   <li>{@link #fault}: any operation fails at the test's will. A sync that fails drops the changes it was to make
  *       durable, while the process goes on seeing them.
- *   <li>{@link #flipBit}, {@link #replace}, {@link #remove}: the disk rots.
+ *   <li>{@link #flipBit}, {@link #replace}, {@link #remove}: the disk corrupts data.
  * </ul>
  *
  * <p>After {@code kill}, {@code losePower} or a crash, files opened before are of no use and locks are free; open the

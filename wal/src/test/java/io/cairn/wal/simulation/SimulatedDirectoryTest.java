@@ -13,7 +13,9 @@ import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
-/** The double fails as it says: a simulation that loses nothing would prove nothing. */
+/**
+ * Checks that the simulated directory fails as documented, because a simulation that loses nothing would prove nothing.
+ */
 class SimulatedDirectoryTest {
     private static ByteBuffer bytes(int... values) {
         ByteBuffer buffer = ByteBuffer.allocate(values.length);

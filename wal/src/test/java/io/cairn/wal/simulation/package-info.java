@@ -1,6 +1,6 @@
 /**
- * Doubles of the world that a log lives in, for the tests of this and later modules: a directory that loses power,
- * tears writes and fills up, and tests that run with a printed seed.
+ * Test doubles for the environment of a WAL, shared with the tests of other modules: a directory that simulates power
+ * losses, torn writes and a full disk, and tests that run with a printed seed.
  */
 @NullMarked
 package io.cairn.wal.simulation;

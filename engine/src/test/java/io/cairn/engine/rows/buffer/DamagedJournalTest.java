@@ -20,7 +20,7 @@ import java.util.Random;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Whatever becomes of the journal, a start finds the rows of some moment since the last flush, whole. */
+/** Checks that, however the journal is corrupted, startup recovers a consistent state from the last flush or later. */
 class DamagedJournalTest {
     private static final byte[] LAST = {0};
     private static final int ROUNDS = 30;

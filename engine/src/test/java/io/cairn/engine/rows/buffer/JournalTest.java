@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.rocksdb.WriteOptions;
 
-/** What a kill leaves of rows that were not flushed, and what a power cut does. */
+/** Tests which unflushed rows survive a process kill, and which survive a power loss. */
 class JournalTest {
     private static final int ROWS = 3;
     private static final byte[] FLUSHED = {1};

@@ -24,7 +24,7 @@ import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
-/** A table finds and orders rows as a sorted map does, wherever its records stand. */
+/** Checks that a table finds and orders rows like a sorted map, wherever its records are stored. */
 class TableTest {
     private static final byte[] FIRST = {};
 

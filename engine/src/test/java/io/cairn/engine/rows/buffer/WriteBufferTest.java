@@ -28,7 +28,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Rows wait, are found meanwhile, go in order and as whole batches. */
+/** Checks that buffered rows are readable, and are flushed in order and as whole batches. */
 class WriteBufferTest {
     private static final long WINDOW_BYTES = 1 << 14;
 

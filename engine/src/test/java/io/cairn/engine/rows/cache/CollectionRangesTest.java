@@ -17,7 +17,7 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** Stretches are found by their keys; what is let go of is gone: its memory counts as free. */
+/** Checks that cached ranges are found by key, and that evicted ranges are removed and their memory counts as free. */
 class CollectionRangesTest {
     private static final int STRETCHES = 200;
     private static final long VERSION = 7;

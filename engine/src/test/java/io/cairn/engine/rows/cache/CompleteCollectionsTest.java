@@ -28,7 +28,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.atomic.AtomicReferenceArray;
 import org.junit.jupiter.api.Test;
 
-/** What the cache of elements knows of versions whose rows it has seen from the first on. */
+/** Tests what the element cache knows about collection versions whose rows it has seen since their creation. */
 class CompleteCollectionsTest {
     private static final byte[] TOO_LONG = new byte[RowCache.TOO_LONG];
     private static final byte[] NOTHING = new byte[0];

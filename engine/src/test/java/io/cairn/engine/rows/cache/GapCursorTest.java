@@ -30,7 +30,7 @@ import java.util.concurrent.ConcurrentSkipListSet;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Keys where many were deleted: what cursors see, and what they step over. */
+/** Tests what cursors return and skip in key ranges with many deletions. */
 class GapCursorTest {
     private static final int SPACE = 3;
     private static final byte[] FROM = MetaKey.of(SPACE, new byte[0]);

@@ -32,7 +32,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Rows that are worked off from the front, as a store on disk shows them. */
+/** Tests how the disk store reads rows that are consumed from the front, as in a queue. */
 class GapsTest {
     private static final byte[] NOTHING = new byte[0];
     private static final byte KIND = 'v';

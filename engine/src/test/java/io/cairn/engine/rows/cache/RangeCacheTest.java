@@ -26,7 +26,7 @@ import java.util.concurrent.atomic.AtomicIntegerArray;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
-/** Over a sorted map in the place of RocksDB. */
+/** Tests the range cache with a sorted map in place of RocksDB. */
 class RangeCacheTest {
     private static final int VERSIONS = 3;
 

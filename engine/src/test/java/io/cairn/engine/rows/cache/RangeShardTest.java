@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 
 import org.junit.jupiter.api.Test;
 
-/** What two readers of a collection may meet of each other. */
+/** Tests how two readers of the same collection affect each other. */
 class RangeShardTest {
     private static final byte[] LEAST = key(0);
 

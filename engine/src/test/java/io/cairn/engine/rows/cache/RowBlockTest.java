@@ -11,7 +11,7 @@ import java.util.Random;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 
-/** Blocks of rows against an ordered map, with keys that are alike in their first bytes, or have hardly any. */
+/** Compares row blocks with a sorted map, using keys that share a prefix or are very short. */
 class RowBlockTest {
     private static final long VERSION = 7;
 

@@ -24,7 +24,7 @@ import java.util.Random;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** The store on disk when nearly every value of ROWS is long enough to stand in a file of its own. */
+/** Tests the disk store when nearly every value in ROWS is large enough to be stored in a blob file. */
 class RocksBlobsTest extends RowStoreContract {
     private static final int LONG = 9 << 20;
 

@@ -19,7 +19,10 @@ import java.util.Random;
 import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What a killed process leaves, with its journal or without, is the state after some whole batch, over all families. */
+/**
+ * Checks that a killed process, with or without its journal, leaves all column families in the state after some
+ * complete batch.
+ */
 class RocksCrashIT {
     private static final byte[] LAST = {(byte) 0xFF, 'l'};
     private static final int LIVES = 8;

@@ -7,7 +7,7 @@ import java.util.Random;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** When memory is worth asking. */
+/** Tests the estimate of whether a cache lookup is worthwhile. */
 class CacheHitEstimatorTest {
     private final CacheHitEstimator odds = new CacheHitEstimator();
 

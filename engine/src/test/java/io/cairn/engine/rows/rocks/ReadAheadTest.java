@@ -14,7 +14,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** When something is read ahead, and what: rows are numbers of a collection, of 4 KiB each. */
+/** Tests when read-ahead starts and what it reads. The rows are numbered elements of a collection, 4 KiB each. */
 @Timeout(value = 120, unit = TimeUnit.SECONDS)
 class ReadAheadTest {
     private static final long ROW_BYTES = 4 << 10;

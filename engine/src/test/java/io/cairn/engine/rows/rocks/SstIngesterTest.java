@@ -32,7 +32,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.rocksdb.LiveFileMetaData;
 
-/** A window comes to RocksDB whole or not at all, at whichever step its way ends. A folder in the place of a file makes a step fail. */
+/**
+ * Checks that a flush is ingested into RocksDB atomically, whichever step is interrupted. A directory in place of a
+ * file makes a step fail.
+ */
 class SstIngesterTest {
     private static final int ROWS = 1000;
     private static final byte[] STATE = {1};

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A list of which nothing is in memory is read by a thread that must not wait for the disk. */
+/** Tests reads of an uncached list by a thread that must not block on the disk. */
 @Timeout(value = 240, unit = TimeUnit.SECONDS)
 class ColdListTest {
     private static final byte[] KEY = bytes("list");

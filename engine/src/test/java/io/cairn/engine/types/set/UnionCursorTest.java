@@ -19,7 +19,7 @@ import java.util.Random;
 import java.util.Set;
 import java.util.TreeSet;
 
-/** Members of several sets, each once, and sets that take what is known to be new. */
+/** Checks that a union returns each member once, and tests adding members that are known to be new to a set. */
 class UnionCursorTest {
     @Seeded(runs = 50, longRuns = 5000)
     void showsEachMemberOnce(long seed) {

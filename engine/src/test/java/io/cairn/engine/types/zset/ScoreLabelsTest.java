@@ -28,7 +28,7 @@ import java.util.Random;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 
-/** Sorted sets whose members agree in score and head: their order is one of labels. */
+/** Tests sorted sets whose members have the same score and prefix, and are therefore ordered by labels. */
 class ScoreLabelsTest {
     private static final byte[] KEY = bytes("long");
     private static final String HEAD = "h".repeat(LongMemberKey.HEAD_BYTES);

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * What tests of single commands are written with: an empty node whose clock stands, and commands as lines of words.
+ * The fixture for tests of single commands: an empty node with a stopped clock, and commands written as lines of text.
  *
  * <p><i>Confined to the test's thread.</i>
  */

@@ -17,7 +17,7 @@ import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** How many rows commands read for which that is promised. */
+/** Checks the number of rows read by commands that guarantee a limit. */
 class RowsReadTest {
     private static final Set<String> READS = Set.of("get", "meta", "peekMeta", "element", "next", "prev");
 

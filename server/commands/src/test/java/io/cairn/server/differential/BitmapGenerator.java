@@ -4,9 +4,9 @@ import java.util.Arrays;
 import java.util.Random;
 
 /**
- * Draws commands on bits of strings.
+ * Generates bitmap commands.
  *
- * <p>Large values stay among keys of their own, since other families' commands on two of them would take for ever.
+ * <p>Large values use separate keys, because commands of other families on two of them would take too long.
  *
  * <p><i>Thread-safe.</i>
  */

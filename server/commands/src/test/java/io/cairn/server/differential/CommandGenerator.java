@@ -3,7 +3,7 @@ package io.cairn.server.differential;
 import java.util.Random;
 
 /**
- * Draws commands of one family: mostly meaningful, now and then malformed.
+ * Generates random commands of one family, mostly valid and occasionally malformed.
  *
  * <p>Keys come from {@link Draw#key}, whose few names all families share, so that types collide.
  *

@@ -4,7 +4,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.Random;
 
 /**
- * What generators draw arguments from.
+ * The random arguments that generators use.
  *
  * <p><i>Immutable.</i>
  */

@@ -29,7 +29,7 @@ import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The elements that commands declare are those whose rows they look up. */
+/** Checks that commands declare exactly the elements whose rows they look up. */
 final class ElementSpecTest {
     private static final int ELEMENTS = 600;
     private static final int MEMBER_START = 12; // of an element's row key

@@ -14,8 +14,8 @@ import java.util.Random;
 import java.util.stream.Stream;
 
 /**
- * Draws what a client seldom sends and a server may still accept: any command with any arguments, values and times at their
- * limits, dumped values that were changed.
+ * Generates unusual input that a server may still accept: any command with any arguments, values and times at their
+ * limits, and modified DUMP payloads.
  *
  * <p><i>Confined to the test's thread.</i>
  */

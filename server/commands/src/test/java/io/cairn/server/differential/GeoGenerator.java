@@ -3,8 +3,8 @@ package io.cairn.server.differential;
 import java.util.Random;
 
 /**
- * Draws geo commands: places all over the map, close together, at its edges and beyond; areas from nothing to more than
- * the earth.
+ * Generates geo commands. Positions are scattered, clustered, at the edges of the map or beyond them, and search areas
+ * range from empty to larger than the Earth.
  *
  * <p><i>Thread-safe.</i>
  */

@@ -3,7 +3,7 @@ package io.cairn.server.differential;
 import java.util.Random;
 
 /**
- * Draws commands on hashes.
+ * Generates hash commands.
  *
  * <p><i>Thread-safe.</i>
  */

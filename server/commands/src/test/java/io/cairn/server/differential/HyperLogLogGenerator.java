@@ -3,10 +3,10 @@ package io.cairn.server.differential;
 import java.util.Random;
 
 /**
- * Draws commands on HyperLogLogs.
+ * Generates HyperLogLog commands.
  *
- * <p>What stands in the registers is left whole: a real server keeps half of a PFADD that meets a damaged value, which
- * ours takes back.
+ * <p>The registers are never corrupted, because a real server partially applies a PFADD to a corrupt value, whereas
+ * Cairn rolls it back.
  *
  * <p><i>Thread-safe.</i>
  */

@@ -6,7 +6,7 @@ import java.nio.ByteOrder;
 import java.util.Random;
 
 /**
- * Draws commands on keys.
+ * Generates generic key commands.
  *
  * <p><i>Thread-safe.</i>
  */

@@ -4,7 +4,7 @@ import io.cairn.server.command.Numbers;
 import java.util.Random;
 
 /**
- * Draws commands on lists.
+ * Generates list commands.
  *
  * <p><i>Thread-safe.</i>
  */

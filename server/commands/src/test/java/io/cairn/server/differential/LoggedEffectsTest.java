@@ -13,7 +13,9 @@ import java.util.Random;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What is logged means the same to a replica that is not quite alike: its clock is behind, its sets have another order. */
+/**
+ * Checks that logged effects give the same result on a replica whose clock lags and whose sets have a different order.
+ */
 final class LoggedEffectsTest {
     private static final long NOW = 1_700_000_000_000L;
 

@@ -21,7 +21,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Commands are logged in the forms that they declare, and the page of replication shows. */
+/** Checks that commands are logged in the forms that they declare and that the replication page documents. */
 final class LoggedFormsTest {
     private static final int COMMANDS = 20_000;
 

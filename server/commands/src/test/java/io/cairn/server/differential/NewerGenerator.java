@@ -3,14 +3,14 @@ package io.cairn.server.differential;
 import java.util.Random;
 
 /**
- * Draws commands and options that came after Redis 7.0, those of Valkey among them. A server that does not know one answers with
- * an error.
+ * Generates commands and options that were added after Redis 7.0, including those of Valkey. A server that does not
+ * support one replies with an error.
  *
  * <p><i>Thread-safe.</i>
  *
- * @param expireFields whether fields of hashes are to expire: no replica can be told in other words
- * @param nameMessages whether messages of streams have names by which they are added only once, and trimming may leave entries
- *     among deleted ones: the same is true of them
+ * @param expireFields whether hash fields expire, which cannot be replicated with older commands
+ * @param nameMessages whether streams use idempotent producers and trimming that leaves entries among deleted ones,
+ *     which older commands cannot replicate either
  */
 public record NewerGenerator(boolean expireFields, boolean nameMessages) implements CommandGenerator {
     private static final String FAR_SECONDS = "4000000000";

@@ -38,8 +38,8 @@ import java.util.function.ObjIntConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The commands over a keyspace with a log, in this process, run as the dispatcher runs them: keys locked, mistakes taken
- * back, many commands a batch.
+ * An in-process keyspace with a WAL that runs commands as the dispatcher does: with key locks, rollback on errors, and
+ * many commands per batch.
  *
  * <p>What it logs can be read ({@link #effects}) and applied by another node ({@link #applyLogOf}).
  *

@@ -26,8 +26,8 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Whatever a server accepts and logs can be run again, with the same result: later, and under other settings. Else it would not
- * start after a crash, or its replicas would stop.
+ * Checks that every command that a server accepts and logs replays with the same result, later and under other
+ * settings. Otherwise crash recovery would fail, or replicas would stop.
  */
 final class ReplayableTest {
     private static final int COMMANDS = 3000;

@@ -4,7 +4,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.Random;
 
 /**
- * Draws commands on sorted sets.
+ * Generates sorted set commands.
  *
  * <p>Ranges by member are only defined where all scores are equal, so they have a key of their own whose scores are 0.
  *

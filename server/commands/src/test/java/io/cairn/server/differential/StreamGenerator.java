@@ -3,9 +3,9 @@ package io.cairn.server.differential;
 import java.util.Random;
 
 /**
- * Draws commands on streams.
+ * Generates stream commands.
  *
- * <p>Ids are small, so that they meet again; times are so far apart that it does not matter how long the test takes.
+ * <p>IDs are small so that they recur, and times are far enough apart that the duration of the test does not matter.
  *
  * <p><i>Thread-safe.</i>
  */

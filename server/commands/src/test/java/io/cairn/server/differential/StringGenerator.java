@@ -3,7 +3,7 @@ package io.cairn.server.differential;
 import java.util.Random;
 
 /**
- * Draws string commands.
+ * Generates string commands.
  *
  * <p><i>Thread-safe.</i>
  */

@@ -19,7 +19,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The directives of the files that Redis and Valkey ship, of all lines that are no comments; and files as people save them. */
+/**
+ * Tests the directives on all uncommented lines of the configuration files that Redis and Valkey ship, and files
+ * however an editor saved them.
+ */
 class StockFilesTest {
     @TempDir
     Path directory = Path.of("");

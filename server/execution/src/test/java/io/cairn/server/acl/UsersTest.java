@@ -30,7 +30,7 @@ import java.util.Objects;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Users as files have them, and how they are written back. */
+/** Tests how ACL users are loaded from files and saved to them. */
 class UsersTest {
     /** What "secret" hashes to. */
     private static final String SECRET = "#2bb80d537b1da3e38bd30361aa855686bde0eacd7162fef6a25fe97bf527a25b";

@@ -29,7 +29,9 @@ import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
-/** Clients that wait, claimed by some threads and let go by others: each is answered once, by the thread that came first. */
+/**
+ * Checks that a blocked client that several threads race to claim or unblock is answered once, by the first of them.
+ */
 final class WaitersTest {
     private static final int CLIENTS = 200;
     private static final byte[][] KEYS = {{'a'}, {'b'}, {'c'}};

@@ -7,7 +7,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
 
-/** Figures of this process. */
+/** Tests the statistics of this process. */
 class ProcessInfoTest {
     /** A counter that goes back is taken for one that began anew, and its rate for a very high one. */
     @Test

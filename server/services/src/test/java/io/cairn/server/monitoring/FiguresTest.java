@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/** How figures are told: to Prometheus, over the last hour, and in words. */
+/** Tests how metrics are reported: to Prometheus, as a history of the last hour, and as text. */
 class FiguresTest {
     private static final long MINUTE = 60_000;
 

@@ -12,7 +12,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
 
-/** Pages of a server that is in trouble. */
+/** Tests the monitoring pages of an unhealthy server. */
 class MonitoringTest {
     private static Monitoring monitoring(Supplier<String> clusterInfo) {
         return new Monitoring(
