@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.netty.channel.epoll.Epoll;
 import io.netty.channel.epoll.EpollSocketChannel;
 import io.netty.channel.socket.SocketChannel;
 import io.netty.channel.socket.nio.NioChannelOption;
@@ -16,6 +17,7 @@ import org.junit.jupiter.api.Test;
 final class TransportTest {
     @Test
     void setsKeepAliveTimesWithEpoll() {
+        Epoll.ensureAvailability(); // Loads the native library.
         EpollSocketChannel channel = new EpollSocketChannel();
         try {
             Transport.EPOLL.keepAlive(channel, 0);
