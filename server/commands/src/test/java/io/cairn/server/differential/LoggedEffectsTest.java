@@ -71,11 +71,13 @@ final class LoggedEffectsTest {
         }
     }
 
-    /** Valkey 9.1 rejects hexadecimal numbers, and the SORT of Redis 8 also those with leading blanks. */
+    /** Valkey 9.1 rejects hexadecimal scores, and an empty string as a number to sort by. */
     @Test
     void numbersAreLoggedInAFormThatEveryReplicaParses() throws IOException {
         try (Node primary = node("primary", NOW)) {
-            call(primary, "rpush list 0x10 3");
+            call(primary, "rpush list  3");
+            call(primary, "rpush hexadecimal 0x10");
+            assertTrue(call(primary, "sort hexadecimal").toString().startsWith("-ERR One or more scores"));
             long before = primary.position();
             call(primary, "zadd zset 1.50 0x1 -0x1p4 b");
             call(primary, "zincrby zset 0X.8 b");
@@ -86,7 +88,7 @@ final class LoggedEffectsTest {
                             "\"zadd\" \"zset\" \"1.50\" \"0x1\" \"-16\" \"b\"",
                             "\"zincrby\" \"zset\" \"0.5\" \"b\"",
                             "\"zunionstore\" \"union\" \"1\" \"zset\" \"weights\" \"2\"",
-                            "\"RPUSH\" \"sorted\" \"3\" \"0x10\""),
+                            "\"RPUSH\" \"sorted\" \"\" \"3\""),
                     primary.effects(before).stream().map(Answers::text).toList());
         }
     }

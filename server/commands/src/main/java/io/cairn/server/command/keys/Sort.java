@@ -57,7 +57,7 @@ final class Sort implements SortPattern.Values {
     private boolean alpha;
     private boolean sorts = true;
     // Hexadecimal, empty or padded: not every replica would parse it.
-    private boolean hasUnportableNumber;
+    private boolean hasEmptyNumber;
     private long limitStart;
     private long limitCount = -1;
     private @Nullable SortPattern by;
@@ -266,6 +266,8 @@ final class Sort implements SortPattern.Values {
 
     /**
      * Parses a number as strtod does: leading whitespace is skipped, a zero byte ends the text, and empty text is 0.
+     * As in Redis 8.6, a client gets an error for leading whitespace and for hexadecimal numbers. Redis 7.0 and earlier
+     * versions of Cairn accepted both, so they remain valid in a replication stream.
      */
     private double number(byte[] value) {
         int end = 0;
@@ -278,10 +280,11 @@ final class Sort implements SortPattern.Values {
         }
         double number = end == 0 ? 0 : Doubles.parseOrNan(Arrays.copyOfRange(value, start, end));
         boolean subnormal = number != 0 && Math.abs(number) < Double.MIN_NORMAL; // ERANGE in strtod
-        if (Double.isNaN(number) || subnormal) {
+        boolean isAccepted = Doubles.isDecimal(value, 0) || call.batch().mode().isStreaming();
+        if (Double.isNaN(number) || subnormal || !isAccepted) {
             throw new CommandException("ERR One or more scores can't be converted into double");
         }
-        hasUnportableNumber |= end == 0 || !Doubles.isDecimal(value, 0);
+        hasEmptyNumber |= end == 0; // A Valkey 9.1 replica would reject it.
         return number;
     }
 
@@ -333,7 +336,7 @@ final class Sort implements SortPattern.Values {
         call.notify(Event.LIST, "sortstore", key);
         // Redis 7.0 refuses patterns in cluster mode, also from its primary.
         boolean hasPatternInCluster = batch.hasSlots() && (by != null || !gets.isEmpty());
-        if (sorts && alpha && by != null && type != ValueType.LIST || hasPatternInCluster || hasUnportableNumber) {
+        if (sorts && alpha && by != null && type != ValueType.LIST || hasPatternInCluster || hasEmptyNumber) {
             propagate(key, exists, items);
         }
         call.changed(items.size());
