@@ -57,10 +57,6 @@ final class FollowedPeersIT {
 
     private void follow(PeerServer server, String format, long seed) throws Exception {
         RandomLoad load = new RandomLoad(seed);
-        if (server == PeerServer.REDIS_8_6) {
-            // Redis 8.6.3 fails an assertion of its own in HSETEX for some seeds.
-            load.draw(new NewerGenerator(false, true));
-        }
         Archived archived = new Archived(path);
         Keys before;
         boolean fieldsExpire;

@@ -10,7 +10,11 @@ import io.cairn.server.differential.Subject;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Locale;
+import java.util.Set;
 import java.util.Random;
 
 /**
@@ -62,8 +66,21 @@ final class RandomLoad {
         byte[][] args;
         do {
             args = generators.get(random.nextInt(generators.size())).next(random);
-        } while (Answers.text(args).matches("(?is)\"bitfield\".*\"fail\".*"));
+        } while (Answers.text(args).matches("(?is)\"bitfield\".*\"fail\".*") || isHsetexWithRepeatedField(args));
         return args;
+    }
+
+    /** Redis 8.6.3 fails an assertion of its own on such a command, if it also converts the hash's encoding. */
+    private static boolean isHsetexWithRepeatedField(byte[][] args) {
+        List<String> texts = Arrays.stream(args)
+                .map(arg -> new String(arg, StandardCharsets.ISO_8859_1).toLowerCase(Locale.ROOT))
+                .toList();
+        Set<String> fields = new HashSet<>();
+        boolean repeats = false;
+        for (int i = texts.indexOf("fields") + 2; i < texts.size(); i += 2) {
+            repeats |= !fields.add(texts.get(i));
+        }
+        return repeats && texts.get(0).equals("hsetex");
     }
 
     private void transaction(Subject server) {
