@@ -382,7 +382,7 @@ final class ProcessIT {
         assertTrue(output().contains("can't open config file"), output());
         process = start("--tls-port", Integer.toString(FreePort.find()));
         assertEquals(1, end(process));
-        assertTrue(output().contains("tls-cert-file is needed for tls-port"), output());
+        assertTrue(output().contains("tls-cert-file is required for tls-port"), output());
     }
 
     @Test
