@@ -4,7 +4,6 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 
 import io.cairn.server.backup.tool.BackupTool;
 import io.cairn.server.backup.tool.ToolRun;
-import io.cairn.server.differential.NewerGenerator;
 import io.cairn.server.differential.RespClient;
 import io.cairn.server.support.JavaCommand;
 import io.cairn.snapshot.peer.Await;

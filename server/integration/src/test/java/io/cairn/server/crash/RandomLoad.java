@@ -14,8 +14,8 @@ import java.util.Arrays;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
-import java.util.Set;
 import java.util.Random;
+import java.util.Set;
 
 /**
  * Sends commands of all families to one server, alone, in transactions and in scripts, and records them.
