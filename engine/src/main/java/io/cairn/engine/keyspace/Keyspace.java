@@ -424,6 +424,13 @@ public final class Keyspace implements AutoCloseable {
         }
     }
 
+    /** Waits until a commit that is in progress has published all its rows. */
+    @SuppressWarnings("LockNotBeforeTry") // The lock only serves as a barrier.
+    public void awaitCommit() {
+        commitLock.lock();
+        commitLock.unlock();
+    }
+
     /** Writes rows that correspond to no command, as in garbage collection. The applied offset is unchanged. */
     public void maintain(Consumer<RowBatch> changes) {
         RowBatch rowBatch = store.newBatch();

@@ -100,6 +100,10 @@ public final class Collector {
                 marks.add(cursor.key());
             }
         }
+        if (!marks.isEmpty()) {
+            // A mark becomes visible before the other rows of its commit, which must be collected too.
+            keyspace.awaitCommit();
+        }
         return marks;
     }
 

@@ -1,0 +1,66 @@
+package io.cairn.engine.maintenance;
+
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNull;
+
+import io.cairn.engine.keyspace.AppliedState;
+import io.cairn.engine.keyspace.CommandBatch;
+import io.cairn.engine.keyspace.EngineContext;
+import io.cairn.engine.keyspace.Keyspace;
+import io.cairn.engine.keyspace.Step;
+import io.cairn.engine.keyspace.StepObserver;
+import io.cairn.engine.keyspace.SystemRows;
+import io.cairn.engine.rows.Family;
+import io.cairn.engine.rows.ReadOptions;
+import io.cairn.engine.rows.RowBatch;
+import io.cairn.engine.rows.RowCursor;
+import io.cairn.engine.rows.disk.RocksRowStore;
+import io.cairn.engine.rows.rocks.RocksOptions;
+import io.cairn.wal.LogIdentity;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.concurrent.locks.LockSupport;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The collector leaves no row behind when it runs concurrently with commits. */
+class CollectorTest {
+    /** The store publishes a batch one column family at a time, and the garbage marks come first. */
+    @Test
+    void deletesRowsThatBecomeVisibleAfterTheirGarbageMark(@TempDir Path directory) throws Exception {
+        try (RocksRowStore store = RocksRowStore.open(directory.resolve("rows"), RocksOptions.small())) {
+            AtomicReference<StepObserver> observer = new AtomicReference<>(StepObserver.NONE);
+            EngineContext context = new EngineContext(step -> observer.get().at(step));
+            context.keyspace(new Keyspace(store, null, AppliedState.empty(LogIdentity.of("1".repeat(40)), 1, 0, -1)));
+            FutureTask<Boolean> collection = new FutureTask<>(new Collector(context)::runOnce);
+            Thread collector = new Thread(collection, "garbage");
+            CommandBatch batch = new CommandBatch(context, true);
+            batch.begin(1);
+            long version = batch.rows().newVersion();
+            byte[] row = ByteBuffer.allocate(12).putLong(version).array();
+            batch.rows().put(Family.ROWS, row, row);
+            observer.set(step -> {
+                if (step == Step.BEFORE_ROWS) {
+                    RowBatch mark = store.newBatch();
+                    mark.put(Family.SYSTEM, SystemRows.trashedVersion(version), SystemRows.EMPTY);
+                    store.write(mark);
+                    collector.start();
+                    while (collector.getState() != Thread.State.WAITING && !collection.isDone()) {
+                        LockSupport.parkNanos(1_000_000); // Until it waits for the commit lock.
+                    }
+                }
+            });
+
+            batch.commit();
+            collection.get();
+
+            assertNull(store.get(Family.SYSTEM, SystemRows.trashedVersion(version), ReadOptions.DISK));
+            try (RowCursor rows = store.cursor(Family.ROWS, SystemRows.EMPTY, null, ReadOptions.DISK)) {
+                rows.seekToFirst();
+                assertFalse(rows.valid(), "a row of the collected version remains");
+            }
+        }
+    }
+}
