@@ -54,6 +54,14 @@ final class FollowedPeersIT {
         });
     }
 
+    private static void assertSameKeys(Keys expected, Keys found, RandomLoad load) {
+        String key = expected.difference(found);
+        assertNull(
+                key,
+                () -> "expected " + expected.values().get(key) + "\nfound "
+                        + found.values().get(key) + "\nafter\n  " + load.about(key.substring(2)));
+    }
+
     private void follow(PeerServer server, String format, long seed) throws Exception {
         RandomLoad load = new RandomLoad(seed);
         Archived archived = new Archived(path);
@@ -103,11 +111,11 @@ final class FollowedPeersIT {
         ToolRun.succeed("export", restored, "--dump", again.resolve("dump.rdb"), "--config", configuration);
         try (ServerChild ours = archived.startPlain("restored");
                 RespClient client = new RespClient(ours.port())) {
-            assertNull(before.difference(Keys.of(client, fieldsExpire).lasting()), load::toString);
+            assertSameKeys(before, Keys.of(client, fieldsExpire).lasting(), load);
         }
         try (RedisProcess peer = RedisProcess.start(server.program(), again);
                 RespClient client = new RespClient(peer.port())) {
-            assertNull(before.difference(Keys.of(client, fieldsExpire).lasting()), load::toString);
+            assertSameKeys(before, Keys.of(client, fieldsExpire).lasting(), load);
         }
     }
 }
