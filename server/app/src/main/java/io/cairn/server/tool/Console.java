@@ -1,5 +1,7 @@
 package io.cairn.server.tool;
 
+import java.io.FileDescriptor;
+import java.io.FileOutputStream;
 import java.io.OutputStream;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
@@ -19,6 +21,16 @@ public record Console(String tool, PrintStream out, PrintStream messages) {
                 tool,
                 new PrintStream(out, true, StandardCharsets.UTF_8),
                 new PrintStream(messages, true, StandardCharsets.UTF_8));
+    }
+
+    /** The standard output and standard error of the process. */
+    public static Console standard(String tool) {
+        return of(tool, new FileOutputStream(FileDescriptor.out), new FileOutputStream(FileDescriptor.err));
+    }
+
+    /** Prints the result, or one element of a stream of results, as a line of {@link Json}. */
+    public void json(Object value) {
+        out.println(Json.text(value));
     }
 
     /** Prints a line of the result. */
