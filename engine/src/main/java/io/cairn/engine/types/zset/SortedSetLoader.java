@@ -9,10 +9,14 @@ import io.cairn.engine.types.element.ElementRows;
 import io.cairn.engine.types.element.LongMemberKey;
 import io.cairn.engine.types.element.PackedScores;
 import io.cairn.engine.types.element.Scored;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
+import java.util.function.DoubleConsumer;
 import java.util.function.LongSupplier;
 
 /**
@@ -34,11 +38,14 @@ final class SortedSetLoader implements CollectionLoader {
     private final PackedScores packed = new PackedScores();
     private final Order order = new Order();
 
+    /** The packed members whose score is negative zero, which the packed form stores as zero. */
+    private final Set<ByteBuffer> negativeZeroes = new HashSet<>();
+
     /**
-     * Members whose negative zero was normalized while the set was a listpack. The sign is restored if it outgrows that
-     * encoding.
+     * The deferred writes of members with negative zero. The sign is kept only if the set outgrows a listpack, and a
+     * bulk load must write each row once.
      */
-    private final List<byte[]> negativeZeroes = new ArrayList<>();
+    private final List<DoubleConsumer> undecided = new ArrayList<>();
 
     private SortedSetMeta ends = new SortedSetMeta(0);
     private LoadedLabels labels = new LoadedLabels(0);
@@ -65,44 +72,43 @@ final class SortedSetLoader implements CollectionLoader {
         labels = new LoadedLabels(version);
         for (; packed.count() > 0; packed.removeAt(packed.count() - 1)) {
             Scored scored = packed.at(packed.count() - 1);
-            put(scored.member(), scored.score());
+            put(scored.member(), negativeZeroes.contains(ByteBuffer.wrap(scored.member())) ? -0.0 : scored.score());
         }
     }
 
     @Override
     public void scored(byte[] member, double score) {
         listpack = listpack && SortedSetEdit.isListpack(limits, count + packed.count() + 1, member.length);
-        if (listpack && ScoreRows.isNegativeZero(score)) {
-            negativeZeroes.add(member);
-        }
         if (!inRows && listpack && packed.hasSpaceFor(member)) {
+            if (ScoreRows.isNegativeZero(score)) {
+                negativeZeroes.add(ByteBuffer.wrap(member));
+            }
             packed.insert(member, score);
             return;
         }
         if (!inRows) {
             goToRows();
         }
-        put(member, listpack ? PackedScores.stored(score) : score);
-        if (!listpack) {
-            negativeZeroes.forEach(other -> putRows(other, -0.0));
-            negativeZeroes.clear();
-        }
+        put(member, score);
     }
 
     private void put(byte[] member, double score) {
-        byte[] scoreKey = putRows(member, score);
+        // The key is the same for zero and negative zero.
+        byte[] scoreKey =
+                LongMemberKey.isFor(member) ? labels.key(score, member) : ScoreRows.key(version, score, member);
+        if (listpack && ScoreRows.isNegativeZero(score)) {
+            undecided.add(zero -> putRows(member, scoreKey, zero));
+        } else {
+            putRows(member, scoreKey, score);
+        }
         order.next(scoreKey);
         ends.added(scoreKey);
         count++;
     }
 
-    /** Puts the rows of a member and returns its key in SCORES, which is the same for zero and negative zero. */
-    private byte[] putRows(byte[] member, double score) {
+    private void putRows(byte[] member, byte[] scoreKey, double score) {
         batch.put(Family.ROWS, ElementRows.key(version, member), LongMemberKey.value(member, ScoreRows.value(score)));
-        byte[] scoreKey =
-                LongMemberKey.isFor(member) ? labels.key(score, member) : ScoreRows.key(version, score, member);
         batch.put(Family.SCORES, scoreKey, ScoreRows.mark(score, member));
-        return scoreKey;
     }
 
     @Override
@@ -110,6 +116,7 @@ final class SortedSetLoader implements CollectionLoader {
         if (!inRows) {
             return packed.row(expireAtMillis);
         }
+        undecided.forEach(rows -> rows.accept(listpack ? 0.0 : -0.0));
         boolean counted = count > ScoreIndex.UNCOUNTED_MAX && order.isKnown();
         if (counted) {
             order.load(batch, version);

@@ -389,8 +389,7 @@ public final class SortedSets {
     public static void store(CommandBatch batch, int db, byte[] key, List<Scored> members) {
         Limits limits = batch.limits();
         int count = members.size();
-        // A listpack may rewrite a row (to restore negative zero), so it must not take the write-once bulk path.
-        try (NewRows rows = new NewRows(batch, SortedSetEdit.isListpack(limits, count, 0) ? 0 : count)) {
+        try (NewRows rows = new NewRows(batch, count)) {
             CollectionLoader loader =
                     loader(count, MetaRow.NO_EXPIRY, limits, BatchElements.to(rows, batch), rows::newVersion);
             for (Scored scored : members) {

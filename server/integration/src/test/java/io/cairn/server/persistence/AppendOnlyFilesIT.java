@@ -21,7 +21,7 @@ final class AppendOnlyFilesIT {
     @TempDir
     private Path directory;
 
-    @Seeded(runs = 1, longRuns = 10)
+    @Seeded(runs = 1, longRuns = 10, regressions = 4053936101352978077L)
     void servesWhatTheRealServerServes(long seed) throws Exception {
         sameAsARealServer(seed, "rocksdb", "yes");
     }
