@@ -13,6 +13,9 @@ public record OutputLimit(long hardBytes, long softBytes, long softSeconds) {
     /** No limit. */
     public static final OutputLimit NONE = new OutputLimit(0, 0, 0);
 
+    /** Output of up to this size never reaches a limit, because Redis does not count its fixed reply buffer. */
+    private static final long UNCOUNTED_BYTES = 16 << 10;
+
     /** Extracts the limit of one class from a value of {@code client-output-buffer-limit}. */
     public static OutputLimit ofClass(String name, String value) {
         List<String> words = Arrays.asList(value.split(" "));
@@ -27,11 +30,11 @@ public record OutputLimit(long hardBytes, long softBytes, long softSeconds) {
 
     /** Whether the size reaches the hard limit. */
     boolean isOver(long bytes) {
-        return hardBytes > 0 && bytes >= hardBytes;
+        return hardBytes > 0 && bytes >= hardBytes && bytes > UNCOUNTED_BYTES;
     }
 
     /** Whether the size reaches the soft limit. */
     boolean isOverSoftLimit(long bytes) {
-        return softBytes > 0 && bytes >= softBytes;
+        return softBytes > 0 && bytes >= softBytes && bytes > UNCOUNTED_BYTES;
     }
 }
