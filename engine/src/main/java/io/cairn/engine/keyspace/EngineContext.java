@@ -35,6 +35,7 @@ public final class EngineContext {
 
     private final StepObserver steps;
     private final Watches watches = new Watches();
+    private final CommittedOffset committed = new CommittedOffset();
     private final AtomicLong systemChanges = new AtomicLong();
     private final LongAdder expiredKeys = new LongAdder();
     private final LongAdder changeCount = new LongAdder();
@@ -91,6 +92,7 @@ public final class EngineContext {
      */
     public void keyspace(Keyspace next) {
         current = next;
+        committed.restart(primary, next.end());
         systemChanged();
         watches.modifiedAll(); // any key may have a different value now
         changes.changedAll();
@@ -238,6 +240,13 @@ public final class EngineContext {
     /** Sets {@link #primary()}; in an exclusive batch, or before the first. */
     public void primary(boolean isPrimary) {
         primary = isPrimary;
+        Keyspace now = current;
+        committed.restart(isPrimary, now == null ? 0 : now.end());
+    }
+
+    /** Returns the offset that enough replicas have confirmed, and the writes that still wait for them. */
+    public CommittedOffset committed() {
+        return committed;
     }
 
     /** Returns whether this node currently deletes keys on its own, by expiry or eviction. */

@@ -321,6 +321,15 @@ public final class Directives {
             .aliases("min-slaves-max-lag")
             .range(0, MAX_INT)
             .doc("Maximum number of seconds since its last acknowledgement for a replica to count as online.");
+    public static final Directive MIN_REPLICAS_TO_ACK = REPLICATION
+            .directive(Kind.INTEGER, "min-replicas-to-ack", "0")
+            .range(0, MAX_INT)
+            .doc(
+                    "Number of replicas that must have a write in their WAL before any client sees it; 0 replicates asynchronously.");
+    public static final Directive MIN_REPLICAS_ACK_TIMEOUT = REPLICATION
+            .directive(Kind.INTEGER, "min-replicas-ack-timeout", "10000")
+            .range(1, MAX_INT)
+            .doc("Milliseconds that a reply waits for min-replicas-to-ack replicas before its connection is closed.");
 
     private static final Section SECURITY = new Section("security");
 

@@ -119,6 +119,13 @@ public final class EngineSettings {
     public void follow(Engine engine) {
         EngineContext context = engine.context();
         configuration.follow(Directives.LAZY_EXPIRE, value -> context.lazyExpire(value.equals("yes")));
+        configuration.follow(Directives.MIN_REPLICAS_TO_ACK, value -> {
+            int replicas = Integer.parseInt(value);
+            if (replicas > 0 && !configuration.isYes(Directives.WAL)) {
+                throw new ConfigException("min-replicas-to-ack requires the WAL, but this node runs with 'wal no'");
+            }
+            context.committed().require(replicas);
+        });
         configuration.follow(Directives.IMPORT_MODE, value -> context.importMode(value.equals("yes")));
         for (Directive eviction : new Directive[] {
             Directives.MAXMEMORY,
