@@ -8,6 +8,7 @@ import io.cairn.server.config.Configuration;
 import io.cairn.server.config.Directives;
 import io.cairn.server.config.TlsDirectives;
 import io.cairn.server.info.InfoSection;
+import io.cairn.server.info.InfoValues;
 import io.cairn.server.persistence.Loading;
 import io.cairn.wal.Wal;
 import java.nio.file.Path;
@@ -62,16 +63,16 @@ final class ServerSection {
             fields.add("server_time_usec", now * 1000)
                     .add("uptime_in_seconds", (now - startedMillis) / 1000)
                     .add("uptime_in_days", (now - startedMillis) / 86_400_000)
-                    .add("hz", configuration.text(Directives.HZ))
-                    .add("configured_hz", configuration.text(Directives.HZ))
+                    .add("hz", configuration.number(Directives.HZ))
+                    .add("configured_hz", configuration.number(Directives.HZ))
                     .add("lru_clock", now / 1000 & LRU_CLOCK_MAX)
                     .add("executable", executable)
                     .add("monotonic_clock", "System.nanoTime")
                     .add("config_file", file == null ? "" : file)
                     .add("engine", configuration.text(Directives.ENGINE))
                     .add("io_threads_active", 1)
-                    .add("io_threads", configuration.text(Directives.IO_THREADS))
-                    .add("disk_threads", configuration.text(Directives.DISK_THREADS));
+                    .add("io_threads", configuration.number(Directives.IO_THREADS))
+                    .add("disk_threads", configuration.number(Directives.DISK_THREADS));
         });
     }
 
@@ -101,7 +102,7 @@ final class ServerSection {
             String error = engine.context().refusal();
             fields.add("wal_enabled", wal == null ? 0 : 1)
                     .add("aof_enabled", wal == null ? 0 : 1) // The WAL takes the place of the append-only file.
-                    .add("aof_last_write_status", error != null ? "err" : "ok")
+                    .add("aof_last_write_status", InfoValues.status(error == null))
                     .add("aof_last_rewrite_time_sec", -1)
                     .add("aof_current_rewrite_time_sec", -1)
                     .add("current_fork_perc", "0.00")

@@ -12,6 +12,7 @@ import io.cairn.server.config.BackupDirectives;
 import io.cairn.server.config.Configuration;
 import io.cairn.server.config.Directives;
 import io.cairn.server.info.InfoSection;
+import io.cairn.server.info.InfoValues;
 import io.cairn.wal.PeriodicTask;
 import io.cairn.wal.Wal;
 import java.io.IOException;
@@ -374,14 +375,14 @@ public final class BackupService implements AutoCloseable {
         boolean lacksBase = progress == null || progress.baseMillis() == 0;
         fields.add("backup_in_progress", idle.availablePermits() == 0 ? 1 : 0)
                 .add("backup_last_time", takenMillis / 1000)
-                .add("backup_last_status", failure != null || isArchiveFailing && lacksBase ? "err" : "ok")
+                .add("backup_last_status", InfoValues.status(failure == null && !(isArchiveFailing && lacksBase)))
                 .add("backup_last_time_sec", lastSeconds)
                 .add("archive_enabled", running == null ? 0 : 1);
         if (running != null) {
             long position = progress == null ? -1 : progress.position();
             fields.add("archive_position", position)
                     .add("archive_lag_bytes", Math.max(0, engine.offset() - Math.max(0, position)))
-                    .add("archive_last_status", isArchiveFailing ? "err" : "ok")
+                    .add("archive_last_status", InfoValues.status(!isArchiveFailing))
                     .add("archive_gaps", running.gaps())
                     .total("archive_total_bytes", running.sentBytes());
         }

@@ -8,7 +8,6 @@ import io.cairn.server.command.Call;
 import io.cairn.server.command.Command;
 import io.cairn.server.command.Reply;
 import java.nio.charset.StandardCharsets;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -42,8 +41,7 @@ public final class Info {
 
     /** Resets the cumulative totals (CONFIG RESETSTAT). */
     public void reset(CommandBatch batch) {
-        InfoSection.Fields fields = new InfoSection.Fields(new StringBuilder(), batch, atReset, true);
-        sections.forEach(section -> section.fields().accept(fields));
+        sections.forEach(section -> section.collect(batch, atReset, true));
     }
 
     /** The section with that title. */
@@ -55,22 +53,14 @@ public final class Info {
     }
 
     /** The current field values by name, for the given sections or, if none is given, for all. */
-    public Map<String, String> values(String... titles) {
+    public InfoValues values(String... titles) {
         Set<String> wanted = Set.of(titles);
-        StringBuilder text = new StringBuilder();
-        InfoSection.Fields fields = new InfoSection.Fields(text, null, atReset, false);
+        InfoValues values = new InfoValues();
         for (InfoSection section : sections) {
             if (wanted.isEmpty() || wanted.contains(section.title())) {
-                section.fields().accept(fields);
+                values.addAll(section.collect(null, atReset, false));
             }
         }
-        Map<String, String> values = new LinkedHashMap<>();
-        text.toString().lines().forEach(line -> {
-            int colon = line.indexOf(':');
-            if (colon > 0) { // otherwise the line continues the previous value
-                values.put(line.substring(0, colon), line.substring(colon + 1));
-            }
-        });
         return values;
     }
 
@@ -89,7 +79,7 @@ public final class Info {
                     text.append("\r\n");
                 }
                 text.append("# ").append(section.title()).append("\r\n");
-                section.fields().accept(new InfoSection.Fields(text, call.batch(), atReset, false));
+                text.append(section.collect(call.batch(), atReset, false).lines());
             }
         }
         return new Reply.Verbatim("txt", text.toString().getBytes(StandardCharsets.UTF_8));

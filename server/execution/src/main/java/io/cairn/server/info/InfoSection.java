@@ -16,24 +16,29 @@ import org.jspecify.annotations.Nullable;
  */
 public record InfoSection(String title, boolean byDefault, Consumer<Fields> fields) {
     /**
-     * The lines of a section.
+     * Collects the current values.
+     *
+     * @param atReset the values of the {@link Fields#total totals} at the last statistics reset
+     * @param resets whether this pass performs a reset
+     */
+    InfoValues collect(@Nullable CommandBatch batch, Map<String, Long> atReset, boolean resets) {
+        Fields sink = new Fields(batch, atReset, resets);
+        fields.accept(sink);
+        return sink.values;
+    }
+
+    /**
+     * Receives the fields of a section.
      *
      * <p><i>Confined to the calling thread.</i>
      */
     public static final class Fields {
-        private final StringBuilder text;
+        private final InfoValues values = new InfoValues();
         private final @Nullable CommandBatch batch;
         private final Map<String, Long> atReset;
         private final boolean resets;
 
-        /**
-         * Creates a writer that appends to {@code text}.
-         *
-         * @param atReset the values of the {@link #total totals} at the last statistics reset
-         * @param resets whether this pass performs a reset
-         */
-        Fields(StringBuilder text, @Nullable CommandBatch batch, Map<String, Long> atReset, boolean resets) {
-            this.text = text;
+        private Fields(@Nullable CommandBatch batch, Map<String, Long> atReset, boolean resets) {
             this.batch = batch;
             this.atReset = atReset;
             this.resets = resets;
@@ -42,12 +47,6 @@ public record InfoSection(String title, boolean byDefault, Consumer<Fields> fiel
         /** The caller's batch, for fields that read data; null if the caller must not wait for one. */
         public @Nullable CommandBatch batch() {
             return batch;
-        }
-
-        /** Appends complete lines, including their terminators. */
-        public Fields raw(CharSequence lines) {
-            text.append(lines);
-            return this;
         }
 
         /** Adds space-separated Redis fields that do not apply to Cairn, with the value 0. Dashboards expect them. */
@@ -67,9 +66,9 @@ public record InfoSection(String title, boolean byDefault, Consumer<Fields> fiel
             return add(name, value < before ? value : value - before); // smaller if the counter's source was replaced
         }
 
-        /** Adds a line. */
+        /** Adds a field. {@link InfoValues} lists the types of values. */
         public Fields add(String name, Object value) {
-            text.append(name).append(':').append(value).append("\r\n");
+            values.add(name, value);
             return this;
         }
     }

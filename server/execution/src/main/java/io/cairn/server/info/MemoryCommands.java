@@ -13,7 +13,6 @@ import java.lang.management.ManagementFactory;
 import java.lang.management.MemoryPoolMXBean;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.LongSupplier;
@@ -68,28 +67,17 @@ public final class MemoryCommands {
         return Command.of(name, arity, handler).group("server");
     }
 
-    private Map<String, String> metrics(Call call) {
-        StringBuilder text = new StringBuilder();
-        section.fields().accept(new InfoSection.Fields(text, call.batch(), Map.of(), false));
-        Map<String, String> metrics = new HashMap<>();
-        text.toString().lines().forEach(line -> {
-            int colon = line.indexOf(':');
-            metrics.put(line.substring(0, colon), line.substring(colon + 1));
-        });
-        return metrics;
-    }
-
-    private static long number(Map<String, String> metrics, String name) {
-        return Long.parseLong(metrics.getOrDefault(name, "0"));
+    private InfoValues metrics(Call call) {
+        return section.collect(call.batch(), Map.of(), false);
     }
 
     private Reply doctor(Call call) {
-        Map<String, String> metrics = metrics(call);
+        InfoValues metrics = metrics(call);
         StringBuilder text = new StringBuilder();
-        if (number(metrics, "heap_used") > number(metrics, "heap_max") / 10 * 9) {
+        if (metrics.number("heap_used") > metrics.number("heap_max") / 10 * 9) {
             text.append("The heap is nearly full: see memory-budget and maxmemory-clients.\n");
         }
-        if (number(metrics, "used_memory") > number(metrics, "total_system_memory") / 10 * 9) {
+        if (metrics.number("used_memory") > metrics.number("total_system_memory") / 10 * 9) {
             text.append("The server uses nearly all of the machine's memory: lower memory-budget.\n");
         }
         return verbatim(text.isEmpty() ? "No problem with the server's memory was found.\n" : text.toString());
@@ -101,26 +89,26 @@ public final class MemoryCommands {
 
     /** The fields of Redis 8.6 in their order; 0 for structures that do not exist here. */
     private Reply stats(Call call) {
-        Map<String, String> metrics = metrics(call);
-        long used = number(metrics, "used_memory");
-        long peak = number(metrics, "used_memory_peak");
-        long data = number(metrics, "used_memory_dataset");
-        long allocated = number(metrics, "allocator_allocated");
-        long resident = number(metrics, "allocator_resident");
+        InfoValues metrics = metrics(call);
+        long used = metrics.number("used_memory");
+        long peak = metrics.number("used_memory_peak");
+        long data = metrics.number("used_memory_dataset");
+        long allocated = metrics.number("allocator_allocated");
+        long resident = metrics.number("allocator_resident");
         long count = keys.getAsLong();
         List<Reply> pairs = new ArrayList<>();
         add(pairs, "peak.allocated", peak);
         add(pairs, "total.allocated", used);
-        add(pairs, "startup.allocated", number(metrics, "used_memory_startup"));
+        add(pairs, "startup.allocated", metrics.number("used_memory_startup"));
         add(pairs, "replication.backlog", 0);
         add(pairs, "replica.fullsync.buffer", 0);
         add(pairs, "clients.slaves", 0);
-        add(pairs, "clients.normal", number(metrics, "mem_clients_normal"));
-        add(pairs, "cluster.links", number(metrics, "mem_cluster_links"));
+        add(pairs, "clients.normal", metrics.number("mem_clients_normal"));
+        add(pairs, "cluster.links", metrics.number("mem_cluster_links"));
         add(pairs, "aof.buffer", 0);
-        add(pairs, "lua.caches", number(metrics, "used_memory_scripts_eval"));
-        add(pairs, "functions.caches", number(metrics, "used_memory_functions"));
-        add(pairs, "script.VMs", number(metrics, "used_memory_vm_total"));
+        add(pairs, "lua.caches", metrics.number("used_memory_scripts_eval"));
+        add(pairs, "functions.caches", metrics.number("used_memory_functions"));
+        add(pairs, "script.VMs", metrics.number("used_memory_vm_total"));
         add(pairs, "overhead.db.hashtable.lut", 0);
         add(pairs, "overhead.db.hashtable.rehashing", 0);
         add(pairs, "overhead.total", used - data);

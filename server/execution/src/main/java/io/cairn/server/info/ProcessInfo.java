@@ -1,5 +1,7 @@
 package io.cairn.server.info;
 
+import static io.cairn.server.info.InfoValues.decimal;
+
 import io.cairn.server.command.admin.HotKeysCommands;
 import io.cairn.server.script.Scripts;
 import java.io.IOException;
@@ -92,10 +94,10 @@ public final class ProcessInfo {
                     .add("allocator_resident", heap.getCommitted())
                     .add("allocator_frag_ratio", ratio(heap.getCommitted(), heap.getUsed()))
                     .add("allocator_frag_bytes", heap.getCommitted() - heap.getUsed())
-                    .add("allocator_rss_ratio", "1.00")
+                    .add("allocator_rss_ratio", decimal(1, 2))
                     .add("rss_overhead_ratio", ratio(rss, heap.getCommitted()))
                     .add("rss_overhead_bytes", rss - heap.getCommitted())
-                    .add("mem_fragmentation_ratio", "1.00") // used_memory is the RSS
+                    .add("mem_fragmentation_ratio", decimal(1, 2)) // used_memory is the RSS
                     .absent("mem_fragmentation_bytes allocator_rss_bytes used_memory_vm_functions"
                             + " mem_not_counted_for_evict mem_replication_backlog mem_total_replication_buffers"
                             + " mem_clients_slaves mem_aof_buffer active_defrag_running allocator_muzzy"
@@ -151,21 +153,21 @@ public final class ProcessInfo {
         return new ThreadTimes(all / 1000, Math.min(user, all) / 1000);
     }
 
-    private static String micros(long micros) {
-        return String.format(Locale.ROOT, "%.6f", micros / 1e6);
+    private static InfoValues.Decimal micros(long micros) {
+        return decimal(micros / 1e6, 6);
     }
 
     private static String percent(long part, long whole) {
         return String.format(Locale.ROOT, "%.2f%%", whole == 0 ? 0 : 100.0 * part / whole);
     }
 
-    private static String ratio(long part, long whole) {
-        return String.format(Locale.ROOT, "%.2f", whole == 0 ? 0 : (double) part / whole);
+    private static InfoValues.Decimal ratio(long part, long whole) {
+        return decimal(whole == 0 ? 0 : (double) part / whole, 2);
     }
 
-    private static String seconds(String[] stat, int index) {
+    private static InfoValues.Decimal seconds(String[] stat, int index) {
         double ticks = index < stat.length ? Double.parseDouble(stat[index]) : 0;
-        return String.format(Locale.ROOT, "%.6f", ticks / TICKS_PER_SECOND);
+        return decimal(ticks / TICKS_PER_SECOND, 6);
     }
 
     /** The fields of {@code /proc/self/stat}, indexed from 0. The second, which may contain spaces, is replaced. */

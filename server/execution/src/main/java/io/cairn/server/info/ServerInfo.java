@@ -1,5 +1,7 @@
 package io.cairn.server.info;
 
+import static io.cairn.server.info.InfoValues.decimal;
+
 import io.cairn.engine.keyspace.AppliedState;
 import io.cairn.engine.keyspace.CommandBatch;
 import io.cairn.engine.keyspace.EngineContext;
@@ -14,14 +16,12 @@ import io.cairn.server.stats.Counters;
 import io.cairn.server.stats.LatencyHistogram;
 import io.cairn.server.stats.Rates;
 import java.util.List;
-import java.util.Locale;
 import java.util.Objects;
 import java.util.function.Consumer;
 import java.util.function.IntToLongFunction;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
-import java.util.stream.Collectors;
 
 /**
  * The INFO sections derived from the clients, the counters and the keyspace.
@@ -86,8 +86,10 @@ public final class ServerInfo {
                 long clients = count(session -> session.wire().ioThread() == thread.index());
                 fields.add(
                         "io_thread_" + thread.index(),
-                        "clients=" + clients + ",reads=" + thread.reads().sum() + ",writes="
-                                + thread.writes().sum());
+                        new InfoValues()
+                                .add("clients", clients)
+                                .add("reads", thread.reads().sum())
+                                .add("writes", thread.writes().sum()));
             }
         });
     }
@@ -185,7 +187,7 @@ public final class ServerInfo {
                     .add(
                             "tracking_total_prefixes",
                             tracked(tracking -> tracking.mode().prefixes().size()));
-            fields.add("expired_stale_perc", "0.00")
+            fields.add("expired_stale_perc", decimal(0, 2))
                     .absent("expired_time_cap_reached_count"
                             + " latest_fork_usec total_forks slave_expires_tracked_keys"
                             + " active_defrag_hits active_defrag_misses active_defrag_key_hits active_defrag_key_misses"
@@ -198,8 +200,8 @@ public final class ServerInfo {
         });
     }
 
-    private static String kilobytes(double bytes) {
-        return String.format(Locale.ROOT, "%.2f", bytes / 1024);
+    private static InfoValues.Decimal kilobytes(double bytes) {
+        return decimal(bytes / 1024, 2);
     }
 
     /** Call counts and execution times per command. */
@@ -212,14 +214,12 @@ public final class ServerInfo {
                     double perCall = total.calls() == 0 ? 0 : total.nanos() / 1000.0 / total.calls();
                     fields.add(
                             "cmdstat_" + entry.command().name(),
-                            String.format(
-                                    Locale.ROOT,
-                                    "calls=%d,usec=%d,usec_per_call=%.2f,rejected_calls=%d,failed_calls=%d",
-                                    total.calls(),
-                                    micros,
-                                    perCall,
-                                    total.rejected(),
-                                    total.failed()));
+                            new InfoValues()
+                                    .add("calls", total.calls())
+                                    .add("usec", micros)
+                                    .add("usec_per_call", decimal(perCall, 2))
+                                    .add("rejected_calls", total.rejected())
+                                    .add("failed_calls", total.failed()));
                 }
             }
         });
@@ -234,15 +234,13 @@ public final class ServerInfo {
             for (CommandTable.Entry entry : table.get().all()) {
                 if (!wanted.isEmpty() && counters.total(entry.index()).calls() > 0) {
                     LatencyHistogram latency = counters.latency(entry.index());
-                    fields.add(
-                            "latency_percentiles_usec_" + entry.command().name(),
-                            wanted.stream()
-                                    .map(percent -> String.format(
-                                            Locale.ROOT,
-                                            "p%s=%.3f",
-                                            percent,
-                                            latency.percentileNanos(Double.parseDouble(percent)) / 1000.0))
-                                    .collect(Collectors.joining(",")));
+                    InfoValues micros = new InfoValues();
+                    for (String percent : wanted) {
+                        micros.add(
+                                "p" + percent,
+                                decimal(latency.percentileNanos(Double.parseDouble(percent)) / 1000.0, 3));
+                    }
+                    fields.add("latency_percentiles_usec_" + entry.command().name(), micros);
                 }
             }
         });
@@ -253,8 +251,9 @@ public final class ServerInfo {
         return new InfoSection(
                 "Errorstats",
                 true,
-                fields ->
-                        counters.errors().forEach((code, count) -> fields.add("errorstat_" + code, "count=" + count)));
+                fields -> counters.errors()
+                        .forEach((code, count) ->
+                                fields.add("errorstat_" + code, new InfoValues().add("count", count))));
     }
 
     /** Requests rejected because of the server's state, by reason code. */
@@ -284,8 +283,11 @@ public final class ServerInfo {
                     long left = expires == 0 ? 0 : averageTimeToLive.applyAsLong(db);
                     fields.add(
                             "db" + db,
-                            "keys=" + keys + ",expires=" + expires + ",avg_ttl=" + left + ",subexpiry="
-                                    + expiringHashes.applyAsLong(db));
+                            new InfoValues()
+                                    .add("keys", keys)
+                                    .add("expires", expires)
+                                    .add("avg_ttl", left)
+                                    .add("subexpiry", expiringHashes.applyAsLong(db)));
                 }
             }
         });

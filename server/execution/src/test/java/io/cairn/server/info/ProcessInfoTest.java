@@ -3,6 +3,7 @@ package io.cairn.server.info;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
@@ -25,7 +26,8 @@ class ProcessInfoTest {
             Info info = new Info(List.of(ProcessInfo.cpu()));
             double last = 0;
             for (long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(1); System.nanoTime() < end; ) {
-                double now = Double.parseDouble(info.values().get("used_cpu_sys_main_thread"));
+                double now = Objects.requireNonNull(info.values().numeric("used_cpu_sys_main_thread"))
+                        .doubleValue();
                 assertTrue(now >= last, now + " came after " + last);
                 last = now;
             }

@@ -59,6 +59,26 @@ final class StatesIT {
         }
     }
 
+    /** A metric is omitted if its field is text, for example a number that was formatted before it was added. */
+    @Test
+    void everyFieldOfAMetricIsExported() throws IOException {
+        int metrics = FreePort.find();
+        try (RunningServer server = RunningServer.clusterNode("--metrics-port", Integer.toString(metrics));
+                RespClient client = new RespClient(server.port())) {
+            String fields = client.text("INFO", "everything") + client.text("CLUSTER", "INFO");
+            String page = Watcher.get(metrics, "/metrics");
+            List<Metric> expected = Metrics.ALL.values().stream()
+                    .filter(metric -> fields.contains("\n" + metric.field() + ":"))
+                    .toList();
+            assertTrue(expected.size() > 150, fields);
+            assertEquals(
+                    List.of(),
+                    expected.stream()
+                            .filter(metric -> !page.contains("\n" + metric.name() + " "))
+                            .toList());
+        }
+    }
+
     @Test
     void refusalsHaveTheSameCodeEverywhere() throws IOException {
         int metrics = FreePort.find();

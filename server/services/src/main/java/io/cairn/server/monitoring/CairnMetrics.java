@@ -2,13 +2,13 @@ package io.cairn.server.monitoring;
 
 import com.sun.management.UnixOperatingSystemMXBean;
 import io.cairn.engine.rows.Refusal;
+import io.cairn.server.info.InfoValues;
 import io.cairn.server.stats.LatencyHistogram;
 import java.lang.management.ManagementFactory;
 import java.math.BigDecimal;
 import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Adds the metrics that Redis and its Prometheus exporter do not have.
@@ -24,13 +24,12 @@ final class CairnMetrics {
             "block", "rows_block_cache_");
     private static final Set<String> PARTIAL = Set.of("same_id", "previous_id");
     private static final Set<String> LATER = Set.of("behind", "too_slow");
-    private static final String RESYNC = "psync_";
     private static final long MAX_BUCKET_MICROS = 1L << 26; // about one minute
 
-    private final InfoSnapshot snapshot;
+    private final InfoValues snapshot;
     private final Exposition page;
 
-    CairnMetrics(InfoSnapshot snapshot, Exposition page) {
+    CairnMetrics(InfoValues snapshot, Exposition page) {
         this.snapshot = snapshot;
         this.page = page;
     }
@@ -90,27 +89,20 @@ final class CairnMetrics {
             long absence = snapshot.number("repl_absence_seconds");
             add("cairn_replica_absence_seconds", absence < 0 ? Double.POSITIVE_INFINITY : absence);
         }
-        for (Map<String, String> replica : snapshot.replicas()) {
-            String address = replica.get("ip") + ":" + replica.get("port");
-            add("cairn_replica_lag_bytes", number(replica.get("lag_bytes")), "replica", address);
-            add("cairn_replica_lag_seconds", number(replica.get("lag_millis")) / 1000, "replica", address);
+        for (InfoValues replica : snapshot.groups("slave").values()) {
+            String address = replica.text("ip") + ":" + replica.text("port");
+            add("cairn_replica_lag_bytes", replica.number("lag_bytes"), "replica", address);
+            add("cairn_replica_lag_seconds", replica.number("lag_millis") / 1000.0, "replica", address);
         }
-        snapshot.fields().forEach((field, value) -> {
-            String reason = field.startsWith(RESYNC) ? field.substring(RESYNC.length()) : "";
-            if (!reason.isEmpty() && !reason.equals("last_refused")) {
-                String decision = PARTIAL.contains(reason) ? "partial" : LATER.contains(reason) ? "later" : "full";
-                add("cairn_resynchronizations_total", number(value), "decision", decision, "reason", reason);
-            }
+        snapshot.forEachNumeric("psync_", (reason, count) -> {
+            String decision = PARTIAL.contains(reason) ? "partial" : LATER.contains(reason) ? "later" : "full";
+            add("cairn_resynchronizations_total", count, "decision", decision, "reason", reason);
         });
         if (!snapshot.text("master_host").isEmpty()) {
             String name = "cairn_link_full_resynchronizations_total";
             add(name, snapshot.number("link_full_requested"), "reason", "requested");
             add(name, snapshot.number("link_full_refused"), "reason", "refused");
         }
-    }
-
-    private static double number(@Nullable String value) {
-        return value == null ? 0 : Double.parseDouble(value);
     }
 
     private void caches() {
@@ -122,7 +114,7 @@ final class CairnMetrics {
             add("cairn_cache_capacity_bytes", snapshot.number(prefix + "capacity_bytes"), "cache", cache);
             add("cairn_cache_hits_total", snapshot.number(prefix + "hits"), "cache", cache);
             add("cairn_cache_misses_total", snapshot.number(prefix + "misses"), "cache", cache);
-            if (snapshot.fields().containsKey(prefix + "evictions")) {
+            if (snapshot.has(prefix + "evictions")) {
                 add("cairn_cache_evictions_total", snapshot.number(prefix + "evictions"), "cache", cache);
             }
         });

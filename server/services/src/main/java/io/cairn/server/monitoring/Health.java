@@ -1,5 +1,6 @@
 package io.cairn.server.monitoring;
 
+import io.cairn.server.info.InfoValues;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -77,7 +78,7 @@ record Health(List<Problem> problems) {
                 + (more == 0 ? "" : more == 1 ? " There is 1 more problem." : " There are " + more + " more problems.");
     }
 
-    static Health of(InfoSnapshot snapshot) {
+    static Health of(InfoValues snapshot) {
         List<Problem> found = new ArrayList<>();
         refusals(snapshot, found);
         asReplica(snapshot, found);
@@ -96,7 +97,7 @@ record Health(List<Problem> problems) {
         found.add(new Problem(Severity.WARNING, code, description, remedy));
     }
 
-    private static void refusals(InfoSnapshot snapshot, List<Problem> found) {
+    private static void refusals(InfoValues snapshot, List<Problem> found) {
         if (snapshot.number("loading") == 1) {
             warning(
                     found,
@@ -127,7 +128,7 @@ record Health(List<Problem> problems) {
                         "The last write was rejected: " + snapshot.text("writes_refused"),
                         "Fix the cause of this error. The next write tries again.");
         }
-        if (snapshot.text("rdb_last_bgsave_status").equals("err")) {
+        if (snapshot.isBad("rdb_last_bgsave_status")) {
             critical(
                     found,
                     "save_failed",
@@ -135,7 +136,7 @@ record Health(List<Problem> problems) {
                     "Fix the cause shown in the server log. The save is retried. Until then writes may be rejected, depending on"
                             + " stop-writes-on-bgsave-error.");
         }
-        if (snapshot.text("cluster_state").equals("fail")) {
+        if (snapshot.isBad("cluster_state")) {
             critical(
                     found,
                     "cluster_down",
@@ -144,8 +145,8 @@ record Health(List<Problem> problems) {
         }
     }
 
-    private static void asReplica(InfoSnapshot snapshot, List<Problem> found) {
-        if (snapshot.text("master_link_status").equals("down")) {
+    private static void asReplica(InfoValues snapshot, List<Problem> found) {
+        if (snapshot.isBad("master_link_status")) {
             String primary = snapshot.text("master_host") + ":" + snapshot.text("master_port");
             if (snapshot.number("link_waits_for_disk_bytes") > 0) {
                 critical(
@@ -192,21 +193,21 @@ record Health(List<Problem> problems) {
         }
     }
 
-    private static void asPrimary(InfoSnapshot snapshot, List<Problem> found) {
-        snapshot.replicas().forEach(replica -> {
-            long lag = Long.parseLong(replica.getOrDefault("lag_millis", "0")) / 1000;
+    private static void asPrimary(InfoValues snapshot, List<Problem> found) {
+        snapshot.groups("slave").values().forEach(replica -> {
+            long lag = replica.number("lag_millis") / 1000;
             if (lag >= LAG_SECONDS) {
                 warning(
                         found,
                         "replica_lags",
-                        "The replica " + replica.get("ip") + ":" + replica.get("port") + " is " + lag
+                        "The replica " + replica.text("ip") + ":" + replica.text("port") + " is " + lag
                                 + " seconds behind.",
                         "Check its disk and network. This node retains WAL for it, and disconnects it at repl-log-bytes-max.");
             }
         });
     }
 
-    private static void resources(InfoSnapshot snapshot, List<Problem> found) {
+    private static void resources(InfoValues snapshot, List<Problem> found) {
         long silent = snapshot.number("eventloop_silent_millis") / 1000;
         if (silent >= STALE_SECONDS) {
             critical(
@@ -247,15 +248,15 @@ record Health(List<Problem> problems) {
         }
     }
 
-    private static void backups(InfoSnapshot snapshot, List<Problem> found) {
-        if (snapshot.text("archive_last_status").equals("err")) {
+    private static void backups(InfoValues snapshot, List<Problem> found) {
+        if (snapshot.isBad("archive_last_status")) {
             warning(
                     found,
                     "log_not_archived",
                     "WAL archiving is failing.",
                     "Fix the cause shown in the server log. Archiving is retried, but a lag above archive-log-bytes-max leaves a gap.");
         }
-        if (snapshot.text("backup_last_status").equals("err")) {
+        if (snapshot.isBad("backup_last_status")) {
             warning(
                     found,
                     "base_failed",

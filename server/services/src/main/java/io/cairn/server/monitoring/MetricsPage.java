@@ -1,6 +1,9 @@
 package io.cairn.server.monitoring;
 
 import io.cairn.server.command.CommandTable;
+import io.cairn.server.config.Configuration;
+import io.cairn.server.config.Directives;
+import io.cairn.server.info.InfoValues;
 import io.cairn.server.stats.CommandLog;
 import io.cairn.server.stats.Counters;
 import io.cairn.server.stats.LatencyEvents;
@@ -10,7 +13,6 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Renders {@code /metrics} for Prometheus.
@@ -20,29 +22,32 @@ import org.jspecify.annotations.Nullable;
 final class MetricsPage {
     private static final double MICROS = 1e6;
 
-    private final InfoSnapshot snapshot;
+    private final InfoValues snapshot;
     private final Counters counters;
     private final CommandTable table;
-    private final int databases;
+    private final Configuration configuration;
     private final Exposition page = new Exposition();
 
-    MetricsPage(InfoSnapshot snapshot, Counters counters, CommandTable table, int databases) {
+    MetricsPage(InfoValues snapshot, Counters counters, CommandTable table, Configuration configuration) {
         this.snapshot = snapshot;
         this.counters = counters;
         this.table = table;
-        this.databases = databases;
+        this.configuration = configuration;
     }
 
     String text(long beganNanos) {
         add("redis_up", 1);
         instance();
         for (Metric metric : Metrics.ALL.values()) {
-            Double value = metric.field().equals("-") ? null : InfoSnapshot.value(snapshot.text(metric.field()));
+            Number value = snapshot.numeric(metric.field());
             if (value != null) {
-                page.add(metric, value / metric.divisor());
+                page.add(metric, value.doubleValue() / metric.divisor());
             }
         }
-        snapshot.fields().forEach(this::named);
+        snapshot.groups("slave").values().forEach(this::replica);
+        snapshot.groups("cmdstat_").forEach(this::command);
+        snapshot.groups("errorstat_")
+                .forEach((code, errors) -> add("redis_errors_total", errors.number("count"), "err", code));
         databases();
         outputLimits();
         primary();
@@ -56,13 +61,6 @@ final class MetricsPage {
 
     private void add(String name, Number value, String... labels) {
         page.add(Metrics.named(name), value, labels);
-    }
-
-    private void add(String name, @Nullable String value, String... labels) {
-        Double number = InfoSnapshot.value(value == null ? "" : value);
-        if (number != null) {
-            add(name, number, labels);
-        }
     }
 
     private void instance() {
@@ -87,48 +85,28 @@ final class MetricsPage {
         add("redis_start_time_seconds", System.currentTimeMillis() / 1000 - snapshot.number("uptime_in_seconds"));
     }
 
-    /** Adds the fields whose name includes a command, an error prefix or a replica number. */
-    private void named(String field, String value) {
-        if (field.startsWith("cmdstat_")) {
-            command(field.substring("cmdstat_".length()), InfoSnapshot.parts(value));
-        } else if (field.startsWith("errorstat_")) {
-            add(
-                    "redis_errors_total",
-                    InfoSnapshot.parts(value).get("count"),
-                    "err",
-                    field.substring("errorstat_".length()));
-        } else if (isNumbered(field, "slave")) {
-            replica(InfoSnapshot.parts(value));
-        }
-    }
-
-    private static boolean isNumbered(String field, String prefix) {
-        return field.startsWith(prefix) && Character.isDigit(field.charAt(field.length() - 1));
-    }
-
-    private void command(String name, Map<String, String> parts) {
-        add("redis_commands_total", parts.get("calls"), "cmd", name);
-        add("redis_commands_rejected_calls_total", parts.get("rejected_calls"), "cmd", name);
-        add("redis_commands_failed_calls_total", parts.get("failed_calls"), "cmd", name);
-        double micros = Double.parseDouble(parts.getOrDefault("usec", "0"));
+    private void command(String name, InfoValues stats) {
+        add("redis_commands_total", stats.number("calls"), "cmd", name);
+        add("redis_commands_rejected_calls_total", stats.number("rejected_calls"), "cmd", name);
+        add("redis_commands_failed_calls_total", stats.number("failed_calls"), "cmd", name);
+        long micros = stats.number("usec");
         add("redis_commands_duration_seconds_total", micros / MICROS, "cmd", name);
-        String latency = snapshot.text("latency_percentiles_usec_" + name);
-        if (!latency.isEmpty()) {
+        // Prometheus compares quantiles as numbers, so "50" and "50.0" would be the same series.
+        Map<BigDecimal, Number> quantiles = new TreeMap<>();
+        snapshot.group("latency_percentiles_usec_" + name)
+                .forEachNumeric(
+                        "p", (percent, value) -> quantiles.put(BigDecimal.valueOf(Double.parseDouble(percent)), value));
+        if (!quantiles.isEmpty()) {
             Metric summary = Metrics.named("redis_latency_percentiles_usec");
-            // Prometheus compares quantiles as numbers, so "50" and "50.0" would be the same series.
-            Map<BigDecimal, String> quantiles = new TreeMap<>();
-            InfoSnapshot.parts(latency)
-                    .forEach((percentile, value) ->
-                            quantiles.put(BigDecimal.valueOf(Double.parseDouble(percentile.substring(1))), value));
             quantiles.forEach((quantile, value) -> page.add(
                     summary,
-                    Double.parseDouble(value),
+                    value,
                     "cmd",
                     name,
                     "quantile",
                     quantile.stripTrailingZeros().toPlainString()));
             page.add(summary, "_sum", micros, "cmd", name);
-            page.add(summary, "_count", Double.parseDouble(parts.getOrDefault("calls", "0")), "cmd", name);
+            page.add(summary, "_count", stats.number("calls"), "cmd", name);
         }
         CommandTable.Entry entry = table.named(name.getBytes(StandardCharsets.US_ASCII));
         if (entry != null) {
@@ -136,7 +114,7 @@ final class MetricsPage {
         }
     }
 
-    private void histogram(String command, double micros, LatencyHistogram latency) {
+    private void histogram(String command, long micros, LatencyHistogram latency) {
         Metric histogram = Metrics.named("redis_commands_latencies_usec");
         latency.callsByMicros()
                 .forEach((upperBound, calls) ->
@@ -146,42 +124,38 @@ final class MetricsPage {
         page.add(histogram, "_count", latency.calls(), "cmd", command);
     }
 
-    private void replica(Map<String, String> parts) {
+    private void replica(InfoValues parts) {
         String[] labels = {
-            "slave_ip", parts.getOrDefault("ip", ""),
-            "slave_port", parts.getOrDefault("port", ""),
-            "slave_state", parts.getOrDefault("state", "")
+            "slave_ip", parts.text("ip"),
+            "slave_port", parts.text("port"),
+            "slave_state", parts.text("state")
         };
-        add("redis_connected_slave_offset_bytes", parts.get("offset"), labels);
-        add("redis_connected_slave_lag_seconds", parts.get("lag"), labels);
+        add("redis_connected_slave_offset_bytes", parts.number("offset"), labels);
+        add("redis_connected_slave_lag_seconds", parts.number("lag"), labels);
     }
 
     private void databases() {
-        for (int db = 0; db < databases; db++) {
+        for (int db = 0; db < configuration.number(Directives.DATABASES); db++) {
             String name = "db" + db;
-            Map<String, String> parts = InfoSnapshot.parts(snapshot.text(name));
-            add("redis_db_keys", parts.getOrDefault("keys", "0"), "db", name);
-            add("redis_db_keys_expiring", parts.getOrDefault("expires", "0"), "db", name);
-            if (!parts.isEmpty()) {
-                add(
-                        "redis_db_avg_ttl_seconds",
-                        Double.parseDouble(parts.getOrDefault("avg_ttl", "0")) / 1000,
-                        "db",
-                        name);
+            InfoValues parts = snapshot.group(name);
+            add("redis_db_keys", parts.number("keys"), "db", name);
+            add("redis_db_keys_expiring", parts.number("expires"), "db", name);
+            if (snapshot.has(name)) {
+                add("redis_db_avg_ttl_seconds", parts.number("avg_ttl") / 1000.0, "db", name);
             }
         }
     }
 
     /** The directive has four values per client class: class, hard limit, soft limit and seconds. */
     private void outputLimits() {
-        String[] words = snapshot.text("client-output-buffer-limit").split(" ");
+        String[] words = configuration.text(Directives.OUTPUT_LIMITS).split(" ");
         for (int i = 0; i + 3 < words.length; i += 4) {
             String name = "redis_config_client_output_buffer_limit_bytes";
-            add(name, words[i + 1], "class", words[i], "limit", "hard");
-            add(name, words[i + 2], "class", words[i], "limit", "soft");
+            add(name, Long.parseLong(words[i + 1]), "class", words[i], "limit", "hard");
+            add(name, Long.parseLong(words[i + 2]), "class", words[i], "limit", "soft");
             add(
                     "redis_config_client_output_buffer_limit_overcome_seconds",
-                    words[i + 3],
+                    Long.parseLong(words[i + 3]),
                     "class",
                     words[i],
                     "limit",
@@ -194,10 +168,10 @@ final class MetricsPage {
             return;
         }
         String[] labels = {"master_host", snapshot.text("master_host"), "master_port", snapshot.text("master_port")};
-        add("redis_master_link_up", snapshot.text("master_link_status"), labels);
-        add("redis_master_sync_in_progress", snapshot.text("master_sync_in_progress"), labels);
-        add("redis_master_last_io_seconds_ago", snapshot.text("master_last_io_seconds_ago"), labels);
-        add("redis_slave_repl_offset", snapshot.text("slave_repl_offset"), labels);
+        add("redis_master_link_up", snapshot.number("master_link_status"), labels);
+        add("redis_master_sync_in_progress", snapshot.number("master_sync_in_progress"), labels);
+        add("redis_master_last_io_seconds_ago", snapshot.number("master_last_io_seconds_ago"), labels);
+        add("redis_slave_repl_offset", snapshot.number("slave_repl_offset"), labels);
         add(
                 "redis_slave_info",
                 1,

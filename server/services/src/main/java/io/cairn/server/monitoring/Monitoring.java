@@ -2,8 +2,8 @@ package io.cairn.server.monitoring;
 
 import io.cairn.server.command.CommandTable;
 import io.cairn.server.config.Configuration;
-import io.cairn.server.config.Directives;
 import io.cairn.server.info.Info;
+import io.cairn.server.info.InfoValues;
 import io.cairn.server.stats.Counters;
 import java.util.List;
 import java.util.Map;
@@ -34,7 +34,7 @@ public final class Monitoring implements Site, AutoCloseable {
     private record CachedPage(long atNanos, CompletableFuture<Page> page) {}
 
     private final Info info;
-    private final Supplier<String> clusterInfo;
+    private final Supplier<InfoValues> clusterInfo;
     private final Counters counters;
     private final Supplier<CommandTable> table;
     private final Configuration configuration;
@@ -47,11 +47,11 @@ public final class Monitoring implements Site, AutoCloseable {
             1, 1, 10, TimeUnit.SECONDS, new ArrayBlockingQueue<>(16), task -> new Thread(task, "figures"));
     private volatile CompletableFuture<Void> lastMinute = CompletableFuture.completedFuture(null);
 
-    /** Creates the pages. {@code clusterInfo} supplies the text of CLUSTER INFO, which is empty outside a cluster. */
+    /** Creates the pages. {@code clusterInfo} supplies the fields of CLUSTER INFO, or none outside a cluster. */
     public Monitoring(
             Configuration configuration,
             Info info,
-            Supplier<String> clusterInfo,
+            Supplier<InfoValues> clusterInfo,
             Counters counters,
             Supplier<CommandTable> table) {
         this.configuration = configuration;
@@ -107,20 +107,13 @@ public final class Monitoring implements Site, AutoCloseable {
                 });
     }
 
-    private InfoSnapshot snapshot(String... sections) {
-        Map<String, String> fields = info.values(sections);
-        clusterInfo.get().lines().forEach(line -> {
-            int colon = line.indexOf(':');
-            fields.put(line.substring(0, colon), line.substring(colon + 1));
-        });
-        fields.put(Directives.OUTPUT_LIMITS.name(), configuration.text(Directives.OUTPUT_LIMITS));
-        return new InfoSnapshot(fields);
+    private InfoValues snapshot(String... sections) {
+        return info.values(sections).addAll(clusterInfo.get());
     }
 
     private Page metrics() {
         long began = System.nanoTime();
-        int databases = (int) configuration.number(Directives.DATABASES);
-        return Page.of(Exposition.TYPE, new MetricsPage(snapshot(), counters, table.get(), databases).text(began));
+        return Page.of(Exposition.TYPE, new MetricsPage(snapshot(), counters, table.get(), configuration).text(began));
     }
 
     private Page ready() {
@@ -129,7 +122,7 @@ public final class Monitoring implements Site, AutoCloseable {
     }
 
     private Page status() {
-        InfoSnapshot now = snapshot();
+        InfoValues now = snapshot();
         return Page.of(
                 Page.HTML,
                 new StatusPage(

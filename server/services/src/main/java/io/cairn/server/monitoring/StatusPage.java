@@ -1,11 +1,12 @@
 package io.cairn.server.monitoring;
 
 import io.cairn.server.command.CommandTable;
+import io.cairn.server.info.InfoValues;
 import io.cairn.server.stats.CommandLog;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
 
 /**
  * Renders the status page: the server's health, its problems and their remedies, then statistics. The page works
@@ -17,7 +18,7 @@ final class StatusPage {
     private static final int SLOWEST = 10;
     private static final String[] UNITS = {"bytes", "KB", "MB", "GB", "TB", "PB"};
 
-    private final InfoSnapshot snapshot;
+    private final InfoValues snapshot;
     private final Health health;
     private final History history;
     private final List<CommandLog.Entry> slow;
@@ -26,7 +27,7 @@ final class StatusPage {
     private final Html page = new Html();
 
     StatusPage(
-            InfoSnapshot snapshot,
+            InfoValues snapshot,
             Health health,
             History history,
             List<CommandLog.Entry> slow,
@@ -108,7 +109,11 @@ final class StatusPage {
         page.add("<dl id=now>");
         tile("Commands per second", number(snapshot.number("instantaneous_ops_per_sec")));
         tile("Clients", number(snapshot.number("connected_clients")));
-        tile("Keys", number(snapshot.keys()));
+        tile(
+                "Keys",
+                number(snapshot.groups("db").values().stream()
+                        .mapToLong(db -> db.number("keys"))
+                        .sum()));
         tile("Hit rate", lookups == 0 ? "\u2013" : percent(hits, lookups));
         page.add("</dl>\n");
     }
@@ -169,17 +174,17 @@ final class StatusPage {
                     bytes(snapshot.number("apply_lag_bytes")));
             page.endTable();
         }
-        List<Map<String, String>> replicas = snapshot.replicas();
+        Collection<InfoValues> replicas = snapshot.groups("slave").values();
         if (replicas.isEmpty()) {
             page.element("p", "No replica is connected.");
         } else {
             page.table("Replica", "State", "Lag (bytes)", "Lag (time)");
-            for (Map<String, String> replica : replicas) {
+            for (InfoValues replica : replicas) {
                 page.row(
-                        replica.get("ip") + ":" + replica.get("port"),
-                        String.valueOf(replica.get("state")),
-                        bytes(Long.parseLong(replica.getOrDefault("lag_bytes", "0"))),
-                        duration(Double.parseDouble(replica.getOrDefault("lag_millis", "0"))));
+                        replica.text("ip") + ":" + replica.text("port"),
+                        replica.text("state"),
+                        bytes(replica.number("lag_bytes")),
+                        duration((double) replica.number("lag_millis")));
             }
             page.endTable();
         }

@@ -10,6 +10,7 @@ import io.cairn.server.command.CommandException;
 import io.cairn.server.command.Flag;
 import io.cairn.server.command.Reply;
 import io.cairn.server.info.InfoSection;
+import io.cairn.server.info.InfoValues;
 import io.cairn.server.session.Session;
 import java.io.IOException;
 import java.io.InterruptedIOException;
@@ -381,8 +382,8 @@ public final class SaveCommands implements AutoCloseable {
         fields.add("rdb_last_save_time", lastSaveSeconds);
         fields.total("rdb_saves", saves.sum());
         fields.total("aof_rewrites", rewrites.sum());
-        fields.add("aof_last_bgrewrite_status", areRowsKept ? "ok" : "err");
-        fields.add("rdb_last_bgsave_status", lastFailed() ? "err" : "ok");
+        fields.add("aof_last_bgrewrite_status", InfoValues.status(areRowsKept));
+        fields.add("rdb_last_bgsave_status", InfoValues.status(!lastFailed()));
         fields.add("rdb_saves_consecutive_failures", consecutiveFailures.get());
         fields.add("rdb_last_bgsave_time_sec", lastDurationSeconds);
         fields.add("rdb_current_bgsave_time_sec", busy ? (System.currentTimeMillis() - startedMillis) / 1000 : -1);

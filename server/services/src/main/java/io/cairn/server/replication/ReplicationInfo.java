@@ -12,10 +12,11 @@ import io.cairn.replication.replica.ReplicaLink;
 import io.cairn.server.config.Configuration;
 import io.cairn.server.config.Directives;
 import io.cairn.server.info.InfoSection;
+import io.cairn.server.info.InfoValues;
 import io.cairn.wal.LogIdentity;
 import io.cairn.wal.Wal;
 import java.io.IOException;
-import java.util.Locale;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -101,7 +102,7 @@ final class ReplicationInfo {
         boolean syncing = link.state() == LinkState.TRANSFER || link.state() == LinkState.INSTALL;
         fields.add("master_host", link.host());
         fields.add("master_port", link.port());
-        fields.add("master_link_status", up ? "up" : "down");
+        fields.add("master_link_status", InfoValues.status(up, "up", "down"));
         fields.add("master_last_io_seconds_ago", up ? (now - link.lastReceivedMillis()) / 1000 : -1);
         fields.add("master_sync_in_progress", syncing ? 1 : 0);
         fields.add("slave_read_repl_offset", engine.offset());
@@ -112,7 +113,7 @@ final class ReplicationInfo {
             fields.add("master_sync_total_bytes", Math.max(total, 0));
             fields.add("master_sync_read_bytes", read);
             fields.add("master_sync_left_bytes", total < 0 ? 0 : total - read);
-            fields.add("master_sync_perc", total <= 0 ? "0.00" : percent(read, total));
+            fields.add("master_sync_perc", InfoValues.decimal(total <= 0 ? 0 : 100.0 * read / total, 2));
             fields.add("master_sync_last_io_seconds_ago", (now - link.lastReceivedMillis()) / 1000);
         }
         fields.add("master_current_sync_attempts", link.statistics().connects());
@@ -154,28 +155,25 @@ final class ReplicationInfo {
         }
     }
 
-    private static String percent(long part, long whole) {
-        return String.format(Locale.ROOT, "%.2f", 100.0 * part / whole);
-    }
-
     private void replicas(InfoSection.Fields fields) {
         long now = System.currentTimeMillis();
-        int index = 0;
-        StringBuilder lines = new StringBuilder();
-        for (ReplicaFeed feed : replication.feeds().all()) {
-            if (feed.hello().rdbOnly()) {
-                continue;
-            }
-            lines.append("slave").append(index++).append(":ip=").append(feed.host());
-            lines.append(",port=").append(feed.hello().listeningPort());
-            lines.append(",state=").append(feed.state().infoName());
-            lines.append(",offset=").append(feed.acknowledged());
-            lines.append(",lag=").append((now - feed.lastReceivedMillis()) / 1000);
-            lines.append(",lag_bytes=").append(Math.max(0, engine.offset() - feed.acknowledged()));
-            lines.append(",lag_millis=").append(ageMillis(feed.acknowledged())).append("\r\n");
+        List<ReplicaFeed> feeds = replication.feeds().all().stream()
+                .filter(feed -> !feed.hello().rdbOnly())
+                .toList();
+        fields.add("connected_slaves", feeds.size());
+        for (int i = 0; i < feeds.size(); i++) {
+            ReplicaFeed feed = feeds.get(i);
+            fields.add(
+                    "slave" + i,
+                    new InfoValues()
+                            .add("ip", feed.host())
+                            .add("port", feed.hello().listeningPort())
+                            .add("state", feed.state().infoName())
+                            .add("offset", feed.acknowledged())
+                            .add("lag", (now - feed.lastReceivedMillis()) / 1000)
+                            .add("lag_bytes", Math.max(0, engine.offset() - feed.acknowledged()))
+                            .add("lag_millis", ageMillis(feed.acknowledged())));
         }
-        fields.add("connected_slaves", index);
-        fields.raw(lines);
         if (configuration.number(Directives.MIN_REPLICAS) > 0 && replication.link() == null) {
             fields.add(
                     "min_slaves_good_slaves",

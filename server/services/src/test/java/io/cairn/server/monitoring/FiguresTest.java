@@ -4,6 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.server.command.CommandTable;
+import io.cairn.server.config.Configuration;
+import io.cairn.server.info.InfoValues;
 import io.cairn.server.stats.CommandCounters;
 import io.cairn.server.stats.Counters;
 import java.util.List;
@@ -32,19 +34,25 @@ class FiguresTest {
                 """, page.text());
     }
 
+    private static InfoValues laggingReplica(long lagBytes) {
+        return new InfoValues()
+                .add("ip", "127.0.0.1")
+                .add("port", 6379)
+                .add("lag_millis", 70_000)
+                .add("lag_bytes", lagBytes);
+    }
+
     @Test
     void noSeriesAppearsTwice() {
-        String replica = "ip=127.0.0.1,port=6379,state=online,offset=1,lag=0,lag_millis=70000,lag_bytes=";
-        InfoSnapshot snapshot = new InfoSnapshot(Map.of(
-                "slave0",
-                replica + 10,
-                "slave1",
-                replica + 20,
-                "cmdstat_get",
-                "calls=1,usec=1",
-                "latency_percentiles_usec_get",
-                "p50=1.000,p50.0=1.000,p99.9=2.000"));
-        List<String> samples = new MetricsPage(snapshot, new Counters(), new CommandTable(List.of()), 1)
+        InfoValues snapshot = new InfoValues()
+                .add("slave0", laggingReplica(10))
+                .add("slave1", laggingReplica(20))
+                .add("cmdstat_get", new InfoValues().add("calls", 1).add("usec", 1))
+                .add(
+                        "latency_percentiles_usec_get",
+                        new InfoValues().add("p50", 1).add("p50.0", 1).add("p99.9", 2));
+        List<String> samples = new MetricsPage(
+                        snapshot, new Counters(), new CommandTable(List.of()), new Configuration())
                 .text(0)
                 .lines()
                 .filter(line -> !line.startsWith("#"))
@@ -122,12 +130,12 @@ class FiguresTest {
 
     @Test
     void theWorstProblemComesFirst() {
-        Health health = Health.of(new InfoSnapshot(Map.of(
-                "clients_waiting_for_heap", "2",
-                "writes_refused_reason", "disk_nearly_full",
-                "disk_free_bytes", "104857600",
-                "connected_clients", "0",
-                "maxclients", "10")));
+        Health health = Health.of(new InfoValues()
+                .add("clients_waiting_for_heap", 2)
+                .add("writes_refused_reason", "disk_nearly_full")
+                .add("disk_free_bytes", 100 << 20)
+                .add("connected_clients", 0)
+                .add("maxclients", 10));
         assertEquals(
                 List.of("disk_nearly_full", "heap_short"),
                 health.problems().stream().map(Health.Problem::code).toList());
@@ -139,12 +147,12 @@ class FiguresTest {
 
     @Test
     void backupsThatHaveStoppedAreAProblem() {
-        assertEquals(List.of("log_not_archived", "base_failed"), codes("err"));
-        assertEquals(List.of(), codes("ok"));
+        assertEquals(List.of("log_not_archived", "base_failed"), codes(InfoValues.status(false)));
+        assertEquals(List.of(), codes(InfoValues.status(true)));
     }
 
-    private static List<String> codes(String ofBackups) {
-        return Health.of(new InfoSnapshot(Map.of("archive_last_status", ofBackups, "backup_last_status", ofBackups)))
+    private static List<String> codes(InfoValues.Status ofBackups) {
+        return Health.of(new InfoValues().add("archive_last_status", ofBackups).add("backup_last_status", ofBackups))
                 .problems()
                 .stream()
                 .map(Health.Problem::code)

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import io.cairn.server.command.CommandTable;
 import io.cairn.server.config.Configuration;
 import io.cairn.server.info.Info;
+import io.cairn.server.info.InfoValues;
 import io.cairn.server.stats.Counters;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
@@ -14,7 +15,7 @@ import org.junit.jupiter.api.Test;
 
 /** Tests the monitoring pages of an unhealthy server. */
 class MonitoringTest {
-    private static Monitoring monitoring(Supplier<String> clusterInfo) {
+    private static Monitoring monitoring(Supplier<InfoValues> clusterInfo) {
         return new Monitoring(
                 new Configuration(),
                 new Info(List.of()),
@@ -26,13 +27,13 @@ class MonitoringTest {
     @Test
     void minutesThatPassWhileFiguresTakeLongAreNoError() throws Exception {
         CountDownLatch answers = new CountDownLatch(1);
-        Supplier<String> slow = () -> {
+        Supplier<InfoValues> slow = () -> {
             try {
                 answers.await();
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
             }
-            return "";
+            return new InfoValues();
         };
         try (Monitoring monitoring = monitoring(slow)) {
             var ready = monitoring.page("/ready").toCompletableFuture();

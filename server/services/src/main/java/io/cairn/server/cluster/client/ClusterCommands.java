@@ -31,6 +31,7 @@ import io.cairn.server.command.Parts;
 import io.cairn.server.command.Reply;
 import io.cairn.server.config.Configuration;
 import io.cairn.server.config.Directives;
+import io.cairn.server.info.InfoValues;
 import io.cairn.server.session.Session;
 import io.netty.util.NetUtil;
 import java.nio.charset.StandardCharsets;
@@ -87,12 +88,10 @@ public final class ClusterCommands {
                 new Node(control, slots, new ClusterReplies(control, configuration), configuration, moves));
     }
 
-    /** Returns the text of CLUSTER INFO, or an empty string if cluster mode is disabled. */
-    public String info() {
+    /** Returns the fields of CLUSTER INFO, or none if cluster mode is disabled. */
+    public InfoValues info() {
         Node known = node;
-        return known != null && known.replies().info() instanceof Reply.Verbatim told
-                ? new String(told.text(), StandardCharsets.UTF_8)
-                : "";
+        return known == null ? new InfoValues() : known.replies().info();
     }
 
     private Node node() {
@@ -173,7 +172,11 @@ public final class ClusterCommands {
                 .sub(read("slots", 2, call -> node().replies().slots(isSecure(call))))
                 .sub(read("shards", 2, call -> node().replies().shards()))
                 .sub(read("links", 2, call -> node().replies().links()))
-                .sub(read("info", 2, call -> node().replies().info()))
+                .sub(read(
+                        "info",
+                        2,
+                        call -> new Reply.Verbatim(
+                                "txt", node().replies().info().lines().getBytes(StandardCharsets.UTF_8))))
                 .sub(read(
                         "myid",
                         2,

@@ -8,6 +8,7 @@ import io.cairn.server.cluster.NodeFlag;
 import io.cairn.server.cluster.Topology;
 import io.cairn.server.command.Reply;
 import io.cairn.server.config.Configuration;
+import io.cairn.server.info.InfoValues;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -247,8 +248,8 @@ final class ClusterReplies {
 
     // ---- INFO
 
-    /** Returns the cluster state and statistics, one field per line. */
-    Reply info() {
+    /** Returns the cluster state and statistics. */
+    InfoValues info() {
         Topology now = control.topology();
         int assigned = 0;
         int suspected = 0;
@@ -261,20 +262,20 @@ final class ClusterReplies {
         }
         long size =
                 ranges(now).stream().map(range -> range.owner().id()).distinct().count();
-        StringBuilder text = new StringBuilder();
-        add(text, "cluster_state", now.state() == Topology.State.OK ? "ok" : "fail");
-        add(text, "cluster_slots_assigned", assigned);
-        add(text, "cluster_slots_ok", assigned - suspected - failed);
-        add(text, "cluster_slots_pfail", suspected);
-        add(text, "cluster_slots_fail", failed);
-        add(text, "cluster_known_nodes", now.nodes().size());
-        add(text, "cluster_size", size);
-        add(text, "cluster_current_epoch", now.currentEpoch());
-        add(text, "cluster_my_epoch", epoch(now));
-        add(text, "sent", control.messagesSent());
-        add(text, "received", control.messagesReceived());
-        add(text, "total_cluster_links_buffer_limit_exceeded", control.linksOverLimit());
-        return new Reply.Verbatim("txt", text.toString().getBytes(StandardCharsets.UTF_8));
+        InfoValues values = new InfoValues();
+        values.add("cluster_state", InfoValues.status(now.state() == Topology.State.OK, "ok", "fail"));
+        values.add("cluster_slots_assigned", assigned);
+        values.add("cluster_slots_ok", assigned - suspected - failed);
+        values.add("cluster_slots_pfail", suspected);
+        values.add("cluster_slots_fail", failed);
+        values.add("cluster_known_nodes", now.nodes().size());
+        values.add("cluster_size", size);
+        values.add("cluster_current_epoch", now.currentEpoch());
+        values.add("cluster_my_epoch", epoch(now));
+        add(values, "sent", control.messagesSent());
+        add(values, "received", control.messagesReceived());
+        values.add("total_cluster_links_buffer_limit_exceeded", control.linksOverLimit());
+        return values;
     }
 
     private static long epoch(Topology now) {
@@ -283,16 +284,11 @@ final class ClusterReplies {
         return primary == null ? now.myself().configEpoch() : primary.configEpoch();
     }
 
-    private static void add(StringBuilder text, String name, Object value) {
-        text.append(name).append(':').append(value).append("\r\n");
-    }
-
-    private static void add(StringBuilder text, String direction, Map<String, Long> messages) {
+    private static void add(InfoValues values, String direction, Map<String, Long> messages) {
         new TreeMap<>(messages)
                 .forEach((type, count) ->
-                        add(text, "cluster_stats_messages_" + type.replace('-', '_') + "_" + direction, count));
-        add(
-                text,
+                        values.add("cluster_stats_messages_" + type.replace('-', '_') + "_" + direction, count));
+        values.add(
                 "cluster_stats_messages_" + direction,
                 messages.values().stream().mapToLong(Long::longValue).sum());
     }
