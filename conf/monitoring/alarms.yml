@@ -18,7 +18,7 @@ groups:
           summary: "{{ $labels.instance }} restarted {{ $value }} times in 15 minutes"
           description: "See the server log before each restart."
 
-      # Everything that the status page lists under "Problems".
+      # Everything that the status page lists under "Problems", unless it has its own alert.
       - alert: CairnProblem
         expr: cairn_problem{severity="critical"} == 1
         for: 1m
@@ -27,7 +27,7 @@ groups:
           summary: "{{ $labels.instance }}: {{ $labels.problem }}"
           description: "Clients are getting errors, or data is at risk. See the status page at the same address."
       - alert: CairnProblem
-        expr: cairn_problem{severity="warning"} == 1
+        expr: cairn_problem{severity="warning", problem!="certificate_expiring"} == 1
         for: 10m
         labels: {severity: warning}
         annotations:
@@ -101,3 +101,13 @@ groups:
         annotations:
           summary: "{{ $labels.instance }}: the last base backup was taken {{ $value | humanizeDuration }} ago"
           description: "The threshold of two days assumes a backup-interval of one day. See the INFO field backup_last_status and the server log."
+
+      # A short-lived certificate is reported only in the last fifth of its lifetime, when its renewal is overdue.
+      - alert: CairnCertificateExpiresSoon
+        expr: >
+          cairn_certificate_expiry_timestamp_seconds - time() > 0
+          < clamp_max(cairn_certificate_lifetime_seconds / 5, 14 * 86400)
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }}: the {{ $labels.certificate }} certificate expires in {{ $value | humanizeDuration }}"
+          description: "Renew it, then reload the files with CONFIG SET tls-cert-file or tls-auto-reload-interval. The status page shows its subject."

@@ -8,10 +8,13 @@ import io.cairn.server.config.Configuration;
 import io.cairn.server.config.Directives;
 import io.cairn.server.config.EngineSettings;
 import io.cairn.server.info.InfoSection;
+import io.cairn.server.info.InfoValues;
 import io.cairn.server.info.MemoryBudgetInfo;
 import io.cairn.server.info.ProcessInfo;
 import io.cairn.server.info.ServerInfo;
 import io.cairn.server.session.Topic;
+import io.cairn.server.tls.CertificateExpiry;
+import io.cairn.server.tls.Tls;
 import java.util.List;
 import java.util.function.LongSupplier;
 
@@ -24,14 +27,16 @@ final class InfoSections {
     private final Components parts;
     private final Configuration configuration;
     private final Engine engine;
+    private final Tls tls;
     private final LongSupplier waitingForThread;
     private final LongSupplier eventLoopSilentMillis;
 
     /** The scheduler and the network are created after the INFO command, so their metrics are passed as suppliers. */
-    InfoSections(Components parts, LongSupplier waitingForThread, LongSupplier eventLoopSilentMillis) {
+    InfoSections(Components parts, Tls tls, LongSupplier waitingForThread, LongSupplier eventLoopSilentMillis) {
         this.parts = parts;
         this.configuration = parts.configuration();
         this.engine = parts.engine();
+        this.tls = tls;
         this.waitingForThread = waitingForThread;
         this.eventLoopSilentMillis = eventLoopSilentMillis;
     }
@@ -72,7 +77,21 @@ final class InfoSections {
                         fields ->
                                 fields.add("cluster_enabled", configuration.isYes(ClusterDirectives.ENABLED) ? 1 : 0)),
                 figures.keyspace(engine.janitor()::averageTimeToLive, engine.janitor()::expiringHashes),
-                figures.rows());
+                figures.rows(),
+                new InfoSection("TLS", false, this::certificates));
+    }
+
+    private void certificates(InfoSection.Fields fields) {
+        for (CertificateExpiry expiry : tls.expiries()) {
+            long time = expiry.time().getEpochSecond();
+            fields.add(
+                    "tls_cert_" + expiry.use(),
+                    new InfoValues()
+                            .add("expires_at", time)
+                            .add("expires_in", time - System.currentTimeMillis() / 1000)
+                            .add("lifetime", expiry.lifetime().toSeconds())
+                            .add("subject", expiry.subject())); // last, because it may contain commas
+        }
     }
 
     private InfoSection memory() {

@@ -210,8 +210,9 @@ public final class Server implements AutoCloseable {
                 migrate,
                 table::get);
         shutdownSequence = new ShutdownSequence(parts, savePoints, shutdown);
-        Info info = new Info(sections(parts));
-        monitoring = new Monitoring(configuration, info, clusterCommands::info, counters, this::table);
+        Info info = new Info(sections(parts, tls));
+        monitoring = new Monitoring(configuration, info, clusterCommands::info, counters, this::table, users, tls);
+        info.derive(monitoring.health());
         CommandTable commands = new CommandTable(new CommandList(parts)
                 .declare(
                         transactions,
@@ -349,8 +350,8 @@ public final class Server implements AutoCloseable {
                 Directives.LATENCY, value -> counters.latencyEvents.thresholdMillis(Long.parseLong(value)));
     }
 
-    private List<InfoSection> sections(Components parts) {
-        return new InfoSections(parts, () -> scheduler.waiting(), () -> network.silentMillis()).all();
+    private List<InfoSection> sections(Components parts, Tls tls) {
+        return new InfoSections(parts, tls, () -> scheduler.waiting(), () -> network.silentMillis()).all();
     }
 
     private void notifyEvents(String letters) {

@@ -462,7 +462,11 @@ public final class Directives {
             .doc("HTTP port for the metrics and the status page; 0 disables it.");
     public static final Directive METRICS_BIND = MONITORING
             .directive(Kind.WORDS, "metrics-bind", "127.0.0.1")
-            .doc("Addresses on which metrics-port listens; * for all. It has no authentication.");
+            .doc("Addresses on which metrics-port listens; * for all. See also metrics-login and tls-metrics.");
+    public static final Directive METRICS_LOGIN = MONITORING
+            .directive(Kind.YES_NO, "metrics-login", "no")
+            .doc(
+                    "Whether metrics-port requires the name and password of an ACL user (HTTP basic authentication), except for /live and /ready.");
 
     private static final Section ENCODINGS = new Section("encodings");
 

@@ -54,6 +54,8 @@ public final class TlsDirectives {
             .doc("Whether this server uses TLS to connect to its primary.");
     public static final Directive CLUSTER =
             SECTION.directive(Kind.YES_NO, "tls-cluster", "no").doc("Whether the cluster bus and MIGRATE use TLS.");
+    public static final Directive METRICS = SECTION.directive(Kind.YES_NO, "tls-metrics", "no")
+            .doc("Whether metrics-port serves HTTPS instead of HTTP. tls-auth-clients applies to it.");
     public static final Directive PROTOCOLS = SECTION.directive(Kind.TEXT, "tls-protocols", "")
             .doc(
                     "Enabled protocol versions, in quotes and separated by spaces: TLSv1, TLSv1.1, TLSv1.2, TLSv1.3; empty for the last two.");

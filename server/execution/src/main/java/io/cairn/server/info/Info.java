@@ -14,6 +14,10 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * The INFO command over a list of sections. {@code default}, {@code all} and {@code everything} select several
@@ -23,11 +27,17 @@ import java.util.concurrent.ConcurrentHashMap;
  */
 public final class Info {
     private final List<InfoSection> sections;
+    private final List<InfoSection> derived = new CopyOnWriteArrayList<>();
     private final Map<String, Long> atReset = new ConcurrentHashMap<>();
 
     /** Creates the command with the sections in the given order. */
     public Info(List<InfoSection> sections) {
         this.sections = List.copyOf(sections);
+    }
+
+    /** Adds a section that is computed from {@link #values}. It is shown only if it is requested by name. */
+    public void derive(InfoSection section) {
+        derived.add(section);
     }
 
     /** The command definition. */
@@ -71,17 +81,14 @@ public final class Info {
         }
         boolean all = wanted.contains("all") || wanted.contains("everything");
         boolean defaults = wanted.isEmpty() || wanted.contains("default");
-        StringBuilder text = new StringBuilder();
-        for (InfoSection section : sections) {
-            boolean named = wanted.contains(section.title().toLowerCase(Locale.ROOT));
-            if (all || named || defaults && section.byDefault()) {
-                if (!text.isEmpty()) {
-                    text.append("\r\n");
-                }
-                text.append("# ").append(section.title()).append("\r\n");
-                text.append(section.collect(call.batch(), atReset, false).lines());
-            }
-        }
-        return new Reply.Verbatim("txt", text.toString().getBytes(StandardCharsets.UTF_8));
+        Predicate<InfoSection> named =
+                section -> wanted.contains(section.title().toLowerCase(Locale.ROOT));
+        String text = Stream.concat(
+                        sections.stream().filter(named.or(section -> all || defaults && section.byDefault())),
+                        derived.stream().filter(named))
+                .map(section -> "# " + section.title() + "\r\n"
+                        + section.collect(call.batch(), atReset, false).lines())
+                .collect(Collectors.joining("\r\n"));
+        return new Reply.Verbatim("txt", text.getBytes(StandardCharsets.UTF_8));
     }
 }

@@ -16,7 +16,9 @@ import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.Base64;
 import java.util.List;
+import java.util.Random;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -111,6 +113,70 @@ final class PortIT {
             assertStatus("200 OK", get(next, "/live"));
             client.succeed("CONFIG", "SET", "metrics-port", "0");
             assertThrows(IOException.class, () -> get(next, "/live"));
+        }
+    }
+
+    private static String get(int port, String path, String authorization) throws IOException {
+        return send(
+                port, "GET " + path + " HTTP/1.1\r\nAuthorization: " + authorization + "\r\nConnection: close\r\n\r\n");
+    }
+
+    private static String basic(String userAndPassword) {
+        return "Basic " + Base64.getEncoder().encodeToString(userAndPassword.getBytes(StandardCharsets.UTF_8));
+    }
+
+    @Test
+    void loginFollowsTheAclUsers() throws IOException {
+        int port = FreePort.find();
+        try (RunningServer server = RunningServer.start("--metrics-port", Integer.toString(port));
+                RespClient client = new RespClient(server.port())) {
+            assertStatus("200 OK", get(port, "/metrics")); // which is cached from now on
+            client.succeed("ACL", "SETUSER", "scraper", "on", ">with:colon");
+            client.succeed("CONFIG", "SET", "metrics-login", "yes");
+            String login = basic("scraper:with:colon");
+            for (String path : List.of("/", "/metrics", "/metrics?/live", "/page.js")) {
+                String answer = get(port, path);
+                assertStatus("401 Unauthorized", answer);
+                assertTrue(answer.contains("www-authenticate: Basic realm="), answer);
+            }
+            assertStatus("200 OK", get(port, "/live"));
+            assertStatus("200 OK", get(port, "/ready"));
+            assertStatus("401 Unauthorized", get(port, "/metrics", basic("scraper:wrong")));
+            assertStatus("401 Unauthorized", get(port, "/metrics", basic("unknown:with:colon")));
+            assertStatus("401 Unauthorized", get(port, "/metrics", basic("default:nopass accepts anything")));
+            assertEquals("3", Await.field(client.text("INFO", "stats"), "acl_access_denied_auth"));
+
+            assertStatus("403 Forbidden", get(port, "/metrics", login));
+            client.succeed("ACL", "SETUSER", "scraper", "+info");
+            assertTrue(get(port, "/metrics", login).contains("\nredis_up 1\n"));
+            assertTrue(get(port, "/", login)
+                    .endsWith("this user may not run SLOWLOG GET: add the ACL rule +slowlog|get\n"));
+            client.succeed("ACL", "SETUSER", "scraper", "+slowlog|get");
+            assertStatus("200 OK", get(port, "/", login));
+            client.succeed("ACL", "SETUSER", "scraper", "off");
+            assertStatus("401 Unauthorized", get(port, "/metrics", login));
+
+            client.succeed("CONFIG", "SET", "requirepass", "secret");
+            assertStatus("200 OK", get(port, "/", basic("default:secret")));
+        }
+    }
+
+    @Test
+    void malformedCredentialsAreRefused() throws IOException {
+        int port = FreePort.find();
+        try (RunningServer server =
+                RunningServer.start("--metrics-port", Integer.toString(port), "--metrics-login", "yes")) {
+            List<String> headers =
+                    new ArrayList<>(List.of("Basic", "Basic =", "Bearer abc", basic("default"), basic(":")));
+            Random random = new Random(1);
+            for (int i = 0; i < 100; i++) {
+                char[] header = basic("default:password").toCharArray();
+                header[random.nextInt(header.length)] = (char) random.nextInt('!', '~');
+                headers.add(new String(header, 0, random.nextInt(header.length + 1)));
+            }
+            for (String header : headers) {
+                assertStatus("401 Unauthorized", get(port, "/metrics", header));
+            }
         }
     }
 

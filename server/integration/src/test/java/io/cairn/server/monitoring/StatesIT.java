@@ -12,8 +12,11 @@ import java.io.IOException;
 import java.net.HttpURLConnection;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /** Tests what monitoring reports in each state of the server. */
 @SuppressWarnings("try") // some are only to be there
@@ -115,6 +118,46 @@ final class StatesIT {
             assertTrue(page.contains("EVAL key of a script \u2026"), page);
             assertTrue(page.contains("&lt;i&gt;name&lt;/i&gt;"), page);
             assertFalse(page.contains("a-secret"), page);
+        }
+    }
+
+    @Test
+    void pageShowsHostCommandsErrorsAndBackups(@TempDir Path archive) throws IOException {
+        int metrics = FreePort.find();
+        try (RunningServer server = RunningServer.start(
+                        "--metrics-port", Integer.toString(metrics), "--archive-dir", archive.toString());
+                RespClient client = new RespClient(server.port())) {
+            client.succeed("SET", "a", "text");
+            client.call("INCR", "a");
+            client.call("INCR", "a");
+            client.call("EVAL", "return redis.error_reply('<b>CODE</b> from a script')", "0");
+            Await.awaitText(
+                    " ago</td></tr>\n<tr><th scope=row>WAL archiving</th><td>working", () -> Watcher.get(metrics, "/"));
+            String page = Watcher.get(metrics, "/");
+            String host = Files.readString(Path.of("/proc/sys/kernel/hostname")).strip();
+            assertTrue(page.contains("<h1>Cairn on " + host + ":" + server.port() + "</h1>"), page);
+            assertTrue(
+                    page.lines()
+                            .anyMatch(line -> line.matches("<tr><th scope=row>INCR</th><td>2</td>.*<td>2</td></tr>")),
+                    page);
+            assertTrue(page.contains("<th scope=row>ERR</th><td>2</td>"), page);
+            assertTrue(page.contains("<th scope=row>&lt;b&gt;CODE&lt;/b&gt;</th><td>1</td>"), page);
+        }
+    }
+
+    @Test
+    void infoHealthListsTheProblemsWithoutTheMetricsPort() throws IOException {
+        try (RunningServer server = RunningServer.inMemory();
+                RespClient client = new RespClient(server.port())) {
+            assertEquals("# Health\r\nready:1\r\n", client.text("INFO", "health"));
+            client.succeed("CONFIG", "SET", "maxclients", "1");
+            client.succeed("REPLICAOF", "127.0.0.1", Integer.toString(FreePort.find()));
+            String health = client.text("INFO", "health");
+            assertEquals("0", Await.field(health, "ready"));
+            assertEquals("severity=critical,code=link_down", Await.field(health, "problem0"));
+            assertEquals("severity=warning,code=clients_many", Await.field(health, "problem1"));
+            assertEquals("The number of clients is close to maxclients.", Await.field(health, "problem1_description"));
+            assertFalse(client.text("INFO", "everything").contains("# Health"));
         }
     }
 

@@ -58,3 +58,22 @@ tests:
         eval_time: 72h
         exp_samples:
           - {labels: '{alertname="CairnBaseIsOld", instance="a"}', value: 1}
+  - interval: 1m
+    input_series:
+      # A certificate for 90 days with 10 days left, and a CA for ten years with 100 days left.
+      - {series: 'cairn_certificate_expiry_timestamp_seconds{instance="a", certificate="server"}', values: '864000x30'}
+      - {series: 'cairn_certificate_lifetime_seconds{instance="a", certificate="server"}', values: '7776000x30'}
+      - {series: 'cairn_problem{instance="a", problem="certificate_expiring", severity="warning"}', values: '1x30'}
+      - {series: 'cairn_certificate_expiry_timestamp_seconds{instance="a", certificate="ca"}', values: '8640000x30'}
+      - {series: 'cairn_certificate_lifetime_seconds{instance="a", certificate="ca"}', values: '315360000x30'}
+      # Certificates for one day, with twelve hours and with two hours left.
+      - {series: 'cairn_certificate_expiry_timestamp_seconds{instance="b", certificate="server"}', values: '43200x30'}
+      - {series: 'cairn_certificate_lifetime_seconds{instance="b", certificate="server"}', values: '86400x30'}
+      - {series: 'cairn_certificate_expiry_timestamp_seconds{instance="b", certificate="client"}', values: '7200x30'}
+      - {series: 'cairn_certificate_lifetime_seconds{instance="b", certificate="client"}', values: '86400x30'}
+    promql_expr_test:
+      - expr: count by (alertname, instance, certificate) (ALERTS{alertstate="firing"})
+        eval_time: 20m
+        exp_samples:
+          - {labels: '{alertname="CairnCertificateExpiresSoon", instance="a", certificate="server"}', value: 1}
+          - {labels: '{alertname="CairnCertificateExpiresSoon", instance="b", certificate="client"}', value: 1}

@@ -62,6 +62,10 @@ final class CairnMetrics {
         replication();
         caches();
         waiting();
+        snapshot.groups("tls_cert_").forEach((use, certificate) -> {
+            add("cairn_certificate_expiry_timestamp_seconds", certificate.number("expires_at"), "certificate", use);
+            add("cairn_certificate_lifetime_seconds", certificate.number("lifetime"), "certificate", use);
+        });
         process();
     }
 

@@ -1,5 +1,6 @@
 package io.cairn.server.monitoring;
 
+import io.cairn.server.info.InfoSection;
 import io.cairn.server.info.InfoValues;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -14,10 +15,14 @@ import java.util.Set;
  * <p><i>Immutable.</i>
  */
 record Health(List<Problem> problems) {
+    /** The INFO sections in which problems are detected. */
+    static final String[] SECTIONS = {"Clients", "Persistence", "Stats", "Replication", "Rows", "TLS"};
+
     private static final int LAG_SECONDS = 60;
     private static final double CLIENTS_WARNING_RATIO = 0.9;
     private static final long MIB = 1 << 20;
     private static final int STALE_SECONDS = 10;
+    private static final long RENEWAL_SECONDS = 14 * 86_400;
 
     /** The problems that make the server not ready: data is missing or stale, or storage has failed. */
     private static final Set<String> UNREADY = Set.of(
@@ -78,6 +83,21 @@ record Health(List<Problem> problems) {
                 + (more == 0 ? "" : more == 1 ? " There is 1 more problem." : " There are " + more + " more problems.");
     }
 
+    /** Adds the fields of the Health section of INFO. */
+    void addTo(InfoSection.Fields fields) {
+        fields.add("ready", notReadyReasons().isEmpty() ? 1 : 0);
+        for (int i = 0; i < problems.size(); i++) {
+            Problem problem = problems.get(i);
+            fields.add(
+                            "problem" + i,
+                            new InfoValues()
+                                    .add("severity", problem.severity().code())
+                                    .add("code", problem.code()))
+                    .add("problem" + i + "_description", problem.description().replaceAll("\\p{Cntrl}", " "))
+                    .add("problem" + i + "_remedy", problem.remedy());
+        }
+    }
+
     static Health of(InfoValues snapshot) {
         List<Problem> found = new ArrayList<>();
         refusals(snapshot, found);
@@ -85,6 +105,7 @@ record Health(List<Problem> problems) {
         asPrimary(snapshot, found);
         resources(snapshot, found);
         backups(snapshot, found);
+        snapshot.groups("tls_cert_").forEach((use, certificate) -> certificate(use, certificate, found));
         found.sort(Comparator.comparing(Problem::severity));
         return new Health(List.copyOf(found));
     }
@@ -245,6 +266,25 @@ record Health(List<Problem> problems) {
                     "disk_slow",
                     "Writes are stalled because flushes and compactions are falling behind.",
                     "Reduce the write rate, or use a faster disk.");
+        }
+    }
+
+    /** A short-lived certificate is reported only in the last fifth of its lifetime, when its renewal is overdue. */
+    private static void certificate(String use, InfoValues certificate, List<Problem> found) {
+        long left = certificate.number("expires_in");
+        boolean isCa = use.equals("ca");
+        String name = "The " + (isCa ? "CA" : use) + " certificate " + certificate.text("subject");
+        String remedy = (isCa ? "Renew it, or remove it if it is no longer needed." : "Renew it.")
+                + " CONFIG SET tls-cert-file with the same file name reloads all TLS files.";
+        if (left < 0) {
+            // An expired CA may be a leftover that no peer uses.
+            found.add(new Problem(
+                    isCa ? Severity.WARNING : Severity.CRITICAL,
+                    "certificate_expired",
+                    name + " has expired.",
+                    remedy));
+        } else if (left < Math.min(RENEWAL_SECONDS, certificate.number("lifetime") / 5)) {
+            warning(found, "certificate_expiring", name + " expires in " + Units.span(left) + ".", remedy);
         }
     }
 

@@ -1,57 +1,118 @@
 package io.cairn.server.monitoring;
 
+import io.cairn.server.info.InfoValues;
 import io.cairn.server.stats.Counters;
 import io.cairn.server.stats.LatencyHistogram;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Deque;
-import java.util.Iterator;
 import java.util.List;
 
 /**
- * Samples of the command counters for each minute of the last hour. The difference between two samples gives the
- * throughput and latency of that interval.
+ * Samples of the last hour: one per minute, and about one per ten seconds while the status page is open. The difference
+ * between two samples gives the throughput, latency and cache hit rates of that interval.
  *
  * <p><i>Guarded by its monitor.</i>
  */
 final class History {
-    private static final int MINUTES = 60;
+    /** The INFO sections that a sample needs. */
+    static final String[] SECTIONS = {"Replication", "Rows"};
+
+    private static final long HOUR_MILLIS = 3_600_000;
+    private static final long MIN_INTERVAL_MILLIS = 9_000; // every second refresh of the page
 
     private final Counters counters;
-    private final Deque<Sample> samples = new ArrayDeque<>();
+    private final List<Sample> samples = new ArrayList<>();
 
-    /** A sample of the counters. */
-    private record Sample(long atMillis, long calls, LatencyHistogram latencies) {}
+    private record Sample(
+            long atMillis,
+            long calls,
+            LatencyHistogram latencies,
+            double lagMillis,
+            Lookups rowCache,
+            Lookups blockCache) {}
+
+    /** The hits and misses of a cache. */
+    record Lookups(long hits, long misses) {
+        private static Lookups of(InfoValues info, String... caches) {
+            long hits = 0;
+            long misses = 0;
+            for (String cache : caches) {
+                hits += info.number("rows_" + cache + "_cache_hits");
+                misses += info.number("rows_" + cache + "_cache_misses");
+            }
+            return new Lookups(hits, misses);
+        }
+
+        private Lookups since(Lookups earlier) {
+            boolean wasReplaced = hits < earlier.hits || misses < earlier.misses; // by a full resync, for example
+            return wasReplaced ? this : new Lookups(hits - earlier.hits, misses - earlier.misses);
+        }
+
+        /** The hit rate in percent; NaN if there were no lookups. */
+        double hitPercent() {
+            return 100.0 * hits / (hits + misses);
+        }
+    }
 
     /**
-     * The command statistics of an interval.
+     * The statistics of an interval.
      *
      * @param latencies the latencies of the commands that ran in it
+     * @param lagMillis the replication lag at its end; NaN if there was no replication link
      */
-    record Span(long fromMillis, long toMillis, long calls, LatencyHistogram latencies) {
+    record Span(
+            long fromMillis,
+            long toMillis,
+            long calls,
+            LatencyHistogram latencies,
+            double lagMillis,
+            Lookups rowCache,
+            Lookups blockCache) {
         double callsPerSecond() {
             return calls * 1000.0 / Math.max(1, toMillis - fromMillis);
         }
 
+        /** The latency at a percentile; NaN if no command ran. */
         double millis(double percent) {
-            return latencies.percentileNanos(percent) / 1e6;
+            return calls == 0 ? Double.NaN : latencies.percentileNanos(percent) / 1e6;
         }
     }
 
     History(Counters counters) {
         this.counters = counters;
-        note(System.currentTimeMillis());
+        samples.add(sample(new InfoValues(), System.currentTimeMillis()));
     }
 
-    private Sample now(long nowMillis) {
-        return new Sample(nowMillis, counters.calls(), counters.latencies());
+    private Sample sample(InfoValues info, long nowMillis) {
+        return new Sample(
+                nowMillis,
+                counters.calls(),
+                counters.latencies(),
+                lagMillis(info),
+                Lookups.of(info, "row", "element", "index"),
+                Lookups.of(info, "block"));
     }
 
-    /** Records a sample. Call it once per minute. */
-    synchronized void note(long nowMillis) {
-        samples.addLast(now(nowMillis));
-        if (samples.size() > MINUTES + 1) {
-            samples.removeFirst();
+    /** The apply lag on a replica, and the lag of the slowest replica on a primary. */
+    private static double lagMillis(InfoValues info) {
+        if (info.has("master_link_status")) {
+            return info.isBad("master_link_status")
+                    ? Double.NaN
+                    : (double) Math.max(0, info.number("apply_lag_millis"));
+        }
+        return info.groups("slave").values().stream()
+                .mapToDouble(replica -> (double) Math.max(0, replica.number("lag_millis")))
+                .max()
+                .orElse(Double.NaN);
+    }
+
+    /** Records a sample, unless the previous one is only a few seconds old. */
+    synchronized void note(InfoValues info, long nowMillis) {
+        samples.removeIf(sample -> sample.atMillis() > nowMillis); // the clock was set back
+        if (samples.isEmpty() || nowMillis - samples.get(samples.size() - 1).atMillis() >= MIN_INTERVAL_MILLIS) {
+            samples.add(sample(info, nowMillis));
+        }
+        while (samples.size() > 1 && samples.get(1).atMillis() <= nowMillis - HOUR_MILLIS) {
+            samples.remove(0);
         }
     }
 
@@ -61,31 +122,29 @@ final class History {
                 from.atMillis(),
                 to.atMillis(),
                 wasReset ? to.calls() : to.calls() - from.calls(),
-                wasReset ? to.latencies() : to.latencies().since(from.latencies()));
+                wasReset ? to.latencies() : to.latencies().since(from.latencies()),
+                to.lagMillis(),
+                to.rowCache().since(from.rowCache()),
+                to.blockCache().since(from.blockCache()));
     }
 
-    /** One interval per minute, oldest first. The last one is still in progress. */
-    synchronized List<Span> minutes(long nowMillis) {
+    /** The intervals between the samples, oldest first. Until one is complete, the result is the one in progress. */
+    synchronized List<Span> spans(InfoValues info, long nowMillis) {
         List<Span> spans = new ArrayList<>();
-        Iterator<Sample> later = samples.iterator();
-        Sample before = later.next();
-        while (later.hasNext()) {
-            Sample sample = later.next();
-            spans.add(between(before, sample));
-            before = sample;
+        for (int i = 1; i < samples.size(); i++) {
+            spans.add(between(samples.get(i - 1), samples.get(i)));
         }
-        spans.add(between(before, now(nowMillis)));
-        return spans;
+        return spans.isEmpty() ? List.of(last(1, info, nowMillis)) : spans;
     }
 
     /** The last {@code minutes} minutes, or as many as have been recorded. */
-    synchronized Span last(int minutes, long nowMillis) {
-        Sample from = samples.getFirst();
+    synchronized Span last(int minutes, InfoValues info, long nowMillis) {
+        Sample from = samples.get(0);
         for (Sample sample : samples) {
             if (sample.atMillis() <= nowMillis - minutes * 60_000L) {
                 from = sample;
             }
         }
-        return between(from, now(nowMillis));
+        return between(from, sample(info, nowMillis));
     }
 }

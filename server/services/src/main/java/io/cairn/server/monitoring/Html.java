@@ -34,6 +34,13 @@ final class Html {
         return add("<" + name + ">").text(text).add("</" + name + ">");
     }
 
+    /** Adds a section with a heading; {@code content} adds the rest. */
+    void section(String heading, Runnable content) {
+        add("<section>").element("h2", heading);
+        content.run();
+        add("</section>\n");
+    }
+
     /** Adds a table row with a heading and cells. */
     Html row(String heading, String... cells) {
         add("<tr><th scope=row>").text(heading).add("</th>");
@@ -43,7 +50,7 @@ final class Html {
         return add("</tr>\n");
     }
 
-    /** Starts a table with the given column headings. */
+    /** Starts a table with the given column headings, if any. */
     Html table(String... headings) {
         add("<div class=wide><table><thead><tr>");
         for (String heading : headings) {

@@ -1,5 +1,6 @@
 package io.cairn.server.monitoring;
 
+import io.cairn.server.tls.Tls;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelFutureListener;
 import io.netty.channel.ChannelHandlerContext;
@@ -40,7 +41,7 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
     private final HttpConnections connections;
     private @Nullable ChannelHandlerContext context;
     private @Nullable Future<?> deadline;
-    private boolean isLoopback;
+    private boolean checksHost;
     private boolean isAnswering;
 
     HttpConnection(Site site, HttpConnections connections) {
@@ -51,7 +52,9 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
     @Override
     public void channelActive(ChannelHandlerContext opened) {
         context = opened;
-        isLoopback = opened.channel().parent().localAddress() instanceof InetSocketAddress address
+        // TLS prevents DNS rebinding by itself, and its clients use the name in the certificate.
+        checksHost = !Tls.isOn(opened.channel())
+                && opened.channel().parent().localAddress() instanceof InetSocketAddress address
                 && address.getAddress().isLoopbackAddress();
         if (connections.enter(opened.channel())) {
             idle(FIRST_REQUEST_SECONDS);
@@ -116,7 +119,8 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
                 PAGE_SECONDS,
                 () -> send(request, Page.text(503, "timed out collecting metrics: the server is busy"), false));
         String path = request.uri().split("[?#]", 2)[0];
-        site.page(path).thenAccept(page -> from.executor().execute(() -> send(request, page, true)));
+        site.page(path, request.headers().get(HttpHeaderNames.AUTHORIZATION, ""))
+                .thenAccept(page -> from.executor().execute(() -> send(request, page, true)));
     }
 
     private @Nullable Page refusal(HttpRequest request) {
@@ -133,7 +137,7 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
         if (!request.method().equals(HttpMethod.GET) && !request.method().equals(HttpMethod.HEAD)) {
             return Page.text(405, "only GET and HEAD are supported");
         }
-        if (isLoopback && !isAddress(request.headers().get(HttpHeaderNames.HOST, ""))) {
+        if (checksHost && !isAddress(request.headers().get(HttpHeaderNames.HOST, ""))) {
             return Page.text(421, "Host header not allowed on a loopback address: use localhost or 127.0.0.1");
         }
         return HttpUtil.isTransferEncodingChunked(request) || HttpUtil.getContentLength(request, 0L) != 0
@@ -169,6 +173,9 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
                 .set("content-security-policy", POLICY)
                 .set("cross-origin-resource-policy", "same-origin")
                 .set("referrer-policy", "no-referrer");
+        if (page.status() == 401) {
+            response.headers().set(HttpHeaderNames.WWW_AUTHENTICATE, "Basic realm=\"Cairn\", charset=\"UTF-8\"");
+        }
         if (page.status() == 405) {
             response.headers().set(HttpHeaderNames.ALLOW, "GET, HEAD");
         }

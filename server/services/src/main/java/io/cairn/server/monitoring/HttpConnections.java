@@ -13,7 +13,7 @@ import java.util.Set;
  * <p><i>Confined to the port's thread.</i>
  */
 final class HttpConnections {
-    private static final int MAX_CONNECTIONS = 64;
+    static final int MAX_CONNECTIONS = 64;
 
     private final Set<Channel> connected = new HashSet<>();
     private final Set<Channel> idle = new LinkedHashSet<>(); // longest idle first

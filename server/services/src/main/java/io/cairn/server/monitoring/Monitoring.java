@@ -1,12 +1,18 @@
 package io.cairn.server.monitoring;
 
+import io.cairn.server.acl.Users;
 import io.cairn.server.command.CommandTable;
+import io.cairn.server.config.ConfigException;
 import io.cairn.server.config.Configuration;
+import io.cairn.server.config.Directives;
 import io.cairn.server.info.Info;
+import io.cairn.server.info.InfoSection;
 import io.cairn.server.info.InfoValues;
 import io.cairn.server.stats.Counters;
+import io.cairn.server.tls.Tls;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -30,6 +36,9 @@ public final class Monitoring implements Site, AutoCloseable {
     /** The INFO sections that determine readiness. */
     static final String[] READINESS_SECTIONS = {"Persistence", "Replication", "Stats"};
 
+    /** These need no login: load balancers often cannot send one, and the responses contain only problem codes. */
+    private static final Set<String> PROBES = Set.of("/live", "/ready");
+
     /** A cached page and the time at which it was requested. */
     private record CachedPage(long atNanos, CompletableFuture<Page> page) {}
 
@@ -39,6 +48,7 @@ public final class Monitoring implements Site, AutoCloseable {
     private final Supplier<CommandTable> table;
     private final Configuration configuration;
     private final History history;
+    private final Login login;
     private final MonitoringPort port;
     private final Map<String, Supplier<Page>> renderers =
             Map.of("/", this::status, "/metrics", this::metrics, "/ready", this::ready);
@@ -53,15 +63,35 @@ public final class Monitoring implements Site, AutoCloseable {
             Info info,
             Supplier<InfoValues> clusterInfo,
             Counters counters,
-            Supplier<CommandTable> table) {
+            Supplier<CommandTable> table,
+            Users users,
+            Tls tls) {
         this.configuration = configuration;
         this.info = info;
         this.clusterInfo = clusterInfo;
         this.counters = counters;
         this.table = table;
         history = new History(counters);
+        login = new Login(users, table, counters);
         renderThread.allowCoreThreadTimeOut(true);
-        port = new MonitoringPort(configuration, this, this::eachMinute);
+        port = new MonitoringPort(configuration, tls, this, this::eachMinute);
+    }
+
+    /**
+     * Checks the directives as {@link #listen} does, without listening.
+     *
+     * @throws ConfigException naming the directive that cannot be used
+     */
+    public static void check(Configuration configuration) {
+        if (configuration.number(Directives.METRICS_PORT) > 0) {
+            MonitoringPort.addresses(configuration);
+        }
+    }
+
+    /** The Health section of INFO, which does not need {@code metrics-port}. */
+    public InfoSection health() {
+        return new InfoSection(
+                "Health", false, fields -> Health.of(snapshot(Health.SECTIONS)).addTo(fields));
     }
 
     /** Listens if {@code metrics-port} is set, and follows later changes of the configuration. */
@@ -70,7 +100,15 @@ public final class Monitoring implements Site, AutoCloseable {
     }
 
     @Override
-    public CompletionStage<Page> page(String path) {
+    public CompletionStage<Page> page(String path, String authorization) {
+        if (configuration.isYes(Directives.METRICS_LOGIN) && !PROBES.contains(path)) {
+            // The status page shows key names from the slow log.
+            Page refusal =
+                    login.refusal(authorization, path.equals("/") ? List.of("info", "slowlog|get") : List.of("info"));
+            if (refusal != null) {
+                return CompletableFuture.completedFuture(refusal);
+            }
+        }
         if (path.equals("/live")) {
             return CompletableFuture.completedFuture(Page.text(200, "alive"));
         }
@@ -100,7 +138,8 @@ public final class Monitoring implements Site, AutoCloseable {
         if (!lastMinute.isDone()) {
             return;
         }
-        lastMinute = CompletableFuture.runAsync(() -> history.note(System.currentTimeMillis()), renderThread)
+        lastMinute = CompletableFuture.runAsync(
+                        () -> history.note(info.values(History.SECTIONS), System.currentTimeMillis()), renderThread)
                 .exceptionally(e -> {
                     LOG.error("failed to record a sample for the status page history", e);
                     return null;
@@ -123,16 +162,9 @@ public final class Monitoring implements Site, AutoCloseable {
 
     private Page status() {
         InfoValues now = snapshot();
-        return Page.of(
-                Page.HTML,
-                new StatusPage(
-                                now,
-                                Health.of(now),
-                                history,
-                                counters.slowLog.last(Long.MAX_VALUE),
-                                table.get(),
-                                System.currentTimeMillis())
-                        .text());
+        long nowMillis = System.currentTimeMillis();
+        history.note(now, nowMillis);
+        return Page.of(Page.HTML, new StatusPage(now, history, counters, table.get(), nowMillis).text());
     }
 
     @Override

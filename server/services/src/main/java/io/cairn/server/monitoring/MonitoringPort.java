@@ -3,6 +3,9 @@ package io.cairn.server.monitoring;
 import io.cairn.server.config.ConfigException;
 import io.cairn.server.config.Configuration;
 import io.cairn.server.config.Directives;
+import io.cairn.server.config.TlsDirectives;
+import io.cairn.server.tls.Handshakes;
+import io.cairn.server.tls.Tls;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelInitializer;
@@ -13,6 +16,7 @@ import io.netty.channel.nio.NioIoHandler;
 import io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.netty.handler.codec.http.HttpDecoderConfig;
 import io.netty.handler.codec.http.HttpServerCodec;
+import io.netty.util.concurrent.Future;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.UnknownHostException;
@@ -25,7 +29,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Listens on {@code metrics-bind} and {@code metrics-port}, and rebinds when they change.
+ * Listens on {@code metrics-bind} and {@code metrics-port}, and rebinds when they or {@code tls-metrics} change.
  *
  * <p>It has its own thread, so it responds even if the event loops of clients are blocked, and does not slow them down.
  * The thread exists only while a port is configured.
@@ -36,8 +40,17 @@ public final class MonitoringPort implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(MonitoringPort.class);
     private static final int LINE_BYTES = 2 << 10;
     private static final int HEADER_BYTES = 8 << 10;
+    private static final int HANDSHAKE_SECONDS = 10;
+    private static final String PLAINTEXT_REPLY = """
+            HTTP/1.1 400 Bad Request\r
+            content-type: text/plain\r
+            connection: close\r
+            \r
+            this port requires TLS: use https://
+            """;
 
     private final Configuration configuration;
+    private final Tls tls;
     private final Site site;
     private final Runnable eachMinute;
     private final List<Channel> listeners = new ArrayList<>();
@@ -45,8 +58,9 @@ public final class MonitoringPort implements AutoCloseable {
     private String current = "";
 
     /** Serves a site. While it listens, its thread runs {@code eachMinute} once per minute. */
-    MonitoringPort(Configuration configuration, Site site, Runnable eachMinute) {
+    MonitoringPort(Configuration configuration, Tls tls, Site site, Runnable eachMinute) {
         this.configuration = configuration;
+        this.tls = tls;
         this.site = site;
         this.eachMinute = eachMinute;
     }
@@ -55,11 +69,13 @@ public final class MonitoringPort implements AutoCloseable {
     void listen() {
         configuration.follow(Directives.METRICS_BIND, value -> rebind());
         configuration.follow(Directives.METRICS_PORT, value -> rebind());
+        configuration.follow(TlsDirectives.METRICS, value -> rebind());
     }
 
     private synchronized void rebind() {
         int port = (int) configuration.number(Directives.METRICS_PORT);
-        String wanted = port == 0 ? "" : port + " " + configuration.text(Directives.METRICS_BIND);
+        boolean isSecure = configuration.isYes(TlsDirectives.METRICS);
+        String wanted = port == 0 ? "" : port + " " + isSecure + " " + configuration.text(Directives.METRICS_BIND);
         if (wanted.equals(current)) {
             return;
         }
@@ -73,24 +89,55 @@ public final class MonitoringPort implements AutoCloseable {
         group = loops;
         try {
             HttpConnections connections = new HttpConnections();
-            for (String name : configuration.text(Directives.METRICS_BIND).split(" ")) {
-                for (InetAddress address : InetAddress.getAllByName(name.equals("*") ? "0.0.0.0" : name)) {
-                    listeners.add(bind(loops, connections, new InetSocketAddress(address, port)));
-                }
+            // The two limits are equal, so no handshake is ever queued.
+            Handshakes handshakes = isSecure
+                    ? new Handshakes(
+                            tls, HttpConnections.MAX_CONNECTIONS, false, HttpConnections.MAX_CONNECTIONS, change -> {})
+                    : null;
+            for (InetAddress address : addresses(configuration)) {
+                listeners.add(bind(loops, connections, handshakes, new InetSocketAddress(address, port)));
             }
-        } catch (UnknownHostException e) {
-            close();
-            throw new ConfigException("metrics-bind: cannot resolve address '" + e.getMessage() + "'");
         } catch (ConfigException e) {
             close();
             throw e;
         }
         current = wanted;
         loops.next().scheduleAtFixedRate(eachMinute, 1, 1, TimeUnit.MINUTES);
-        LOG.info("metrics endpoint listening bind={} port={}", configuration.text(Directives.METRICS_BIND), port);
+        LOG.info(
+                "metrics endpoint listening bind={} port={} tls={}",
+                configuration.text(Directives.METRICS_BIND),
+                port,
+                isSecure);
     }
 
-    private Channel bind(EventLoopGroup loops, HttpConnections connections, InetSocketAddress address) {
+    /**
+     * Resolves {@code metrics-bind}.
+     *
+     * @throws ConfigException if a name is unknown
+     */
+    static List<InetAddress> addresses(Configuration configuration) {
+        List<InetAddress> addresses = new ArrayList<>();
+        try {
+            for (String name : configuration.text(Directives.METRICS_BIND).split(" ")) {
+                addresses.addAll(List.of(InetAddress.getAllByName(name.equals("*") ? "0.0.0.0" : name)));
+            }
+        } catch (UnknownHostException e) {
+            throw new ConfigException("metrics-bind: cannot resolve address '" + e.getMessage() + "'");
+        }
+        return addresses;
+    }
+
+    private static void addTls(Channel channel, Handshakes handshakes) {
+        Future<?> timeout = channel.eventLoop().schedule(() -> channel.close(), HANDSHAKE_SECONDS, TimeUnit.SECONDS);
+        channel.closeFuture().addListener(closed -> timeout.cancel(false));
+        channel.pipeline().addLast(handshakes.arrival(PLAINTEXT_REPLY, secured -> timeout.cancel(false)));
+    }
+
+    private Channel bind(
+            EventLoopGroup loops,
+            HttpConnections connections,
+            @Nullable Handshakes handshakes,
+            InetSocketAddress address) {
         ServerBootstrap bootstrap = new ServerBootstrap()
                 .group(loops)
                 .channel(NioServerSocketChannel.class)
@@ -98,6 +145,9 @@ public final class MonitoringPort implements AutoCloseable {
                 .childHandler(new ChannelInitializer<Channel>() {
                     @Override
                     protected void initChannel(Channel channel) {
+                        if (handshakes != null) {
+                            addTls(channel, handshakes);
+                        }
                         HttpDecoderConfig limits = new HttpDecoderConfig()
                                 .setMaxInitialLineLength(LINE_BYTES)
                                 .setMaxHeaderSize(HEADER_BYTES);

@@ -7,6 +7,8 @@ import java.util.concurrent.CompletionStage;
 interface Site {
     /**
      * The page at a path. The stage never completes exceptionally. This runs on the port's thread and must not block.
+     *
+     * @param authorization the request's Authorization header; empty if there is none
      */
-    CompletionStage<Page> page(String path);
+    CompletionStage<Page> page(String path, String authorization);
 }

@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
-/** Formats a slow command with its name and keys only, because readers of the status page are not authenticated. */
+/** Formats a slow command with its name and keys only, because readers of the status page may not be authenticated. */
 final class SlowCommand {
     private static final int MAX_KEYS = 4;
     private static final int MAX_CHARS = 64;

@@ -1,12 +1,19 @@
 package io.cairn.server.monitoring;
 
+import static io.cairn.server.monitoring.Units.duration;
+import static io.cairn.server.monitoring.Units.number;
+import static io.cairn.server.monitoring.Units.percent;
+import static io.cairn.server.monitoring.Units.span;
+import static io.cairn.server.monitoring.Units.time;
+
 import io.cairn.server.command.CommandTable;
 import io.cairn.server.info.InfoValues;
-import io.cairn.server.stats.CommandLog;
-import java.util.Collection;
-import java.util.Comparator;
-import java.util.List;
+import io.cairn.server.stats.Counters;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.Locale;
+import java.util.StringJoiner;
 
 /**
  * Renders the status page: the server's health, its problems and their remedies, then statistics. The page works
@@ -15,34 +22,25 @@ import java.util.Locale;
  * <p><i>Confined to the calling thread.</i>
  */
 final class StatusPage {
-    private static final int SLOWEST = 10;
-    private static final String[] UNITS = {"bytes", "KB", "MB", "GB", "TB", "PB"};
-
     private final InfoValues snapshot;
     private final Health health;
     private final History history;
-    private final List<CommandLog.Entry> slow;
+    private final Counters counters;
     private final CommandTable table;
     private final long nowMillis;
     private final Html page = new Html();
 
-    StatusPage(
-            InfoValues snapshot,
-            Health health,
-            History history,
-            List<CommandLog.Entry> slow,
-            CommandTable table,
-            long nowMillis) {
+    StatusPage(InfoValues snapshot, History history, Counters counters, CommandTable table, long nowMillis) {
         this.snapshot = snapshot;
-        this.health = health;
+        this.health = Health.of(snapshot);
         this.history = history;
-        this.slow = slow;
+        this.counters = counters;
         this.table = table;
         this.nowMillis = nowMillis;
     }
 
     String text() {
-        String name = "Cairn on port " + snapshot.text("tcp_port");
+        String name = "Cairn on " + hostName() + ":" + snapshot.text("tcp_port");
         page.add("<!DOCTYPE html>\n<html lang=en><head><meta charset=utf-8>")
                 .add("<meta name=viewport content='width=device-width, initial-scale=1'>")
                 .element("title", health.word() + " \u2013 " + name)
@@ -51,19 +49,26 @@ final class StatusPage {
         heading(name);
         problems();
         now();
-        page.add("<h2>The last hour</h2>\n<div id=charts hidden><figure><canvas id=calls role=img"
-                + " aria-label='Commands per second, by minute'></canvas></figure><figure><canvas id=times role=img"
-                + " aria-label='Command latency, by minute'></canvas></figure></div>\n");
+        charts();
         lastHour();
-        replication();
-        memory();
-        disk();
-        slowest();
+        page.add("<div class=columns>\n");
+        new StatePanels(snapshot, page, nowMillis / 1000).add();
+        page.add("</div>\n");
+        new CommandPanels(counters, table, page).add(nowMillis / 1000);
         page.add("<footer><p>")
-                .text("As of " + time(nowMillis) + " UTC. ")
+                .text("As of " + time(nowMillis / 1000) + " UTC. ")
                 .add("<a href=metrics>Prometheus metrics</a>,"
                         + " <a href=ready>ready</a>, <a href=live>live</a></p></footer></main></body></html>\n");
         return page.toString();
+    }
+
+    /** Asks the kernel, because {@code InetAddress.getLocalHost} would wait for DNS. */
+    private static String hostName() {
+        try {
+            return Files.readString(Path.of("/proc/sys/kernel/hostname")).strip();
+        } catch (IOException e) {
+            return "this host"; // /proc is not mounted
+        }
     }
 
     // ---- health
@@ -114,7 +119,7 @@ final class StatusPage {
                 number(snapshot.groups("db").values().stream()
                         .mapToLong(db -> db.number("keys"))
                         .sum()));
-        tile("Hit rate", lookups == 0 ? "\u2013" : percent(hits, lookups));
+        tile("Keyspace hit rate", percent(hits, lookups));
         page.add("</dl>\n");
     }
 
@@ -124,194 +129,56 @@ final class StatusPage {
 
     // ---- the last hour
 
-    private void lastHour() {
-        page.table("", "Commands", "Per second", "p50", "p99", "p99.9", "Max");
-        row("Last minute", history.last(1, nowMillis));
-        row("Last 10 minutes", history.last(10, nowMillis));
-        row("Last hour", history.last(60, nowMillis));
-        page.endTable();
-        StringBuilder minutes = new StringBuilder();
-        for (History.Span span : history.minutes(nowMillis)) {
-            minutes.append(minutes.isEmpty() ? "" : ",")
-                    .append(String.format(
+    /** Adds the charts, which the script fills. Their data consists of numbers only, so it needs no escaping. */
+    private void charts() {
+        page.add("<h2>The last hour</h2>\n<div id=charts hidden>");
+        chart("calls", "Commands per second");
+        chart("times", "Command latency");
+        chart(
+                "lag",
+                snapshot.has("master_host")
+                        ? "Replication lag (apply lag of this replica)"
+                        : "Replication lag (slowest replica)");
+        chart("hits", "Cache hit rate");
+        StringJoiner points = new StringJoiner(",", "[", "]");
+        for (History.Span span : history.spans(snapshot, nowMillis)) {
+            points.add(String.format(
                             Locale.ROOT,
-                            "[%d,%.2f,%s,%s]",
+                            "{\"at\":%d,\"calls\":%.2f,\"p50\":%.5f,\"p99\":%.5f,\"lag\":%.0f,\"row\":%.1f,\"block\":%.1f}",
                             span.toMillis(),
                             span.callsPerSecond(),
-                            span.calls() == 0 ? "null" : String.format(Locale.ROOT, "%.4f", span.millis(50)),
-                            span.calls() == 0 ? "null" : String.format(Locale.ROOT, "%.4f", span.millis(99))));
+                            span.millis(50),
+                            span.millis(99),
+                            span.lagMillis(),
+                            span.rowCache().hitPercent(),
+                            span.blockCache().hitPercent())
+                    .replace("NaN", "null"));
         }
-        page.add("<script type=application/json id=minutes>[" + minutes + "]</script>\n");
+        page.add("</div>\n<script type=application/json id=points>" + points + "</script>\n");
     }
 
-    private void row(String name, History.Span span) {
+    private void chart(String id, String title) {
+        page.add("<figure>").element("figcaption", title);
+        page.add("<div><canvas id=" + id + " role=img aria-label='").text(title).add("'></canvas></div></figure>");
+    }
+
+    private void lastHour() {
+        page.table("Last", "Commands", "Per second", "p50", "p99", "p99.9", "Max");
+        row("1 min", 1);
+        row("10 min", 10);
+        row("60 min", 60);
+        page.endTable();
+    }
+
+    private void row(String name, int minutes) {
+        History.Span span = history.last(minutes, snapshot, nowMillis);
         page.row(
                 name,
                 number(span.calls()),
                 number(Math.round(span.callsPerSecond())),
-                took(span, 50),
-                took(span, 99),
-                took(span, 99.9),
-                took(span, 100));
-    }
-
-    private static String took(History.Span span, double percent) {
-        return span.calls() == 0 ? "\u2013" : duration(span.millis(percent));
-    }
-
-    // ---- replication
-
-    private void replication() {
-        page.add("<h2>Replication</h2>\n");
-        if (!snapshot.text("role").equals("master")) {
-            page.table("Primary", "Link", "Last I/O", "Apply lag");
-            page.row(
-                    snapshot.text("master_host") + ":" + snapshot.text("master_port"),
-                    snapshot.text("master_link_status"),
-                    snapshot.number("master_last_io_seconds_ago") < 0
-                            ? "\u2013"
-                            : span(snapshot.number("master_last_io_seconds_ago")) + " ago",
-                    bytes(snapshot.number("apply_lag_bytes")));
-            page.endTable();
-        }
-        Collection<InfoValues> replicas = snapshot.groups("slave").values();
-        if (replicas.isEmpty()) {
-            page.element("p", "No replica is connected.");
-        } else {
-            page.table("Replica", "State", "Lag (bytes)", "Lag (time)");
-            for (InfoValues replica : replicas) {
-                page.row(
-                        replica.text("ip") + ":" + replica.text("port"),
-                        replica.text("state"),
-                        bytes(replica.number("lag_bytes")),
-                        duration((double) replica.number("lag_millis")));
-            }
-            page.endTable();
-        }
-        if (snapshot.number("wal_enabled") == 1) {
-            long absence = snapshot.number("repl_absence_seconds");
-            page.element(
-                    "p",
-                    "A replica can be disconnected for "
-                            + (absence < 0 ? "as long as nothing is written" : span(absence))
-                            + " and still do a partial resync.");
-        }
-    }
-
-    // ---- memory and disk
-
-    private void memory() {
-        page.add("<h2>Memory</h2>\n").table("", "Used", "Limit", "");
-        share("Process", snapshot.number("used_memory_rss"), snapshot.number("memory_budget"));
-        share("Heap", snapshot.number("memory_heap_used"), snapshot.number("memory_heap_target"));
-        share("Row cache", snapshot.number("memory_row_cache_used"), snapshot.number("memory_row_cache_target"));
-        share("Block cache", snapshot.number("memory_block_cache_used"), snapshot.number("memory_block_cache_target"));
-        share(
-                "Write buffer",
-                snapshot.number("memory_write_buffer_used"),
-                snapshot.number("memory_write_buffer_target"));
-        share("Network buffers", snapshot.number("memory_network_used"), snapshot.number("memory_network_target"));
-        if (snapshot.number("used_memory_dataset") > 0) {
-            share("Keys", snapshot.number("used_memory_dataset"), snapshot.number("maxmemory"));
-        }
-        page.endTable();
-    }
-
-    /** Adds a row with the usage, the limit, and a bar that shows their ratio. */
-    private void share(String name, long used, long limit) {
-        page.add("<tr><th scope=row>").text(name).add("</th>").element("td", bytes(used));
-        page.element("td", limit == 0 ? "\u2013" : bytes(limit));
-        page.add(
-                limit == 0
-                        ? "<td></td></tr>\n"
-                        : "<td><meter min=0 max=" + limit + " value=" + Math.min(used, limit) + " aria-label='"
-                                + percent(used, limit) + "'></meter></td></tr>\n");
-    }
-
-    private void disk() {
-        page.add("<h2>Disk</h2>\n").table("", "");
-        page.row("Free", bytes(snapshot.number("disk_free_bytes")));
-        page.row("Minimum free for writes", bytes(snapshot.number("disk_least_bytes")));
-        if (snapshot.number("wal_enabled") == 1) {
-            page.row("WAL", bytes(snapshot.number("aof_current_size")));
-            page.row("Oldest WAL record", span(snapshot.number("repl_backlog_seconds")) + " ago");
-        }
-        if (snapshot.number("rows_durable") == 1) {
-            page.row("SST files", bytes(snapshot.number("rows_sst_bytes")));
-            page.row("Pending compaction", bytes(snapshot.number("rows_pending_compaction_bytes")));
-            page.row("Clients waiting for disk I/O", number(snapshot.number("clients_waiting_for_thread")));
-        }
-        page.endTable();
-    }
-
-    // ---- slow commands
-
-    private void slowest() {
-        page.add("<h2>Slowest commands</h2>\n");
-        List<CommandLog.Entry> slowest = slow.stream()
-                .filter(entry -> entry.atSeconds() * 1000 > nowMillis - 3_600_000)
-                .sorted(Comparator.comparingLong(CommandLog.Entry::taken).reversed())
-                .limit(SLOWEST)
-                .toList();
-        if (slowest.isEmpty()) {
-            page.element("p", "No command exceeded slowlog-log-slower-than in the last hour.");
-            return;
-        }
-        page.table("Duration", "Command", "Time", "Client");
-        for (CommandLog.Entry entry : slowest) {
-            page.row(
-                    duration(entry.taken() / 1000.0),
-                    SlowCommand.text(table, entry.args()),
-                    time(entry.atSeconds() * 1000),
-                    entry.clientName().isEmpty() ? entry.address() : entry.clientName() + " " + entry.address());
-        }
-        page.endTable();
-        page.element("p", "Values are omitted. SLOWLOG GET shows them.");
-    }
-
-    // ---- formatting
-
-    static String bytes(long bytes) {
-        double value = bytes;
-        int unit = 0;
-        while (value >= 1000 && unit < UNITS.length - 1) {
-            value /= 1024;
-            unit++;
-        }
-        return String.format(Locale.ROOT, value < 10 && unit > 0 ? "%.1f %s" : "%.0f %s", value, UNITS[unit]);
-    }
-
-    static String duration(double millis) {
-        if (millis < 1) {
-            return String.format(Locale.ROOT, "%.0f \u00b5s", millis * 1000);
-        }
-        return millis < 1000
-                ? String.format(Locale.ROOT, millis < 10 ? "%.1f ms" : "%.0f ms", millis)
-                : String.format(Locale.ROOT, "%.1f s", millis / 1000);
-    }
-
-    static String span(long seconds) {
-        if (seconds < 120) {
-            return seconds + " s";
-        }
-        if (seconds < 2 * 3600) {
-            return seconds / 60 + " minutes";
-        }
-        if (seconds > 365 * 86_400) {
-            return "more than a year";
-        }
-        return seconds < 2 * 86_400 ? seconds / 3600 + " hours" : seconds / 86_400 + " days";
-    }
-
-    private static String number(long value) {
-        return String.format(Locale.ROOT, "%,d", value);
-    }
-
-    private static String percent(long part, long whole) {
-        return String.format(Locale.ROOT, "%.0f %%", 100.0 * part / whole);
-    }
-
-    private static String time(long millis) {
-        return java.time.Instant.ofEpochMilli(millis).toString().substring(11, 19);
+                duration(span.millis(50)),
+                duration(span.millis(99)),
+                duration(span.millis(99.9)),
+                duration(span.millis(100)));
     }
 }

@@ -3,20 +3,51 @@
 const charts = [];
 const color = name => getComputedStyle(document.documentElement).getPropertyValue(name).trim();
 
-function draw(canvas, title, unit, lines, labels) {
-  const ink = color("--quiet"), line = color("--line");
+const BLUE = "#2f81f7", ORANGE = "#db6d28";
+const short = new Intl.NumberFormat("en", { notation: "compact", maximumSignificantDigits: 3 }).format;
+const percent = value => short(value) + " %";
+const duration = ms => ms === 0 ? "0" : ms < 1 ? short(ms * 1000) + " \u00b5s" : ms < 1000 ? short(ms) + " ms" : short(ms / 1000) + " s";
+const clock = (millis, withSeconds) => new Date(millis).toISOString().slice(11, withSeconds ? 19 : 16);
+
+// Draws one chart. `lines` maps the fields of the points to their labels; `empty` is shown if all values are missing.
+function draw(id, points, lines, format, empty, scale) {
+  const canvas = document.getElementById(id), fields = Object.keys(lines);
+  if (points.every(point => fields.every(field => point[field] === null))) {
+    canvas.parentNode.dataset.empty = empty;
+    return;
+  }
+  const ink = color("--quiet");
+  const max = points.at(-1).at, min = Math.min(points[0].at, max - 120000);
+  const step = 60000 * ([1, 2, 5, 10].find(minutes => max - min <= 5 * 60000 * minutes) ?? 15);
+  const ticks = [];
+  for (let value = Math.ceil(min / step) * step; value <= max; value += step) ticks.push({ value });
+  const datasets = fields.map((field, index) => {
+    const isMissing = at => (points[at]?.[field] ?? null) === null;
+    return {
+      label: lines[field], data: points.map(point => ({ x: point.at, y: point[field] })), clip: false,
+      borderColor: [BLUE, ORANGE][index], backgroundColor: [BLUE, ORANGE][index], borderDash: index ? [6, 3] : [], borderWidth: 2,
+      // A value without neighbors has no line, so it is drawn as a dot.
+      pointRadius: points.map((point, at) => isMissing(at - 1) && isMissing(at + 1) ? 3 : 0)
+    };
+  });
   charts.push(new Chart(canvas, {
     type: "line",
-    data: { labels, datasets: lines },
+    data: { datasets },
     options: {
-      animation: false, maintainAspectRatio: false, spanGaps: false, interaction: { mode: "index", intersect: false },
-      elements: { point: { radius: labels.length > 1 ? 0 : 3 }, line: { borderWidth: 2 } },
+      animation: false, maintainAspectRatio: false, interaction: { mode: "index", intersect: false },
+      layout: { autoPadding: false, padding: { top: 8, right: 16 } },
       scales: {
-        x: { ticks: { color: ink, maxTicksLimit: 6, maxRotation: 0 }, grid: { display: false } },
-        y: { beginAtZero: true, ticks: { color: ink, maxTicksLimit: 5 }, grid: { color: line } }
+        x: { type: "linear", min, max, afterBuildTicks: axis => { axis.ticks = ticks; }, grid: { display: false },
+          ticks: { color: ink, maxRotation: 0, callback: at => clock(at, false) } },
+        y: { beginAtZero: true, afterFit: axis => { axis.width = 62; }, grid: { color: color("--line") }, border: { display: false },
+          ticks: { color: ink, maxTicksLimit: 5, callback: format }, ...scale }
       },
-      plugins: { title: { display: true, text: title + " (" + unit + ")", color: color("--ink"), align: "start" },
-        legend: { display: lines.length > 1, labels: { color: ink, usePointStyle: true, pointStyle: "line", pointStyleWidth: 36 } } }
+      plugins: {
+        legend: { display: fields.length > 1, position: "bottom",
+          labels: { color: ink, padding: 6, usePointStyle: true, pointStyle: "line", pointStyleWidth: 28 } },
+        tooltip: { callbacks: { title: ([item]) => clock(item.parsed.x, true) + " UTC",
+          label: item => item.dataset.label + ": " + (item.parsed.y === null ? "\u2013" : format(item.parsed.y)) } }
+      }
     }
   }));
 }
@@ -25,30 +56,35 @@ function show() {
   if (!window.Chart) return;
   charts.splice(0).forEach(chart => chart.destroy());
   document.getElementById("charts").hidden = false;
-  const minutes = JSON.parse(document.getElementById("minutes").textContent);
-  const labels = minutes.map(([at]) => new Date(at).toISOString().slice(11, 16));
-  const line = (label, index, ink, dash) =>
-    ({ label, data: minutes.map(minute => minute[index]), borderColor: ink, backgroundColor: ink, borderDash: dash });
-  draw(document.getElementById("calls"), "Commands", "per second", [line("commands", 1, "#2f81f7", [])], labels);
-  draw(document.getElementById("times"), "Command latency", "ms",
-    [line("p50", 2, "#2f81f7", []), line("p99", 3, "#db6d28", [6, 3])], labels);
+  const points = JSON.parse(document.getElementById("points").textContent);
+  draw("calls", points, { calls: "Commands per second" }, short, "");
+  draw("times", points, { p50: "p50", p99: "p99" }, duration, "No commands");
+  draw("lag", points, { lag: "Lag" }, duration, "No replication link", { suggestedMax: 100 });
+  draw("hits", points, { row: "Row cache", block: "Block cache" }, percent, "No cache lookups", { max: 100 });
 }
 
 async function follow() {
   if (document.hidden) return;
   try {
-    const answer = await fetch(".", { cache: "no-store" });
-    if (!answer.ok) throw new Error(answer.statusText);
+    // A relative URL would inherit a user name and password from the address bar, which fetch refuses.
+    const answer = await fetch(location.origin + location.pathname, { cache: "no-store" });
+    if (!answer.ok) {
+      return showStale("The server responds with status " + answer.status + ".");
+    }
     const next = new DOMParser().parseFromString(await answer.text(), "text/html");
     document.title = next.title;
     document.querySelector("main").replaceWith(next.querySelector("main"));
     show();
   } catch (e) {
-    const health = document.getElementById("health");
-    health.className = "critical";
-    health.textContent = "The server is not responding. The values below are stale.";
-    document.title = "Not responding";
+    showStale("The server is not responding.");
   }
+}
+
+function showStale(cause) {
+  const health = document.getElementById("health");
+  health.className = "critical";
+  health.textContent = cause + " The values below are stale.";
+  document.title = "Not responding";
 }
 
 show();

@@ -1,6 +1,7 @@
 package io.cairn.server.monitoring;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.server.command.CommandTable;
@@ -10,11 +11,15 @@ import io.cairn.server.stats.CommandCounters;
 import io.cairn.server.stats.Counters;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests how metrics are reported: to Prometheus, as a history of the last hour, and as text. */
 class FiguresTest {
     private static final long MINUTE = 60_000;
+    private static final InfoValues NONE = new InfoValues();
 
     @Test
     void labelsMayHoldAnything() {
@@ -105,21 +110,92 @@ class FiguresTest {
         History history = new History(counters);
         long start = System.currentTimeMillis();
         call(thread, 10, 1_000_000);
-        history.note(start + MINUTE);
+        history.note(NONE, start + MINUTE);
         call(thread, 30, 64_000_000);
-        history.note(start + 2 * MINUTE);
-        History.Span last = history.last(1, start + 2 * MINUTE);
+        history.note(NONE, start + 2 * MINUTE);
+        History.Span last = history.last(1, NONE, start + 2 * MINUTE);
         assertEquals(30, last.calls());
         assertEquals(0.5, last.callsPerSecond(), 0.01);
         assertEquals(64, last.millis(50), 4);
-        assertEquals(40, history.last(60, start + 2 * MINUTE).calls());
+        assertEquals(40, history.last(60, NONE, start + 2 * MINUTE).calls());
         counters.reset();
         call(thread, 5, 1_000_000);
-        assertEquals(5, history.last(1, start + 3 * MINUTE).calls(), "statistics were reset meanwhile");
+        assertEquals(5, history.last(1, NONE, start + 3 * MINUTE).calls(), "statistics were reset meanwhile");
         for (int i = 3; i < 200; i++) {
-            history.note(start + i * MINUTE);
+            history.note(NONE, start + i * MINUTE);
         }
-        assertEquals(61, history.minutes(start + 200 * MINUTE).size());
+        assertEquals(60, history.spans(NONE, start + 200 * MINUTE).size());
+    }
+
+    @Test
+    void historyHasTheLagAndTheHitRateOfEachInterval() {
+        History history = new History(new Counters());
+        long start = System.currentTimeMillis();
+        history.note(lookups(90, 10), start + MINUTE);
+        history.note(lookups(91, 11), start + MINUTE + 1000); // too early for another sample
+        history.note(lookups(100, 40).add("slave0", laggingReplica(1)), start + 2 * MINUTE);
+        history.note(
+                lookups(100, 40)
+                        .add("master_link_status", InfoValues.status(true))
+                        .add("apply_lag_millis", 5),
+                start + 3 * MINUTE);
+        history.note(
+                lookups(1, 1).add("master_link_status", InfoValues.status(false)), start + 4 * MINUTE); // a new store
+        List<History.Span> spans = history.spans(NONE, start + 4 * MINUTE);
+        assertEquals(
+                List.of(90.0, 25.0, Double.NaN, 50.0),
+                spans.stream().map(span -> span.rowCache().hitPercent()).toList());
+        assertEquals(
+                List.of(Double.NaN, 70_000.0, 5.0, Double.NaN),
+                spans.stream().map(History.Span::lagMillis).toList());
+    }
+
+    private static InfoValues lookups(long hits, long misses) {
+        return new InfoValues().add("rows_row_cache_hits", hits).add("rows_row_cache_misses", misses);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "server, 90, 1300000, ''",
+        "server, 90, 1200000, WARNING certificate_expiring",
+        "client, 1, 43200, ''",
+        "client, 1, 7200, WARNING certificate_expiring",
+        "server, 90, -1, CRITICAL certificate_expired",
+        "ca, 90, -1, WARNING certificate_expired"
+    })
+    void certificatesAreAProblemNearTheEndOfTheirLifetime(
+            String use, long lifetimeDays, long secondsLeft, String expected) {
+        InfoValues certificate = new InfoValues().add("expires_in", secondsLeft).add("lifetime", lifetimeDays * 86_400);
+        Health health = Health.of(new InfoValues().add("tls_cert_" + use, certificate));
+        assertEquals(
+                expected,
+                health.problems().stream()
+                        .map(problem -> problem.severity() + " " + problem.code())
+                        .collect(Collectors.joining()));
+    }
+
+    @Test
+    void pageEscapesTextInEveryPanel() {
+        String markup = "<u>'&";
+        InfoValues info = new InfoValues()
+                .add("role", "slave")
+                .add("master_host", markup)
+                .add("master_port", 6380)
+                .add("master_link_status", InfoValues.status(false))
+                .add("writes_refused_reason", "other")
+                .add("writes_refused", markup)
+                .add("slave0", laggingReplica(1).add("ip", markup))
+                .add("errorstat_" + markup, new InfoValues().add("count", 1))
+                .add("tls_cert_server", new InfoValues().add("expires_in", -1).add("subject", markup));
+        Counters counters = new Counters();
+        String page = new StatusPage(
+                        info, new History(counters), counters, new CommandTable(List.of()), System.currentTimeMillis())
+                .text();
+        assertFalse(page.contains("<u>"), page);
+        for (String row : List.of("%s:6380", "%s:6379", "%s", "server: %s")) {
+            assertTrue(
+                    page.contains("<th scope=row>" + row.replace("%s", "&lt;u&gt;&#39;&amp;") + "</th>"), row + page);
+        }
     }
 
     private static void call(CommandCounters thread, int times, long nanos) {

@@ -2,11 +2,13 @@ package io.cairn.server.monitoring;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.cairn.server.acl.Users;
 import io.cairn.server.command.CommandTable;
 import io.cairn.server.config.Configuration;
 import io.cairn.server.info.Info;
 import io.cairn.server.info.InfoValues;
 import io.cairn.server.stats.Counters;
+import io.cairn.server.tls.Tls;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -16,12 +18,16 @@ import org.junit.jupiter.api.Test;
 /** Tests the monitoring pages of an unhealthy server. */
 class MonitoringTest {
     private static Monitoring monitoring(Supplier<InfoValues> clusterInfo) {
+        Configuration configuration = new Configuration();
+        Supplier<CommandTable> table = () -> new CommandTable(List.of());
         return new Monitoring(
-                new Configuration(),
+                configuration,
                 new Info(List.of()),
                 clusterInfo,
                 new Counters(),
-                () -> new CommandTable(List.of()));
+                table,
+                new Users(configuration, table),
+                Tls.follow(configuration));
     }
 
     @Test
@@ -36,7 +42,7 @@ class MonitoringTest {
             return new InfoValues();
         };
         try (Monitoring monitoring = monitoring(slow)) {
-            var ready = monitoring.page("/ready").toCompletableFuture();
+            var ready = monitoring.page("/ready", "").toCompletableFuture();
             for (int minute = 0; minute < 100; minute++) {
                 monitoring.eachMinute();
             }

@@ -9,6 +9,7 @@ import io.netty.handler.ssl.OpenSsl;
 import io.netty.handler.ssl.SslContext;
 import java.security.cert.X509Certificate;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
 import java.util.stream.Stream;
@@ -32,6 +33,7 @@ final class Contexts {
     private final TlsProvider provider;
     private final List<ServerContexts> incoming = new ArrayList<>(); // those of provider first
     private final SslContext outgoing;
+    private final List<CertificateExpiry> expiries = new ArrayList<>();
 
     /**
      * Reads and tests the configuration.
@@ -57,6 +59,7 @@ final class Contexts {
         Credentials server = Credentials.read(
                 configuration, TlsDirectives.CERT_FILE, TlsDirectives.KEY_FILE, TlsDirectives.KEY_PASS, trust);
         checkStrength(configuration, TlsDirectives.CERT_FILE, server, protocols);
+        expiries.add(CertificateExpiry.of("server", server.certificate()));
         Credentials client = server;
         if (isSet(configuration, TlsDirectives.CLIENT_CERT_FILE)
                 && isSet(configuration, TlsDirectives.CLIENT_KEY_FILE)) {
@@ -67,7 +70,12 @@ final class Contexts {
                     TlsDirectives.CLIENT_KEY_PASS,
                     trust);
             checkStrength(configuration, TlsDirectives.CLIENT_CERT_FILE, client, protocols);
+            expiries.add(CertificateExpiry.of("client", client.certificate()));
         }
+        CertificateExpiry.ofFirstCa(Stream.of(trust.certificates(), server.issuers(), client.issuers())
+                        .flatMap(Collection::stream)
+                        .toList())
+                .ifPresent(expiries::add);
         PeerVerifier verifier = new PeerVerifier(trust, protocols.securityLevel());
         TlsSelfTest selfTest = new TlsSelfTest(protocols, server, client);
 
@@ -125,7 +133,7 @@ final class Contexts {
         for (Directive required : List.of(TlsDirectives.CERT_FILE, TlsDirectives.KEY_FILE)) {
             if (!isSet(configuration, required)) {
                 throw new ConfigException(
-                        required.name() + " is required for tls-port, tls-replication and tls-cluster");
+                        required.name() + " is required for tls-port, tls-replication, tls-cluster and tls-metrics");
             }
         }
         if (verifiesPeers
@@ -154,6 +162,10 @@ final class Contexts {
     /** The provider of incoming connections, unless a client offers only cipher suites that it lacks. */
     TlsProvider provider() {
         return provider;
+    }
+
+    List<CertificateExpiry> expiries() {
+        return List.copyOf(expiries);
     }
 
     /** An engine for an outgoing connection. */

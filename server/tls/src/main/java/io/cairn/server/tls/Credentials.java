@@ -99,6 +99,11 @@ final class Credentials extends X509ExtendedKeyManager {
         return chain.get(0);
     }
 
+    /** The CA certificates that are presented with the certificate. */
+    List<X509Certificate> issuers() {
+        return chain.subList(1, chain.size());
+    }
+
     @Override
     public X509Certificate[] getCertificateChain(String alias) {
         return chain.toArray(X509Certificate[]::new);

@@ -64,7 +64,12 @@ public final class Handshakes {
      * @param done runs at that moment
      */
     public ChannelHandler arrival(Consumer<Channel> done) {
-        return new IncomingHandshake(this, tls, areNodes, done);
+        return arrival(areNodes ? "" : "-ERR This port requires TLS\r\n", done);
+    }
+
+    /** Like {@link #arrival(Consumer)}, with another reply to clients that send plaintext. */
+    public ChannelHandler arrival(String plaintextReply, Consumer<Channel> done) {
+        return new IncomingHandshake(this, tls, areNodes, plaintextReply, done);
     }
 
     /** Whether the queue is so long that a new connection should be refused. */

@@ -21,11 +21,10 @@ import org.jspecify.annotations.Nullable;
  * <p><i>Confined to the channel's event loop.</i>
  */
 final class IncomingHandshake extends ChannelInboundHandlerAdapter {
-    private static final byte[] REFUSAL = "-ERR This port requires TLS\r\n".getBytes(StandardCharsets.US_ASCII);
-
     private final Handshakes handshakes;
     private final Tls tls;
     private final boolean isNode;
+    private final String plaintextReply;
     private final Consumer<Channel> done;
     private @Nullable ChannelHandlerContext context;
     private @Nullable ByteBuf first; // held until the handshake may start
@@ -34,10 +33,11 @@ final class IncomingHandshake extends ChannelInboundHandlerAdapter {
     private boolean isOver;
     private long ageMillis;
 
-    IncomingHandshake(Handshakes handshakes, Tls tls, boolean isNode, Consumer<Channel> done) {
+    IncomingHandshake(Handshakes handshakes, Tls tls, boolean isNode, String plaintextReply, Consumer<Channel> done) {
         this.handshakes = handshakes;
         this.tls = tls;
         this.isNode = isNode;
+        this.plaintextReply = plaintextReply;
         this.done = done;
     }
 
@@ -87,7 +87,7 @@ final class IncomingHandshake extends ChannelInboundHandlerAdapter {
             in.release();
             isOver = true;
             tls.logPlaintextOnTlsPort(ctx.channel());
-            ctx.writeAndFlush(isNode ? Unpooled.EMPTY_BUFFER : Unpooled.wrappedBuffer(REFUSAL))
+            ctx.writeAndFlush(Unpooled.wrappedBuffer(plaintextReply.getBytes(StandardCharsets.US_ASCII)))
                     .addListener(ChannelFutureListener.CLOSE);
         }
     }

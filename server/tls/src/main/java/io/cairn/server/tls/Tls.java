@@ -96,7 +96,8 @@ public final class Tls {
     private void load() {
         boolean isUsed = configuration.number(TlsDirectives.PORT) > 0
                 || configuration.isYes(TlsDirectives.REPLICATION)
-                || configuration.isYes(TlsDirectives.CLUSTER);
+                || configuration.isYes(TlsDirectives.CLUSTER)
+                || configuration.isYes(TlsDirectives.METRICS);
         if (!isUsed) {
             contexts = null;
             return;
@@ -121,6 +122,12 @@ public final class Tls {
             throw new IllegalStateException("TLS is not configured");
         }
         return known;
+    }
+
+    /** When the loaded certificates expire; empty if TLS is not in use. */
+    public List<CertificateExpiry> expiries() {
+        Contexts known = contexts;
+        return known == null ? List.of() : known.expiries();
     }
 
     /** Whether this server uses TLS to connect to its primary. */

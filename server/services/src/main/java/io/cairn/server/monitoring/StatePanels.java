@@ -1,0 +1,182 @@
+package io.cairn.server.monitoring;
+
+import static io.cairn.server.monitoring.Units.bytes;
+import static io.cairn.server.monitoring.Units.date;
+import static io.cairn.server.monitoring.Units.duration;
+import static io.cairn.server.monitoring.Units.number;
+import static io.cairn.server.monitoring.Units.percent;
+import static io.cairn.server.monitoring.Units.span;
+
+import io.cairn.server.info.InfoValues;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.Map;
+import java.util.TreeMap;
+
+/**
+ * The panels of the status page that show the state of the server's components.
+ *
+ * <p><i>Confined to the calling thread.</i>
+ */
+final class StatePanels {
+    private final InfoValues snapshot;
+    private final Html page;
+    private final long nowSeconds;
+
+    StatePanels(InfoValues snapshot, Html page, long nowSeconds) {
+        this.snapshot = snapshot;
+        this.page = page;
+        this.nowSeconds = nowSeconds;
+    }
+
+    void add() {
+        page.section("Replication", this::replication);
+        page.section("Backups", this::backups);
+        page.section("Memory", this::memory);
+        page.section("Disk", this::disk);
+        page.section("Errors", this::errors);
+        if (snapshot.has("tls_cert_server")) {
+            page.section("TLS certificates", this::certificates);
+        }
+    }
+
+    private void replication() {
+        if (!snapshot.text("role").equals("master")) {
+            page.table("Primary", "Link", "Last I/O", "Apply lag");
+            page.row(
+                    snapshot.text("master_host") + ":" + snapshot.text("master_port"),
+                    snapshot.text("master_link_status"),
+                    snapshot.number("master_last_io_seconds_ago") < 0
+                            ? Units.NONE
+                            : span(snapshot.number("master_last_io_seconds_ago")) + " ago",
+                    bytes(snapshot.number("apply_lag_bytes")));
+            page.endTable();
+        }
+        Collection<InfoValues> replicas = snapshot.groups("slave").values();
+        if (replicas.isEmpty()) {
+            page.element("p", "No replica is connected.");
+        } else {
+            page.table("Replica", "State", "Lag (bytes)", "Lag (time)");
+            for (InfoValues replica : replicas) {
+                page.row(
+                        replica.text("ip") + ":" + replica.text("port"),
+                        replica.text("state"),
+                        bytes(replica.number("lag_bytes")),
+                        duration((double) replica.number("lag_millis")));
+            }
+            page.endTable();
+        }
+        if (snapshot.number("wal_enabled") == 1) {
+            long absence = snapshot.number("repl_absence_seconds");
+            page.element(
+                    "p",
+                    "A replica can be disconnected for "
+                            + (absence < 0 ? "as long as nothing is written" : span(absence))
+                            + " and still do a partial resync.");
+        }
+    }
+
+    private void memory() {
+        page.table("", "Used", "Limit", "");
+        share("Process", snapshot.number("used_memory_rss"), snapshot.number("memory_budget"));
+        share("Heap", snapshot.number("memory_heap_used"), snapshot.number("memory_heap_target"));
+        share("Row cache", snapshot.number("memory_row_cache_used"), snapshot.number("memory_row_cache_target"));
+        share("Block cache", snapshot.number("memory_block_cache_used"), snapshot.number("memory_block_cache_target"));
+        share(
+                "Write buffer",
+                snapshot.number("memory_write_buffer_used"),
+                snapshot.number("memory_write_buffer_target"));
+        share("Network buffers", snapshot.number("memory_network_used"), snapshot.number("memory_network_target"));
+        if (snapshot.number("used_memory_dataset") > 0) {
+            share("Keys", snapshot.number("used_memory_dataset"), snapshot.number("maxmemory"));
+        }
+        page.endTable();
+    }
+
+    /** Adds a row with the usage, the limit, and a bar that shows their ratio. */
+    private void share(String name, long used, long limit) {
+        page.add("<tr><th scope=row>").text(name).add("</th>").element("td", bytes(used));
+        page.element("td", limit == 0 ? Units.NONE : bytes(limit));
+        page.add(
+                limit == 0
+                        ? "<td></td></tr>\n"
+                        : "<td><meter min=0 max=" + limit + " value=" + Math.min(used, limit) + " aria-label='"
+                                + percent(used, limit) + "'></meter></td></tr>\n");
+    }
+
+    private void disk() {
+        page.table();
+        page.row("Free", bytes(snapshot.number("disk_free_bytes")));
+        page.row("Minimum free for writes", bytes(snapshot.number("disk_least_bytes")));
+        if (snapshot.number("wal_enabled") == 1) {
+            page.row("WAL", bytes(snapshot.number("aof_current_size")));
+            page.row("Oldest WAL record", span(snapshot.number("repl_backlog_seconds")) + " ago");
+        }
+        if (snapshot.number("rows_durable") == 1) {
+            page.row("SST files", bytes(snapshot.number("rows_sst_bytes")));
+            page.row("Pending compaction", bytes(snapshot.number("rows_pending_compaction_bytes")));
+            page.row("Clients waiting for disk I/O", number(snapshot.number("clients_waiting_for_thread")));
+        }
+        page.endTable();
+    }
+
+    private void backups() {
+        long last = snapshot.number("backup_last_time");
+        page.table();
+        page.row(
+                "Last base backup",
+                last == 0 ? "none known" : date(last) + ", " + span(Math.max(0, nowSeconds - last)) + " ago");
+        if (snapshot.number("backup_in_progress") == 1) {
+            page.row("Current base backup", "in progress");
+        } else if (snapshot.isBad("backup_last_status")) {
+            page.row("Last attempt", "failed");
+        }
+        if (snapshot.number("archive_enabled") == 1) {
+            page.row("WAL archiving", snapshot.isBad("archive_last_status") ? "failing" : "working");
+            page.row("Not yet archived", bytes(snapshot.number("archive_lag_bytes")));
+            page.row("Gaps since startup", number(snapshot.number("archive_gaps")));
+        } else {
+            page.row("WAL archiving", "off");
+        }
+        long saved = snapshot.number("rdb_last_save_time");
+        if (snapshot.isBad("rdb_last_bgsave_status")) {
+            page.row("Last RDB save", "failed");
+        } else if (snapshot.number("rdb_saves") > 0) {
+            page.row("Last RDB save", date(saved));
+        }
+        page.endTable();
+    }
+
+    private void errors() {
+        Map<String, Long> replies = new TreeMap<>();
+        snapshot.groups("errorstat_").forEach((code, errors) -> replies.put(code, errors.number("count")));
+        Map<String, Long> refusals = new TreeMap<>();
+        snapshot.forEachNumeric("refused_", (reason, count) -> refusals.put(reason, count.longValue()));
+        if (replies.isEmpty()) {
+            page.element("p", "No command has returned an error.");
+        }
+        counts("Error reply", replies);
+        counts("Reason for rejection", refusals);
+    }
+
+    /** Adds a table with the highest count first, unless it would be empty. */
+    private void counts(String heading, Map<String, Long> counts) {
+        if (!counts.isEmpty()) {
+            page.table(heading, "Count");
+            counts.entrySet().stream()
+                    .sorted(Map.Entry.comparingByValue(Comparator.reverseOrder()))
+                    .forEach(count -> page.row(count.getKey(), number(count.getValue())));
+            page.endTable();
+        }
+    }
+
+    private void certificates() {
+        page.table("Certificate", "Expires", "Remaining");
+        snapshot.groups("tls_cert_")
+                .forEach((use, certificate) -> page.row(
+                        (use.equals("ca") ? "CA" : use) + ": " + certificate.text("subject"),
+                        date(certificate.number("expires_at")),
+                        certificate.number("expires_in") < 0 ? "expired" : span(certificate.number("expires_in"))));
+        page.endTable();
+    }
+}
