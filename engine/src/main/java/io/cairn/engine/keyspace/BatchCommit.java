@@ -1,5 +1,6 @@
 package io.cairn.engine.keyspace;
 
+import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.RowBatch;
 import io.cairn.engine.rows.RowStore;
 import org.jspecify.annotations.Nullable;
@@ -18,12 +19,14 @@ final class BatchCommit implements Commit {
     private final DroppedVersions trash;
     private final BatchLayout layout;
     private final BatchEvents events;
+    private final BatchDependencies dependencies;
 
     private @Nullable RowStore store; // the store that created the row batch
     private @Nullable RowBatch rows;
     private long replayedTo;
     private long nowMillis;
     private boolean exclusive;
+    private boolean changesLibraries;
     private boolean serves;
 
     /** Creates the commit for the given components of the batch with ID {@code owner}. */
@@ -35,7 +38,8 @@ final class BatchCommit implements Commit {
             RowOverlays elements,
             DroppedVersions trash,
             BatchLayout layout,
-            BatchEvents events) {
+            BatchEvents events,
+            BatchDependencies dependencies) {
         this.context = context;
         this.owner = owner;
         this.log = log;
@@ -44,6 +48,7 @@ final class BatchCommit implements Commit {
         this.trash = trash;
         this.layout = layout;
         this.events = events;
+        this.dependencies = dependencies;
     }
 
     /** Declares that the batch's owner serves the clients that are blocked on its keys. */
@@ -56,6 +61,7 @@ final class BatchCommit implements Commit {
         replayedTo = replayed;
         nowMillis = now;
         exclusive = isExclusive;
+        changesLibraries = !elements.of(Family.SYSTEM).isEmpty();
         RowBatch into = rows;
         if (into == null || store != current.store()) {
             store = current.store();
@@ -116,6 +122,9 @@ final class BatchCommit implements Commit {
 
     @Override
     public void count(AppliedState state) {
+        if (log.size() > 0) {
+            dependencies.logged(state, changesLibraries);
+        }
         layout.commitTo(state);
         events.added(metas.countInto(state, exclusive, entry -> isFlushed(state, entry)));
     }

@@ -12,9 +12,22 @@ public final class BatchMode {
     private boolean stream;
     private boolean importing;
     private boolean quiet;
+    private boolean lacksReplicas;
 
     BatchMode(EngineContext context) {
         this.context = context;
+    }
+
+    void begin() {
+        lacksReplicas = context.committed().lacksReplicas();
+    }
+
+    /**
+     * Returns whether writes are refused because too few replicas can confirm them. The answer is fixed when the batch
+     * begins, so it does not change during a script.
+     */
+    public boolean lacksReplicas() {
+        return lacksReplicas;
     }
 
     void clock(long millis) {
@@ -78,13 +91,17 @@ public final class BatchMode {
 
     /** Returns whether a read-only command may update a key as a side effect, such as to cache a result. */
     public boolean mayWrite() {
-        return stream || context.primary() && context.writeError() == null;
+        return stream || mayLog() && !lacksReplicas;
+    }
+
+    private boolean mayLog() {
+        return context.primary() && context.writeError() == null;
     }
 
     /**
      * Returns whether commands that change no data are logged for replicas, which starts once a replica has connected.
      */
     public boolean mayLogMessage() {
-        return mayWrite() && (stream || context.isFollowed());
+        return stream || mayLog() && context.isFollowed();
     }
 }

@@ -52,6 +52,7 @@ public final class CommandBatch {
     private final Outcomes outcomes = new Outcomes();
     private final BatchLayout layout = new BatchLayout();
     private final WholeDatabases whole = new WholeDatabases(this, layout, metas, undo);
+    private final BatchDependencies dependencies;
     private final HeldStripes held;
     private final Isolation isolation;
     private final BatchEvents events;
@@ -77,7 +78,8 @@ public final class CommandBatch {
         this.held = new HeldStripes(context, owner);
         this.isolation = new Isolation(this, context.latestReadMicros);
         this.events = new BatchEvents(context);
-        this.changes = new BatchCommit(context, owner, log, metas, rows, trash, layout, events);
+        this.dependencies = new BatchDependencies(context.committed(), metas, layout);
+        this.changes = new BatchCommit(context, owner, log, metas, rows, trash, layout, events, dependencies);
     }
 
     // ---- life cycle
@@ -87,6 +89,7 @@ public final class CommandBatch {
         mode.clock(nowMillis);
         if (!access.isOpen()) {
             access.open();
+            mode.begin();
             events.begin();
         }
     }
@@ -110,6 +113,7 @@ public final class CommandBatch {
             return context.keyspace().state().offset();
         }
         Keyspace current = current();
+        dependencies.endUnit(!undo.isEmpty()); // a command may commit before it ends
         long offset;
         try {
             if (isDirty()) {
@@ -233,6 +237,7 @@ public final class CommandBatch {
         trash.clear();
         events.rollback(0);
         layout.clear();
+        dependencies.clear();
         replayedTo = -1;
         wants.endBatch();
     }
@@ -262,6 +267,11 @@ public final class CommandBatch {
     /** Returns the announcements that the batch publishes when it commits. */
     public BatchEvents events() {
         return events;
+    }
+
+    /** Returns the tracking of the unconfirmed writes that the batch's clients depend on. */
+    public BatchDependencies dependencies() {
+        return dependencies;
     }
 
     /** Returns the operations on whole databases and cluster slots. */
@@ -501,6 +511,7 @@ public final class CommandBatch {
                     hash, db, namespace, key, current().store().meta(hash, namespace, key, access.readOptions()));
             metas.add(entry);
         }
+        dependencies.read(namespace, hash, entry.row, entry);
         return entry;
     }
 
@@ -515,11 +526,15 @@ public final class CommandBatch {
 
     private byte @Nullable [] lookup(int namespace, byte[] key, int hash) {
         MetaOverlay.Entry entry = metas.size() > 0 ? metas.find(hash, namespace, key) : null;
+        byte[] row;
         if (entry != null) {
-            return entry.row;
+            row = entry.row;
+        } else {
+            held.awaitPublication(hash);
+            row = current().store().meta(hash, namespace, key, access.readOptions(mode.isQuiet()));
         }
-        held.awaitPublication(hash);
-        return current().store().meta(hash, namespace, key, access.readOptions(mode.isQuiet()));
+        dependencies.read(namespace, hash, row, entry);
+        return row;
     }
 
     /**
@@ -611,6 +626,7 @@ public final class CommandBatch {
 
     /** Closes the unit and starts another. Both can be rolled back until {@link #endUnit}. */
     public void nextUnit() {
+        dependencies.endUnit(!undo.isEmpty());
         log.close();
     }
 
@@ -622,6 +638,7 @@ public final class CommandBatch {
     /** Closes the unit, after which it can no longer be rolled back. */
     public void endUnit() {
         wants.endUnit();
+        dependencies.endUnit(!undo.isEmpty());
         log.close(); // may run out of memory, so the undo log is cleared afterwards
         undo.clear();
     }

@@ -30,7 +30,7 @@ interface Commit {
     /** Returns the observer of the commit's steps. */
     StepObserver steps();
 
-    /** Applies the batch's changes to databases and key counts. */
+    /** Records the writes for {@link CommittedOffset}, and then applies them to databases and key counts. */
     void count(AppliedState state);
 
     /** Blocks readers of the batch's keys while its rows are written. */

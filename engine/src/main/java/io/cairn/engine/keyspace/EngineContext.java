@@ -251,7 +251,7 @@ public final class EngineContext {
 
     /** Returns whether this node currently deletes keys on its own, by expiry or eviction. */
     public boolean deletesByItself() {
-        return primary && !isPaused();
+        return primary && !isPaused() && !committed.lacksReplicas();
     }
 
     /** Whether active expiry and eviction run now. */

@@ -100,6 +100,7 @@ public final class Isolation {
         if (active && !batch.holdsAllKeys()) {
             throw new WouldBlockException(Need.Place.ALL_KEYS);
         }
+        batch.dependencies().readsKeyspace();
     }
 
     private static long wallMicros() {

@@ -104,6 +104,7 @@ public final class WholeDatabases {
 
     /** Databases or slots that have keys, or may have some that the batch has set. */
     BitSet inUse() {
+        batch.dependencies().readsKeyspace();
         AppliedState state = state();
         BitSet inUse = new BitSet(state.spaces());
         for (int space = 0; space < state.spaces(); space++) {

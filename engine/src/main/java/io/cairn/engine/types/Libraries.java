@@ -54,12 +54,14 @@ public final class Libraries {
 
     /** The library of that name, or null. */
     public static @Nullable FunctionLibrary find(CommandBatch batch, String name) {
+        batch.dependencies().readsLibraries();
         byte[] row = batch.rows().get(Family.SYSTEM, key(name));
         return row == null ? null : library(row);
     }
 
     /** Returns all libraries, ordered by name. */
     public static List<FunctionLibrary> all(CommandBatch batch) {
+        batch.dependencies().readsLibraries();
         try (RowCursor cursor = batch.rows().cursor(Family.SYSTEM, FROM, TO)) {
             return all(cursor);
         }

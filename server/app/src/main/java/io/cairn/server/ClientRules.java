@@ -2,6 +2,7 @@ package io.cairn.server;
 
 import io.cairn.engine.Engine;
 import io.cairn.engine.keyspace.CommandBatch;
+import io.cairn.engine.keyspace.CommittedOffset;
 import io.cairn.engine.maintenance.Evictor;
 import io.cairn.engine.maintenance.Janitor;
 import io.cairn.server.acl.Account;
@@ -46,6 +47,7 @@ final class ClientRules implements Clients, Policy {
     private final Broker broker;
     private final Evictor evictor;
     private final Janitor janitor;
+    private final CommittedOffset committed;
     private final SavePoints savePoints;
     private volatile long maxClients;
     private volatile long idleSeconds;
@@ -72,6 +74,7 @@ final class ClientRules implements Clients, Policy {
         this.broker = broker;
         this.evictor = engine.evictor();
         this.janitor = engine.janitor();
+        this.committed = engine.context().committed();
         this.configuration = configuration;
         this.sessions = sessions;
         this.users = users;
@@ -127,6 +130,11 @@ final class ClientRules implements Clients, Policy {
     }
 
     @Override
+    public long replicaAckTimeoutMillis() {
+        return configuration.number(Directives.MIN_REPLICAS_ACK_TIMEOUT);
+    }
+
+    @Override
     public void closed(Session session) {
         broker.forget(session);
     }
@@ -169,6 +177,9 @@ final class ClientRules implements Clients, Policy {
     @Override
     public @Nullable String refusesWrite(Session session) {
         String reason = role.refusesWrite();
+        if (reason == null && committed.lacksReplicas()) {
+            return CommittedOffset.NOREPLICAS;
+        }
         return reason != null ? reason : savePoints.refusesWrite();
     }
 

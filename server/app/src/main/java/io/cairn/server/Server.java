@@ -169,6 +169,7 @@ public final class Server implements AutoCloseable {
             engine.context().announcements(broker);
         }
         broker.monitored(counters::monitored);
+        broker.follow(engine.context().committed());
         engine.context().pauseCheck(pause::isOn);
         ClientRules rules = new ClientRules(
                 configuration,

@@ -5,7 +5,9 @@ import io.cairn.engine.keyspace.BatchNeeds;
 import io.cairn.engine.keyspace.BlockingBatch;
 import io.cairn.engine.keyspace.ChangeListener;
 import io.cairn.engine.keyspace.CommandBatch;
+import io.cairn.engine.keyspace.CommittedOffset;
 import io.cairn.engine.keyspace.DbKey;
+import io.cairn.engine.keyspace.Dependency;
 import io.cairn.engine.keyspace.MetaRow;
 import io.cairn.engine.rows.WouldBlockException;
 import io.cairn.server.command.BlockRequest;
@@ -200,7 +202,13 @@ public final class BlockedClientServer {
             return;
         }
         claimed.add(waiter);
-        Reply reply = attempt(waiter, key);
+        Dependency outer = batch.dependencies().switchTo(waiter.session().dependency());
+        Reply reply;
+        try {
+            reply = attempt(waiter, key);
+        } finally {
+            batch.dependencies().switchTo(outer);
+        }
         if (reply == null) {
             claimed.remove(claimed.size() - 1);
             release(waiter);
@@ -223,6 +231,9 @@ public final class BlockedClientServer {
             return Reply.error(refusal);
         }
         Command command = waiter.command();
+        if (command.is(Flag.WRITE) && batch.mode().lacksReplicas()) {
+            return Reply.error(CommittedOffset.NOREPLICAS);
+        }
         command.eachKey(waiter.db(), waiter.args(), (each, db) -> batch.wants().require(db, each));
         CommandBatch.Mark mark = batch.mark();
         try {

@@ -1,6 +1,7 @@
 package io.cairn.server.execution;
 
 import io.cairn.engine.keyspace.CommandBatch;
+import io.cairn.engine.keyspace.Dependency;
 import io.cairn.engine.keyspace.EngineContext;
 import io.cairn.server.acl.Denial;
 import io.cairn.server.command.CommandTable;
@@ -84,7 +85,7 @@ public final class Admission {
         }
         ClusterRouting router = policy.router();
         if (refusal == null && entry != null && router != null) {
-            String elsewhere = router.refusesToAdmit(batch, session, entry, args, entry == exec);
+            String elsewhere = route(router, batch, session, entry, args);
             if (elsewhere != null) {
                 return transactions.redirected(session, entry == exec, elsewhere);
             }
@@ -105,6 +106,17 @@ public final class Admission {
             return QUEUED;
         }
         return null;
+    }
+
+    /** A redirection may depend on whether a key exists. */
+    private @Nullable String route(
+            ClusterRouting router, CommandBatch batch, Session session, CommandTable.Entry entry, byte[][] args) {
+        Dependency outer = batch.dependencies().switchTo(session.dependency());
+        try {
+            return router.refusesToAdmit(batch, session, entry, args, entry == exec);
+        } finally {
+            batch.dependencies().switchTo(outer);
+        }
     }
 
     private @Nullable Reply malformed(CommandTable.@Nullable Entry entry, byte[][] args) {

@@ -1,6 +1,7 @@
 package io.cairn.server.execution;
 
 import io.cairn.engine.keyspace.CommandBatch;
+import io.cairn.engine.keyspace.CommittedOffset;
 import io.cairn.engine.keyspace.DbKey;
 import io.cairn.engine.keyspace.EngineContext;
 import io.cairn.engine.rows.StorageException;
@@ -82,7 +83,7 @@ public final class ScriptCalls implements ScriptedCommands {
         CommandTable.Entry found = table.get().find(args);
         try {
             CommandTable.Entry entry = known(found, args);
-            refuseForbidden(session, entry, args, limits);
+            refuseForbidden(batch, session, entry, args, limits);
             ClusterRouting router = policy.router();
             String elsewhere = router == null
                     ? null
@@ -122,7 +123,8 @@ public final class ScriptCalls implements ScriptedCommands {
         return entry;
     }
 
-    private void refuseForbidden(Session session, CommandTable.Entry entry, byte[][] args, Set<Limit> limits) {
+    private void refuseForbidden(
+            CommandBatch batch, Session session, CommandTable.Entry entry, byte[][] args, Set<Limit> limits) {
         if (entry.is(Flag.NOSCRIPT)) {
             throw new CommandException("ERR This Redis command is not allowed from script");
         }
@@ -146,7 +148,9 @@ public final class ScriptCalls implements ScriptedCommands {
             return;
         }
         if (writes) {
-            String reason = writeRefusal(session, entry.is(Flag.DENYOOM));
+            String reason = batch.mode().lacksReplicas()
+                    ? CommittedOffset.NOREPLICAS
+                    : writeRefusal(session, entry.is(Flag.DENYOOM));
             if (reason != null) {
                 throw new CommandException(reason);
             }

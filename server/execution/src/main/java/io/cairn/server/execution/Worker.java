@@ -2,7 +2,9 @@ package io.cairn.server.execution;
 
 import io.cairn.engine.keyspace.BlockingBatch;
 import io.cairn.engine.keyspace.CommandBatch;
+import io.cairn.engine.keyspace.CommittedOffset;
 import io.cairn.engine.keyspace.DbKey;
+import io.cairn.engine.keyspace.Dependency;
 import io.cairn.engine.rows.Need;
 import io.cairn.engine.rows.OutcomeUnknownException;
 import io.cairn.engine.rows.StorageException;
@@ -221,6 +223,7 @@ public final class Worker implements Committer {
     @Nullable
     Reply runLocked(Session session, CommandTable.Entry entry, byte[][] args) {
         hasPublished = false;
+        Dependency outer = batch.dependencies().switchTo(session.dependency());
         try {
             Reply refusal = refusal(session, entry, args);
             return refusal == null ? runHandler(session, entry, args) : refusal;
@@ -229,6 +232,8 @@ public final class Worker implements Committer {
             return null;
         } catch (StorageException e) { // the check itself failed
             return Reply.error(e);
+        } finally {
+            batch.dependencies().switchTo(outer);
         }
     }
 
@@ -249,7 +254,9 @@ public final class Worker implements Committer {
                 batch.isolation().begin();
             }
             batch.beginUnit(requirements.writes(session, entry)
-                    || requirements.runsScript(session, entry) && transactions.isPrimary());
+                    || requirements.runsScript(session, entry)
+                            && transactions.isPrimary()
+                            && !batch.mode().lacksReplicas());
             if (isMonitored && MonitorFeed.isReportedFirst(entry)) {
                 MonitorFeed.report(batch, session, entry, args);
                 isMonitored = false;
@@ -317,8 +324,12 @@ public final class Worker implements Committer {
                 return transactions.redirected(session, isExec, elsewhere);
             }
         }
-        // Permissions may have changed while the command waited.
+        // Permissions and replicas may have changed while the command waited.
         String denial = batch.mayWaitForDisk() ? transactions.refusesRights(session, entry, args) : null;
+        if (denial == null && batch.mode().lacksReplicas() && requirements.writes(session, entry)) {
+            counters.error(CommittedOffset.NOREPLICAS);
+            denial = CommittedOffset.NOREPLICAS;
+        }
         if (denial != null || transactions.isPrimary()) {
             return denial == null ? null : refuse(session, entry, denial);
         }

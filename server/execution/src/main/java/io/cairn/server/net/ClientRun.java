@@ -35,8 +35,8 @@ import org.slf4j.LoggerFactory;
  *   LEAVING --end of the loop iteration--> ELSEWHERE
  * </pre>
  *
- * <p>In any state, nothing runs while the client is not reading its replies or once the connection is closing. Input
- * that arrives meanwhile stays in the request queue.
+ * <p>In any state, nothing runs while the client is not reading its replies, while too many of them wait for replicas,
+ * or once the connection is closing. Input that arrives meanwhile stays in the request queue.
  *
  * <p>The next steps in the request path are {@link Worker} and then {@link Loop}, which commits and sends the replies.
  *
@@ -45,6 +45,7 @@ import org.slf4j.LoggerFactory;
 final class ClientRun {
     private static final Logger LOG = LoggerFactory.getLogger(ClientRun.class);
     private static final int MAX_FOLLOWERS = 64;
+    private static final int MAX_UNCONFIRMED_BYTES = 64 << 10;
 
     /** Number of commands after which a client yields to the next one. */
     private static final int RUN_AT_ONCE = 128;
@@ -122,7 +123,16 @@ final class ClientRun {
     boolean mustWait() {
         return state.isWaiting()
                 || connection.replyQueue().isBlocked()
+                || holdsTooMuch()
                 || connection.session().isClosing();
+    }
+
+    /** Whether replicas must confirm earlier replies before more are produced. */
+    private boolean holdsTooMuch() {
+        ReplyQueue replies = connection.replyQueue();
+        return !replies.unconfirmed().isEmpty()
+                && (replies.heldBytes() > MAX_UNCONFIRMED_BYTES
+                        || loop.heapBudget().isTight());
     }
 
     /** Whether new input must be buffered without decoding. */

@@ -28,6 +28,11 @@ public interface Clients {
     /** Idle time after which a connection is closed; 0 means never. */
     long idleSeconds();
 
+    /** Time after which a connection is closed if its output still waits for replicas. */
+    default long replicaAckTimeoutMillis() {
+        return Long.MAX_VALUE;
+    }
+
     /** The output buffer limit for a client class. */
     OutputLimit outputLimit(Session.Kind kind);
 

@@ -1,5 +1,6 @@
 package io.cairn.server.net;
 
+import io.cairn.engine.keyspace.CommittedOffset;
 import io.cairn.engine.resp.RequestDecoder;
 import io.cairn.server.command.Reply;
 import io.cairn.server.heap.HeapShare;
@@ -185,8 +186,8 @@ final class Connection extends ChannelInboundHandlerAdapter
         channel.close();
     }
 
-    /** Closes the connection immediately and logs the reason. */
-    void end(String reason, LongAdder count) {
+    @Override
+    public void end(String reason, LongAdder count) {
         if (!isReasonLogged) {
             isReasonLogged = true;
             count.increment();
@@ -331,6 +332,11 @@ final class Connection extends ChannelInboundHandlerAdapter
     }
 
     @Override
+    public void held() {
+        account();
+    }
+
+    @Override
     public void channelWritabilityChanged(ChannelHandlerContext ctx) {
         if (channel.isWritable() && replyQueue.isBlocked()) {
             // Deferred, because a flush at the end of a batch may trigger this event.
@@ -388,9 +394,13 @@ final class Connection extends ChannelInboundHandlerAdapter
         flow.hasProgressed();
         if (limit.isOver(replyQueue.waitingBytes()) || isOverFor(limit, nowMillis)) {
             overrun();
-        } else if (share.isStuck(nowMillis, run.state().isWaiting(), decoder().isWithinRequest())) {
+        } else if (share.isStuck(nowMillis, waitsForServer(), decoder().isWithinRequest())) {
             end("client is stalled while other clients wait for heap", loop.counters().evictedClients);
         }
+    }
+
+    private boolean waitsForServer() {
+        return run.state().isWaiting() || !replyQueue.unconfirmed().isEmpty();
     }
 
     @Override
@@ -434,7 +444,7 @@ final class Connection extends ChannelInboundHandlerAdapter
 
     /** Closes the connection if it has had no traffic for the given time and is not waiting for the server. */
     void endIfIdle(long nowMillis, long maxIdleMillis) {
-        boolean isExcused = run.state().isWaiting() || session().kind() != Session.Kind.NORMAL;
+        boolean isExcused = waitsForServer() || session().kind() != Session.Kind.NORMAL;
         if (flow.idleMillis(nowMillis, isExcused) > maxIdleMillis) {
             LOG.debug("idle connection closed client={}", session().id());
             kill();
@@ -484,12 +494,12 @@ final class Connection extends ChannelInboundHandlerAdapter
     }
 
     @Override
-    public void deliver(PushMessage pushMessage, long durablePosition) {
+    public void deliver(PushMessage pushMessage, long durablePosition, long ticket) {
         if (session().isClosing()) {
             return; // a script may keep publishing long after the client was killed
         }
         try {
-            loop.post(new PushQueue.Mail(this, pushMessage, durablePosition));
+            loop.post(new PushQueue.Mail(this, pushMessage, durablePosition, ticket));
         } catch (RejectedExecutionException e) {
             LOG.debug("event loop has stopped; dropping a message", e);
         }
@@ -507,15 +517,22 @@ final class Connection extends ChannelInboundHandlerAdapter
 
     @Override
     public void warn(Runnable task, Runnable meanwhile) {
-        if (channel.eventLoop().inEventLoop()) {
-            run.between(task, meanwhile);
+        CommittedOffset committed = loop.committed();
+        session().dependency().add(committed.latest(), committed);
+        boolean isOwnLoop = channel.eventLoop().inEventLoop();
+        if (isOwnLoop && !committed.isActive()) {
+            run.between(task, meanwhile); // the loop sends it before the replies
             return;
         }
         CompletableFuture<Void> invalidated = new CompletableFuture<>();
-        boolean isPosted = inLoop(() -> {
+        Runnable send = () -> {
             run.between(task, meanwhile);
-            loop.whenSent(invalidated);
-        });
+            loop.whenSent(this, invalidated);
+        };
+        if (isOwnLoop) {
+            send.run();
+        }
+        boolean isPosted = isOwnLoop || inLoop(send);
         Committer committer = Committer.CURRENT.get();
         if (isPosted && committer != null && committer.author() != session()) {
             committer.answerAfter(invalidated);

@@ -1,6 +1,7 @@
 package io.cairn.server.net;
 
 import io.cairn.engine.keyspace.CommandBatch;
+import io.cairn.engine.keyspace.CommittedOffset;
 import io.cairn.engine.rows.Need;
 import io.cairn.engine.rows.StorageException;
 import io.cairn.server.command.CommandTable;
@@ -81,6 +82,7 @@ final class Loop {
     private final Deque<Connection> unfinished = new ArrayDeque<>(); // have yielded with requests left
     private final List<ClientRun> leaving = new ArrayList<>(); // their next commands go to the pool
     private final AtomicInteger fullPushQueues;
+    private final ReplicaWait replicaWait;
     private final ReplyGate gate;
     private final PushDelivery messages;
     private final ReusableArrays arrays = new ReusableArrays();
@@ -101,7 +103,8 @@ final class Loop {
         this.eventLoop = (SingleThreadEventLoop) eventLoop;
         this.fullPushQueues = fullPushQueues;
         this.traffic = new Traffic(services.counters());
-        this.gate = new ReplyGate(services.durability(), eventLoop);
+        this.replicaWait = new ReplicaWait(committed(), services.counters(), eventLoop);
+        this.gate = new ReplyGate(services.durability(), replicaWait, eventLoop);
         this.messages = new PushDelivery(this, gate, fullPushQueues);
         this.worker = services.worker(new CommandBatch(services.context(), false));
         this.fetching = new RequestFetch(services.context());
@@ -118,6 +121,10 @@ final class Loop {
 
     Worker worker() {
         return worker;
+    }
+
+    CommittedOffset committed() {
+        return services.context().committed();
     }
 
     PushDelivery messages() {
@@ -170,6 +177,7 @@ final class Loop {
             loggedMillis = nowMillis;
             closings = 0;
         }
+        replicaWait.check(services.clients().replicaAckTimeoutMillis());
         long maxIdleMillis = TimeUnit.SECONDS.toMillis(services.clients().idleSeconds());
         for (Connection connection : connections) {
             connection.endIfOverrun(nowMillis);
@@ -363,9 +371,9 @@ final class Loop {
         }
     }
 
-    /** Completes {@code sent} when everything written so far has been sent. */
-    void whenSent(CompletableFuture<?> sent) {
-        gate.whenSent(sent);
+    /** Completes {@code sent} when everything written to the connection so far has been sent. */
+    void whenSent(Connection connection, CompletableFuture<?> sent) {
+        gate.whenSent(connection.replyQueue(), sent);
         scheduleEnd();
     }
 

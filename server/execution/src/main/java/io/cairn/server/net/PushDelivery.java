@@ -62,6 +62,7 @@ final class PushDelivery {
                 return;
             }
             mail.to().share().awaits(-mail.pushMessage().heapBytes());
+            mail.to().session().dependency().add(mail.ticket(), loop.committed());
             if (mail.to().receives(mail.pushMessage())) {
                 gate.reach(mail.durablePosition());
                 bytes += write(mail.to(), mail.pushMessage().text());

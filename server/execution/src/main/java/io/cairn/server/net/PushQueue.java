@@ -30,8 +30,8 @@ final class PushQueue {
         boolean receives(PushMessage pushMessage);
     }
 
-    /** A message, its receiver, and the WAL position that must be durable before it is sent. */
-    record Mail(Receiver to, PushMessage pushMessage, long durablePosition) {}
+    /** A message, its receiver, and the WAL position and the ticket that it waits for. */
+    record Mail(Receiver to, PushMessage pushMessage, long durablePosition, long ticket) {}
 
     private static final int FULL = 4096;
 

@@ -19,9 +19,10 @@ import java.util.concurrent.atomic.AtomicBoolean;
  *                                                          \--WAL failed--> connection closed
  * </pre>
  *
- * <p>The last step in the request path is {@link ReplyQueue}.
+ * <p>Replies are held for the WAL in one queue, so a reply that needs no sync still waits for earlier ones. Afterwards
+ * a connection may have to wait for replicas ({@link ReplicaWait}), which delays no other connection.
  *
- * <p>Held replies are sent in order, so a reply that needs no sync still waits for earlier ones.
+ * <p>The last step in the request path is {@link ReplyQueue}.
  *
  * <p><i>Confined to the event loop thread</i>, except for {@link #durable} and {@link #undurable}.
  */
@@ -36,10 +37,12 @@ final class ReplyGate {
         void drop();
     }
 
-    private record Replies(long position, ReplyQueue queue, Queue<ReplyBuffer.Chunk> chunks) implements Held {
+    private record Replies(
+            long position, long ticket, ReplyQueue queue, Queue<ReplyBuffer.Chunk> chunks, ReplicaWait next)
+            implements Held {
         @Override
         public void send() {
-            queue.send(chunks);
+            next.send(queue, ticket, chunks);
             queue.owner().resume();
         }
 
@@ -49,29 +52,31 @@ final class ReplyGate {
         }
     }
 
-    private record Notice(long position, CompletableFuture<?> sent) implements Held {
+    private record Notice(long position, ReplyQueue queue, CompletableFuture<?> sent) implements Held {
         @Override
         public void send() {
-            sent.complete(null);
+            queue.unconfirmed().whenPassed(sent);
         }
 
         @Override
         public void drop() {
-            send(); // the receivers have been disconnected
+            sent.complete(null); // the receivers have been disconnected
         }
     }
 
     private final Durability durability;
+    private final ReplicaWait replicaWait;
     private final EventLoop eventLoop;
     private final List<ReplyQueue> first = new ArrayList<>();
     private final List<ReplyQueue> dirty = new ArrayList<>();
-    private final List<CompletableFuture<?>> notices = new ArrayList<>();
+    private final List<Notice> notices = new ArrayList<>();
     private final Queue<Held> held = new ArrayDeque<>();
     private final AtomicBoolean durableScheduled = new AtomicBoolean();
     private boolean walFailed; // the WAL failed, and the waiting clients were disconnected
     private long position;
 
-    ReplyGate(Durability durability, EventLoop eventLoop) {
+    ReplyGate(Durability durability, ReplicaWait replicaWait, EventLoop eventLoop) {
+        this.replicaWait = replicaWait;
         this.durability = durability;
         this.eventLoop = eventLoop;
     }
@@ -89,9 +94,9 @@ final class ReplyGate {
         first.add(queue);
     }
 
-    /** Completes {@code sent} when everything written so far has been sent. */
-    void whenSent(CompletableFuture<?> sent) {
-        notices.add(sent);
+    /** Completes {@code sent} when everything written to the queue so far has been sent. */
+    void whenSent(ReplyQueue queue, CompletableFuture<?> sent) {
+        notices.add(new Notice(0, queue, sent));
     }
 
     /** Records that the next output depends on the WAL up to the given position. */
@@ -107,11 +112,11 @@ final class ReplyGate {
         }
         send(dirty, waits);
         if (!notices.isEmpty()) {
-            for (CompletableFuture<?> sent : notices) {
+            for (Notice notice : notices) {
                 if (waits) {
-                    held.add(new Notice(position, sent));
+                    held.add(new Notice(position, notice.queue(), notice.sent()));
                 } else {
-                    sent.complete(null);
+                    notice.send();
                 }
             }
             notices.clear();
@@ -125,8 +130,11 @@ final class ReplyGate {
     private void send(List<ReplyQueue> queues, boolean waits) {
         for (int i = 0; i < queues.size(); i++) {
             ReplyQueue queue = queues.get(i);
+            long ticket = replicaWait.ticketOf(queue);
             if (waits) {
-                held.add(new Replies(position, queue, queue.takeOut()));
+                held.add(new Replies(position, ticket, queue, queue.takeOut(), replicaWait));
+            } else if (ticket != 0 || !queue.unconfirmed().isEmpty()) {
+                replicaWait.send(queue, ticket, queue.takeOut());
             } else {
                 queue.flush();
             }

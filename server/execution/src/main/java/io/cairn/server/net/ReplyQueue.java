@@ -9,6 +9,7 @@ import io.netty.channel.ChannelOutboundBuffer;
 import java.util.ArrayDeque;
 import java.util.Arrays;
 import java.util.Queue;
+import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -17,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * <pre>
  *   buffer() --end of batch--> the socket, while it is writable
  *                         \--> unsent, until it is writable again
- *   buffer() --takeOut()--> the caller, until the WAL is durable --send()--> as above
+ *   buffer() --takeOut()--> the caller, until the WAL is durable and replicated --send()--> as above
  *   hold() --release()--> output in between stays unsent
  *   keep() --kept()--> the caller, which writes it to buffer() when the session returns from the pool
  * </pre>
@@ -39,8 +40,14 @@ final class ReplyQueue {
         /** Called when no send buffer can be allocated. */
         void failed(OutOfMemoryError failure);
 
+        /** Called after output was set aside to wait for replicas. */
+        void held();
+
         /** Closes the connection. */
         void kill();
+
+        /** Closes the connection immediately, and logs and counts the reason. */
+        void end(String reason, LongAdder count);
     }
 
     private static final int SEND_BYTES = 64 << 10;
@@ -59,6 +66,7 @@ final class ReplyQueue {
     private boolean isDirty;
     private int taken; // calls of takeOut() whose output is not yet sent
     private long takenBytes;
+    private final UnconfirmedOutput unconfirmed = new UnconfirmedOutput(); // the taken output that waits for replicas
     private final ArrayDeque<ReplyBuffer.Chunk> unsent = new ArrayDeque<>();
     private long unsentBytes;
     private long sentBytes; // passed to the channel
@@ -74,6 +82,15 @@ final class ReplyQueue {
 
     Owner owner() {
         return owner;
+    }
+
+    UnconfirmedOutput unconfirmed() {
+        return unconfirmed;
+    }
+
+    /** Whether nothing can be sent any more. */
+    boolean isClosed() {
+        return !channel.isActive();
     }
 
     // ---- replies of the batch
@@ -151,6 +168,12 @@ final class ReplyQueue {
             owner.failed(e); // must not abort the batch of other clients
         }
         owner.sent();
+    }
+
+    /** Discards the result of {@link #takeOut}. */
+    void discard(Queue<ReplyBuffer.Chunk> chunks) {
+        taken--;
+        chunks.forEach(chunk -> takenBytes -= chunk.length());
     }
 
     private void put(Queue<ReplyBuffer.Chunk> chunks) {
@@ -261,14 +284,14 @@ final class ReplyQueue {
         return Math.max(0, waitingBytes()) + (pending == null ? 0 : pending.totalPendingWriteBytes());
     }
 
-    /** Bytes waiting for the client or for the WAL. */
+    /** Bytes waiting for the client, for the WAL or for replicas. */
     long heapBytes() {
         return heldBytes() + writtenBytes();
     }
 
     /** {@link #heapBytes} without the output of the current batch. */
     long heldBytes() {
-        return unsentBytes + keptBytes + takenBytes;
+        return unsentBytes + keptBytes + takenBytes + unconfirmed.overheadBytes();
     }
 
     /** A number that changes whenever the socket accepts data. */
@@ -279,6 +302,9 @@ final class ReplyQueue {
 
     /** Discards pending output after the client has disconnected. */
     void clear() {
+        while (!unconfirmed.isEmpty()) {
+            unconfirmed.passFirst(this::discard);
+        }
         unsent.clear();
         unsentBytes = 0;
         kept.clear();

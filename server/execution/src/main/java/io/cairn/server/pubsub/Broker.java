@@ -2,6 +2,8 @@ package io.cairn.server.pubsub;
 
 import io.cairn.engine.keyspace.Announcement;
 import io.cairn.engine.keyspace.Announcements;
+import io.cairn.engine.keyspace.CommittedOffset;
+import io.cairn.engine.keyspace.Dependency;
 import io.cairn.engine.keyspace.KeyEvent;
 import io.cairn.server.command.Glob;
 import io.cairn.server.command.Reply;
@@ -21,6 +23,7 @@ import java.util.Set;
 import java.util.function.BiPredicate;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Holds all subscriptions and delivers the events of committed batches.
@@ -42,6 +45,7 @@ public final class Broker implements Announcements {
     private final Object lock = new Object();
     private final Map<Topic, Audience> named = new LinkedHashMap<>();
     private final Map<Topic, Audience> patterns = new LinkedHashMap<>();
+    private volatile @Nullable CommittedOffset committed;
     private volatile int topics; // of all kinds
     private volatile Consumer<Boolean> monitored = on -> {};
     private volatile EventClasses events = new EventClasses(0, false, false);
@@ -216,6 +220,11 @@ public final class Broker implements Announcements {
 
     // ---- delivery
 
+    /** Makes keyspace events and messages wait for the unconfirmed writes that they may reveal. */
+    public void follow(CommittedOffset offset) {
+        committed = offset;
+    }
+
     /** Sets which keyspace events are published. */
     public void events(EventClasses next) {
         events = next;
@@ -230,27 +239,35 @@ public final class Broker implements Announcements {
             for (int i = 0; i < all.size(); i++) {
                 Announcement next = all.get(i);
                 if (next instanceof Message message) {
-                    deliver(message.to(), message.text(), offset);
+                    deliver(message.to(), message.text(), offset, ticketOf(message));
                 } else if (next instanceof KeyEvent event) {
                     deliver(event, offset);
                 } else if (next instanceof MonitorLine line) {
                     Audience monitors = named.get(Topic.COMMANDS);
                     if (monitors != null) {
-                        send(monitors, Reply.simple(line.text()), offset);
+                        send(monitors, Reply.simple(line.text()), offset, 0);
                     }
                 }
             }
         }
     }
 
+    private long ticketOf(Message message) {
+        Dependency publisher = message.publisher();
+        CommittedOffset known = committed;
+        return publisher == null || known == null ? 0 : publisher.unconfirmed(known);
+    }
+
     private void deliver(KeyEvent event, long offset) {
+        CommittedOffset known = committed;
+        long ticket = known == null ? 0 : known.latest();
         EventClasses wanted = events;
         byte[] name = event.name().getBytes(StandardCharsets.US_ASCII);
         if (wanted.byKey()) {
-            deliver(channel("__keyspace@", event.db(), event.key()), name, offset);
+            deliver(channel("__keyspace@", event.db(), event.key()), name, offset, ticket);
         }
         if (wanted.byEvent()) {
-            deliver(channel("__keyevent@", event.db(), name), event.key(), offset);
+            deliver(channel("__keyevent@", event.db(), name), event.key(), offset, ticket);
         }
     }
 
@@ -261,11 +278,11 @@ public final class Broker implements Announcements {
         return new Topic(Topic.Kind.CHANNEL, name.toByteArray());
     }
 
-    private void deliver(Topic channel, byte[] text, long offset) {
+    private void deliver(Topic channel, byte[] text, long offset, long ticket) {
         Audience audience = named.get(channel);
         if (audience != null) {
             Reply kind = channel.kind() == Topic.Kind.SHARD ? SHARD_MESSAGE : MESSAGE;
-            send(audience, new Reply.Push(List.of(kind, Reply.bulk(channel.name()), Reply.bulk(text))), offset);
+            send(audience, new Reply.Push(List.of(kind, Reply.bulk(channel.name()), Reply.bulk(text))), offset, ticket);
         }
         if (channel.kind() != Topic.Kind.CHANNEL) {
             return;
@@ -276,16 +293,17 @@ public final class Broker implements Announcements {
                 send(
                         each,
                         new Reply.Push(List.of(PATTERN_MESSAGE, pattern, Reply.bulk(channel.name()), Reply.bulk(text))),
-                        offset);
+                        offset,
+                        ticket);
             }
         }
     }
 
-    private static void send(Audience audience, Reply text, long offset) {
+    private static void send(Audience audience, Reply text, long offset, long ticket) {
         PushMessage pushMessage =
                 new PushMessage(audience.topic(), text, audience.sessions().size());
         for (Session session : audience.sessions()) {
-            session.wire().deliver(pushMessage, offset);
+            session.wire().deliver(pushMessage, offset, ticket);
         }
     }
 }

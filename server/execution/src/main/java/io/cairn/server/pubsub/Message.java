@@ -1,7 +1,9 @@
 package io.cairn.server.pubsub;
 
 import io.cairn.engine.keyspace.Announcement;
+import io.cairn.engine.keyspace.Dependency;
 import io.cairn.server.session.Topic;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A published message.
@@ -9,5 +11,7 @@ import io.cairn.server.session.Topic;
  * <p><i>Immutable.</i>
  *
  * @param to a channel or a shard channel
+ * @param publisher the writes that the publishing client has made or seen, which the message waits for; null if it
+ *     comes from another node
  */
-public record Message(Topic to, byte[] text) implements Announcement {}
+public record Message(Topic to, byte[] text, @Nullable Dependency publisher) implements Announcement {}

@@ -2,6 +2,7 @@ package io.cairn.server.script;
 
 import io.cairn.engine.entry.FunctionLibrary;
 import io.cairn.engine.keyspace.CommandBatch;
+import io.cairn.engine.keyspace.Dependency;
 import io.cairn.engine.types.Libraries;
 import io.cairn.server.command.CommandException;
 import io.cairn.server.command.Reply;
@@ -47,6 +48,7 @@ final class Functions implements FunctionEngine {
     /** The function of that name, or null. */
     @Nullable
     Function find(CommandBatch batch, String name) {
+        batch.dependencies().readsLibraries();
         if (batch.isExclusive()) {
             return read(batch).byName().get(folded(name)); // the batch may have changed libraries itself
         }
@@ -65,8 +67,18 @@ final class Functions implements FunctionEngine {
 
     /** Counts the libraries and functions. Without a batch, it uses the index as last built. */
     Scripts.FunctionCounts counts(@Nullable CommandBatch batch) {
-        State now = batch == null ? state : state(batch);
+        State now = batch == null ? state : stateForStatistics(batch);
         return new Scripts.FunctionCounts(now.libraries(), now.byName().size(), now.textBytes());
+    }
+
+    /** Statistics never wait for replicas. */
+    private State stateForStatistics(CommandBatch batch) {
+        Dependency client = batch.dependencies().switchTo(null);
+        try {
+            return state(batch);
+        } finally {
+            batch.dependencies().switchTo(client);
+        }
     }
 
     private State read(CommandBatch batch) {

@@ -37,8 +37,9 @@ public interface ClientConnection {
      * Sends a message if the session is still subscribed to its topic on arrival.
      *
      * @param durablePosition WAL position that must be durable first under {@code appendfsync always}
+     * @param ticket the write that replicas must confirm first, or 0
      */
-    void deliver(PushMessage pushMessage, long durablePosition);
+    void deliver(PushMessage pushMessage, long durablePosition, long ticket);
 
     /** Answers the command in progress, which returned {@link Reply.Silent} after {@link Session#defer}. */
     default void complete(Deferral deferral, Reply reply) {

@@ -55,7 +55,7 @@ record CommandlessConnection(@Nullable Channel open) implements ClientConnection
     }
 
     @Override
-    public void deliver(PushMessage pushMessage, long durablePosition) {
+    public void deliver(PushMessage pushMessage, long durablePosition, long ticket) {
         throw none();
     }
 

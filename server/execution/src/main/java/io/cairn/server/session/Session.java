@@ -1,5 +1,6 @@
 package io.cairn.server.session;
 
+import io.cairn.engine.keyspace.Dependency;
 import io.cairn.server.acl.Account;
 import io.cairn.server.acl.Denial;
 import io.cairn.server.acl.Rights;
@@ -53,6 +54,7 @@ public final class Session implements Caller {
     private final ClientConnection wire;
     private final Transaction transaction = new Transaction();
     private final WatchedKeys watched = new WatchedKeys();
+    private final Dependency dependency = new Dependency();
     private final Subscriptions subscriptions = new Subscriptions();
     private final SlotMode slots = new SlotMode();
 
@@ -423,6 +425,11 @@ public final class Session implements Caller {
     /** The watched keys. */
     public WatchedKeys watched() {
         return watched;
+    }
+
+    /** The write that replicas must confirm before the client's output is sent; other threads may use it, too. */
+    public Dependency dependency() {
+        return dependency;
     }
 
     /** The cluster routing state. */

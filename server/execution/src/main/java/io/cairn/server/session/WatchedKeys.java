@@ -107,6 +107,9 @@ public final class WatchedKeys {
             return false;
         }
         if (current.modified) {
+            if (batch.context().committed().hasPending()) { // the abort reveals the write, so it waits like a read
+                keys.keySet().forEach(name -> batch.readStored(name.db(), name.array()));
+            }
             return true;
         }
         for (Map.Entry<Name, Key> key : keys.entrySet()) {

@@ -46,6 +46,18 @@ public final class Counters {
     /** Clients evicted because clients exceeded their total heap limit. */
     public final LongAdder evictedClients = new LongAdder();
 
+    /** Clients whose output currently waits for replicas. */
+    public final LongAdder clientsWaitingForReplicas = new LongAdder();
+
+    /** Times that output was sent after waiting for replicas. The replies of one batch to one client count once. */
+    public final LongAdder replicaAckWaits = new LongAdder();
+
+    /** Total duration of {@link #replicaAckWaits}. */
+    public final LongAdder replicaAckWaitMicros = new LongAdder();
+
+    /** Clients disconnected because replicas did not confirm a write before the timeout or a role change. */
+    public final LongAdder replicaAckDisconnections = new LongAdder();
+
     /** Batches that event loops committed. */
     public final LongAdder batches = new LongAdder();
 
@@ -248,6 +260,9 @@ public final class Counters {
                 outputLimitDisconnections,
                 queryLimitDisconnections,
                 evictedClients,
+                replicaAckWaits,
+                replicaAckWaitMicros,
+                replicaAckDisconnections,
                 batches,
                 errorReplies,
                 failedLogins,

@@ -6,6 +6,7 @@ import io.cairn.engine.entry.ValueType;
 import io.cairn.engine.keyspace.BlockingBatch;
 import io.cairn.engine.keyspace.CommandBatch;
 import io.cairn.engine.keyspace.DbKey;
+import io.cairn.engine.keyspace.Dependency;
 import io.cairn.engine.keyspace.EngineContext;
 import io.cairn.engine.keyspace.MetaRow;
 import io.cairn.engine.keyspace.Watches;
@@ -47,6 +48,7 @@ import org.jspecify.annotations.Nullable;
 final class KeyMigration {
     private static final int LOOSE_ROUNDS = 8;
     private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
+    private static final long CONFIRMATION_NANOS = TimeUnit.MICROSECONDS.toNanos(200);
     private static final long LARGE_BYTES = 512 << 10;
 
     /** Larger collections are chunked without being measured, because measuring them would block clients. */
@@ -345,6 +347,30 @@ final class KeyMigration {
         }
     }
 
+    /**
+     * Reads a locked key and waits until replicas have confirmed its value, because the target's clients must not see a
+     * write that can still be lost here. A transaction cannot wait: it blocks the threads that read acknowledgements.
+     */
+    private byte @Nullable [] readConfirmed(Item item) throws SocketTimeoutException {
+        Dependency value = new Dependency();
+        Dependency client = batch.dependencies().switchTo(within ? null : value);
+        try {
+            batch.readStored(call.db(), item.key);
+        } finally {
+            batch.dependencies().switchTo(client);
+        }
+        long startNanos = System.nanoTime();
+        while (value.unconfirmed(context.committed()) != 0) {
+            long waitedMillis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNanos);
+            if (waitedMillis > request.timeoutMillis() || context.isPreempted()) {
+                doing = "waiting for replicas before writing";
+                throw new SocketTimeoutException("replicas have not confirmed the value");
+            }
+            LockSupport.parkNanos(CONFIRMATION_NANOS);
+        }
+        return batch.read(call.db(), item.key);
+    }
+
     private String broken(MigrateTarget target) {
         MigrateTargets.close(target);
         return "IOERR error or timeout " + doing + " to target instance";
@@ -365,7 +391,7 @@ final class KeyMigration {
         try {
             item.modified = false;
             unfollow(item);
-            byte[] row = batch.read(call.db(), item.key);
+            byte[] row = readConfirmed(item);
             if (row == null) {
                 if (item.again) {
                     transfer.delete(item.key);
@@ -583,7 +609,7 @@ final class KeyMigration {
 
         /** Renames the temporary key on the target and deletes the key here. */
         private @Nullable String finish(boolean replaces) throws IOException {
-            byte[] row = Objects.requireNonNull(batch.read(call.db(), item.key));
+            byte[] row = Objects.requireNonNull(readConfirmed(item));
             List<byte[][]> last = Objects.requireNonNull(chunks).last();
             for (byte[][] command : last) {
                 transfer.send(command);

@@ -6,6 +6,7 @@ import static io.cairn.server.command.Flag.MAY_REPLICATE;
 import static io.cairn.server.command.Flag.PUBSUB;
 import static io.cairn.server.command.Flag.STALE;
 
+import io.cairn.engine.keyspace.Dependency;
 import io.cairn.server.command.Call;
 import io.cairn.server.command.Channels;
 import io.cairn.server.command.Command;
@@ -13,6 +14,7 @@ import io.cairn.server.command.KeySpec;
 import io.cairn.server.command.Reply;
 import io.cairn.server.pubsub.Broker;
 import io.cairn.server.pubsub.Message;
+import io.cairn.server.session.Session;
 import io.cairn.server.session.Topic;
 import java.util.List;
 
@@ -47,7 +49,8 @@ public final class PublishCommands {
 
     private Reply publish(Call call, Topic.Kind kind) {
         Topic to = new Topic(kind, call.arg(1));
-        call.batch().events().announce(new Message(to, call.arg(2)));
+        Dependency publisher = call.caller() instanceof Session session ? session.dependency() : null;
+        call.batch().events().announce(new Message(to, call.arg(2), publisher));
         if (call.batch().mode().mayLogMessage()
                 && !call.batch().hasSlots()) { // cluster nodes use the cluster bus instead
             call.changed(0);

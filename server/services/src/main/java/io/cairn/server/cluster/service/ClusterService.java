@@ -386,7 +386,7 @@ public final class ClusterService implements NodePorts, AutoCloseable {
     @Override
     public void deliver(boolean shard, ByteBuffer channel, ByteBuffer text) {
         Topic topic = new Topic(shard ? Topic.Kind.SHARD : Topic.Kind.CHANNEL, bytes(channel));
-        broker.announce(List.of(new Message(topic, bytes(text))), 0);
+        broker.announce(List.of(new Message(topic, bytes(text), null)), 0);
     }
 
     private static byte[] bytes(ByteBuffer buffer) {
