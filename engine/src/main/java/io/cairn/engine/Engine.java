@@ -21,6 +21,7 @@ import io.cairn.engine.recovery.StartupCheck;
 import io.cairn.engine.replay.Applier;
 import io.cairn.engine.replay.CommandExecutor;
 import io.cairn.engine.replay.ReplicaLogWriter;
+import io.cairn.engine.replay.UnconfirmedTail;
 import io.cairn.engine.rows.StoreFullException;
 import io.cairn.engine.rows.memory.MemoryRowStore;
 import io.cairn.wal.GroupSync;
@@ -75,6 +76,7 @@ public final class Engine implements Closeable {
         this.startupCheck = StartupCheck.start(data, options);
         this.options = options;
         this.context = context;
+        context.committed().tail(new UnconfirmedTail(executor));
         CommandBatch control = new CommandBatch(context, true);
         this.active = new ActiveGeneration(data, options, context, control);
         this.history = new ReplicationHistory(data, options, active, control, executor, applier);

@@ -1,9 +1,12 @@
 package io.cairn.engine.keyspace;
 
+import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 import java.util.function.IntConsumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -38,9 +41,17 @@ public final class CommittedOffset {
         }
     }
 
+    /** Finds the keys in the part of the WAL that is not known to be committed. */
+    public interface Tail {
+        /** Returns the {@link KeyHash} of each such key, or null if any key may have been written. */
+        int @Nullable [] keyHashes(Keyspace keyspace);
+    }
+
     private final PendingKeys keys = new PendingKeys();
     private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
     private boolean primary = true; // guarded by this
+    private Tail tail = keyspace -> null; // guarded by this
+    private long recorded; // the last ticket that the stream records as committed; guarded by this
     private long base; // a ticket minus its offset; guarded by this
     private volatile int required;
     private volatile boolean active;
@@ -95,7 +106,7 @@ public final class CommittedOffset {
      */
     public void advance(long upTo) {
         synchronized (this) {
-            if (!primary || upTo <= offset) {
+            if (!primary || upTo < offset) {
                 return;
             }
             offset = upTo;
@@ -111,6 +122,41 @@ public final class CommittedOffset {
     /** Returns the committed offset, which is 0 after a start or a role change until the first {@link #advance}. */
     public long offset() {
         return offset;
+    }
+
+    /**
+     * Returns the committed offset if writes have been committed since the last call, and otherwise -1. The caller
+     * records it in the stream, where the {@link Tail} of a later primary finds it.
+     */
+    public synchronized long takeUnrecorded() {
+        long confirmed = Math.min(committed, latest);
+        if (!active || confirmed <= recorded || offset == 0) {
+            return -1;
+        }
+        recorded = confirmed;
+        return offset;
+    }
+
+    /** Sets the reader of the WAL's tail. Without one, all reads wait after a restart or a promotion. */
+    public synchronized void tail(Tail reader) {
+        tail = reader;
+    }
+
+    /**
+     * Makes every read wait until the next {@link #advance} that confirms all of the WAL, even if the WAL is empty. It
+     * is for a primary that may lack committed writes.
+     */
+    public synchronized void holdAll() {
+        if (!active) {
+            return;
+        }
+        if (!hasPending()) {
+            if (base + offset == committed) {
+                base++; // so that the same offset can be confirmed again
+            }
+            latest = committed + 1;
+        }
+        everything = latest;
     }
 
     /** Returns whether this node is a primary whose writes wait for replicas. */
@@ -133,10 +179,14 @@ public final class CommittedOffset {
     }
 
     /**
-     * Abandons the pending writes after a change of the role or the keyspace. On a primary, the data up to {@code end}
+     * Abandons the pending writes after a change of the role or the keyspace. On a primary, the tail of the WAL
      * is pending until replicas confirm it. No batch may be in progress.
      */
-    void restart(boolean isPrimary, long end) {
+    void restart(boolean isPrimary, @Nullable Keyspace keyspace) {
+        restart(isPrimary, keyspace == null ? 0 : keyspace.end(), () -> keyspace == null ? null : tail.keyHashes(keyspace));
+    }
+
+    void restart(boolean isPrimary, long end, Supplier<int @Nullable []> tailHashes) {
         synchronized (this) {
             if (hasPending()) {
                 abandoned = new Abandoned(committed, latest, abandoned.upTo());
@@ -147,8 +197,12 @@ public final class CommittedOffset {
             offset = 0;
             base = committed + 1 - end;
             if (active && end > 0) {
-                latest = base + end;
-                everything = latest;
+                int[] hashes = tailHashes.get();
+                if (hashes == null) {
+                    holdAll();
+                } else if (hashes.length > 0) {
+                    written(end, into -> Arrays.stream(hashes).forEach(into));
+                }
             }
         }
         notifyListeners();

@@ -92,7 +92,7 @@ public final class EngineContext {
      */
     public void keyspace(Keyspace next) {
         current = next;
-        committed.restart(primary, next.end());
+        committed.restart(primary, next);
         systemChanged();
         watches.modifiedAll(); // any key may have a different value now
         changes.changedAll();
@@ -240,8 +240,7 @@ public final class EngineContext {
     /** Sets {@link #primary()}; in an exclusive batch, or before the first. */
     public void primary(boolean isPrimary) {
         primary = isPrimary;
-        Keyspace now = current;
-        committed.restart(isPrimary, now == null ? 0 : now.end());
+        committed.restart(isPrimary, current);
     }
 
     /** Returns the offset that enough replicas have confirmed, and the writes that still wait for them. */

@@ -17,7 +17,7 @@ final class CommittedOffsetTest {
     @BeforeEach
     void requireOneReplica() {
         committed.require(1);
-        committed.restart(true, 0);
+        committed.restart(true, 0, () -> null);
     }
 
     private long write(long end, int hash) {
@@ -55,9 +55,9 @@ final class CommittedOffsetTest {
         long confirmed = write(50, 1);
         long lost = write(100, 2);
         committed.advance(50);
-        committed.restart(false, 100);
+        committed.restart(false, 100, () -> null);
         committed.advance(100);
-        committed.restart(true, 60);
+        committed.restart(true, 60, () -> null);
         long next = write(100, 3);
         Dependency client = new Dependency();
         client.add(lost, committed);
@@ -68,17 +68,53 @@ final class CommittedOffsetTest {
         assertTrue(committed.isAbandoned(client.unconfirmed(committed)));
 
         write(200, 4);
-        committed.restart(false, 200);
+        committed.restart(false, 200, () -> null);
         assertTrue(committed.isAbandoned(lost));
     }
 
     @Test
     void treatsAnUnknownTailAsPending() {
-        committed.restart(true, 1000);
+        committed.restart(true, 1000, () -> null);
         committed.advance(999);
         assertNotEquals(0, committed.ticketOf(7));
         committed.advance(1000);
         assertEquals(0, committed.ticketOf(7));
+    }
+
+    @Test
+    void holdsOnlyTheKeysOfAKnownTail() {
+        committed.restart(true, 1000, () -> new int[] {7});
+        assertNotEquals(0, committed.ticketOf(7));
+        assertEquals(0, committed.ticketOf(8));
+        committed.holdAll();
+        assertNotEquals(0, committed.ticketOf(8));
+        committed.advance(1000);
+        assertFalse(committed.hasPending());
+    }
+
+    @Test
+    void holdsAllReadsUntilTheSameOffsetIsConfirmedAgain() {
+        for (long offset : new long[] {0, 0, 100}) {
+            committed.advance(offset);
+            committed.holdAll();
+            assertNotEquals(0, committed.ticketOf(7));
+            committed.advance(offset);
+            assertEquals(0, committed.ticketOf(7));
+        }
+        long ticket = write(101, 7);
+        assertTrue(committed.isPending(ticket));
+        committed.advance(101);
+        assertFalse(committed.isPending(ticket));
+    }
+
+    @Test
+    void recordsAnOffsetOnlyAfterAWriteIsCommitted() {
+        write(100, 7);
+        assertEquals(-1, committed.takeUnrecorded());
+        committed.advance(100);
+        assertEquals(100, committed.takeUnrecorded());
+        committed.advance(130);
+        assertEquals(-1, committed.takeUnrecorded());
     }
 
     @Test

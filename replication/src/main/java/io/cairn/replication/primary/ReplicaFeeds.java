@@ -2,6 +2,7 @@ package io.cairn.replication.primary;
 
 import io.cairn.engine.Engine;
 import io.cairn.engine.keyspace.CommandBatch;
+import io.cairn.engine.replay.UnconfirmedTail;
 import io.cairn.engine.rows.StorageException;
 import io.cairn.replication.peer.Capabilities;
 import io.cairn.replication.peer.PeerChannel;
@@ -418,6 +419,10 @@ public final class ReplicaFeeds {
         }
         waiters.tick(now);
         ping(now, current.pingPeriodMillis());
+        long committed = quiet ? -1 : engine.context().committed().takeUnrecorded();
+        if (committed >= 0) {
+            log(UnconfirmedTail.marker(committed));
+        }
     }
 
     /** Suspends or resumes pings, so that the end of the WAL stays fixed and a replica can catch up with it. */
