@@ -11,6 +11,7 @@ import io.cairn.bench.recovery.FirstSecondsCommand;
 import io.cairn.bench.recovery.FullSyncCommand;
 import io.cairn.bench.recovery.PartialSyncCommand;
 import io.cairn.bench.recovery.RestartCommand;
+import io.cairn.bench.recovery.SynchronousCommand;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 
@@ -32,6 +33,7 @@ import picocli.CommandLine.Command;
             FirstSecondsCommand.class,
             FullSyncCommand.class,
             PartialSyncCommand.class,
+            SynchronousCommand.class,
             BackupCommand.class,
             ClusterCommand.class,
             PagesCommand.class

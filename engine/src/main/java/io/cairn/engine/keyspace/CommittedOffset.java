@@ -183,7 +183,10 @@ public final class CommittedOffset {
      * is pending until replicas confirm it. No batch may be in progress.
      */
     void restart(boolean isPrimary, @Nullable Keyspace keyspace) {
-        restart(isPrimary, keyspace == null ? 0 : keyspace.end(), () -> keyspace == null ? null : tail.keyHashes(keyspace));
+        restart(
+                isPrimary,
+                keyspace == null ? 0 : keyspace.end(),
+                () -> keyspace == null ? null : tail.keyHashes(keyspace));
     }
 
     void restart(boolean isPrimary, long end, Supplier<int @Nullable []> tailHashes) {

@@ -1,0 +1,246 @@
+package io.cairn.bench.recovery;
+
+import static io.cairn.bench.load.ClosedLoop.NUMBER;
+import static io.cairn.bench.load.ClosedLoop.request;
+import static io.cairn.bench.recovery.ReplicationPair.text;
+
+import io.cairn.bench.load.ClosedLoop;
+import io.cairn.bench.process.Contender;
+import io.cairn.bench.process.Scratch;
+import io.cairn.bench.process.ServerProcess;
+import io.cairn.bench.report.ProgressOutput;
+import io.cairn.bench.report.Report;
+import io.cairn.bench.report.ResultTable;
+import io.cairn.bench.report.Spread;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Spec;
+import redis.clients.jedis.Jedis;
+import redis.clients.jedis.Pipeline;
+import redis.clients.jedis.exceptions.JedisDataException;
+
+/**
+ * {@code cairn-bench synchronous}: the cost of {@code min-replicas-to-ack 1}, compared with asynchronous replication
+ * and with WAIT on Redis. Every primary has one replica.
+ *
+ * <p><i>Confined to the main thread.</i>
+ */
+@Command(
+        name = "synchronous",
+        mixinStandardHelpOptions = true,
+        sortOptions = false,
+        description = "Compares min-replicas-to-ack 0 and 1 with SET and WAIT on Redis, each with one replica.")
+public final class SynchronousCommand implements Callable<Integer> {
+    private static final int CONNECTIONS = 50;
+    private static final int PIPELINE = 16;
+    private static final int BACKGROUND_CONNECTIONS = 5;
+    private static final int BACKGROUND_WRITES_PER_SECOND = 20_000;
+    private static final String VALUE = "v".repeat(100);
+    private static final String ACK = "min-replicas-to-ack";
+
+    @Spec
+    private CommandSpec spec = CommandSpec.create();
+
+    @Option(names = "--redis", defaultValue = "redis-server", description = "Program. Default: ${DEFAULT-VALUE}")
+    private String redis = "redis-server";
+
+    @Option(names = "--baseline", description = "Another checkout of Cairn to measure without min-replicas-to-ack.")
+    private @Nullable Path baseline;
+
+    @Option(names = "--keys", defaultValue = "100000", description = "Keys per workload. Default: ${DEFAULT-VALUE}")
+    private int keys;
+
+    @Option(names = "--rounds", defaultValue = "5", description = "Measured rounds. Default: ${DEFAULT-VALUE}")
+    private int rounds;
+
+    @Option(names = "--seconds", defaultValue = "2", description = "Duration of each run. Default: ${DEFAULT-VALUE}")
+    private double seconds;
+
+    @Option(names = "--out", defaultValue = "bench-report.html", description = "Report file. Default: ${DEFAULT-VALUE}")
+    private Path out = Path.of("bench-report.html");
+
+    private final ProgressOutput progress = ProgressOutput.standard();
+    private final List<ServerProcess> processes = new ArrayList<>();
+
+    /** A primary and its replica. {@code waits} means that each pipeline of writes ends with WAIT. */
+    private record Setup(String name, ReplicationPair pair, boolean waits) {}
+
+    private record Workload(String name, boolean reads, int pipeline) {}
+
+    private record Run(double perSecond, double cpuMicros) {}
+
+    private interface Launcher {
+        ServerProcess prepare(String name, Path directory, int port) throws IOException;
+    }
+
+    /** Starts all servers and measures one workload after the other. */
+    @Override
+    public Integer call() throws IOException, InterruptedException {
+        Report report = new Report("Cairn: synchronous replication")
+                .fact("load", text("%d connections, %,d keys, values of %d bytes", CONNECTIONS, keys, VALUE.length()))
+                .fact("rounds", text("%d of %.1f s in rotating order, after a warm-up", rounds, seconds))
+                .note("Redis gets WAIT 1 0 at the end of each pipeline of SETs, without an additional round trip.")
+                .note(text("During GET, other keys are written at up to %,d SET/s.", BACKGROUND_WRITES_PER_SECOND))
+                .note("Ratios are computed per round. CPU time includes the primary and the replica.");
+        try (Scratch scratch = Scratch.create()) {
+            try {
+                List<Setup> setups = start(scratch);
+                report.fact(
+                        "Redis", String.valueOf(setups.get(2).pair().primary().info("server", "redis_version")));
+                for (Workload workload : List.of(
+                        new Workload("SET, P=16", false, PIPELINE),
+                        new Workload("SET, P=1", false, 1),
+                        new Workload("GET, P=16", true, PIPELINE))) {
+                    report.table(table(workload, setups, measure(workload, setups)));
+                }
+            } finally {
+                processes.forEach(ServerProcess::close);
+            }
+        }
+        report.publish(out, spec.commandLine().getOut());
+        return 0;
+    }
+
+    private List<Setup> start(Scratch scratch) throws IOException, InterruptedException {
+        String[] durable = {
+            "--save", "", "--appendonly", "yes", "--auto-aof-rewrite-percentage", "0", "--repl-diskless-sync-delay", "0"
+        };
+        List<Setup> setups = new ArrayList<>();
+        setups.add(new Setup("N=0", pair(scratch, "n0", cairn(Scratch.root())), false));
+        setups.add(new Setup("N=1", pair(scratch, "n1", cairn(Scratch.root())), false));
+        Launcher peer = (name, directory, port) -> ServerProcess.peer(name, redis, directory, port, durable);
+        setups.add(new Setup("Redis with WAIT", pair(scratch, "redis", peer), true));
+        if (baseline != null) {
+            setups.add(new Setup("baseline", pair(scratch, "baseline", cairn(baseline)), false));
+        }
+        ReplicationPair synchronous = setups.get(1).pair();
+        try (Jedis primary = synchronous.primary().client()) {
+            primary.configSet(ACK, "1");
+            synchronous.await("acknowledged write", () -> acceptsWrites(primary));
+        }
+        return setups;
+    }
+
+    private static Launcher cairn(Path root) {
+        return (name, directory, port) -> ServerProcess.cairn(name, root, directory, port);
+    }
+
+    private static boolean acceptsWrites(Jedis primary) {
+        try {
+            return primary.set("probe", VALUE).equals("OK");
+        } catch (JedisDataException e) {
+            if (!String.valueOf(e.getMessage()).startsWith("NOREPLICAS")) {
+                throw e;
+            }
+            return false;
+        }
+    }
+
+    private ReplicationPair pair(Scratch scratch, String name, Launcher launcher)
+            throws IOException, InterruptedException {
+        progress.status("starting " + name);
+        ReplicationPair pair =
+                new ReplicationPair(launch(scratch, name, launcher), launch(scratch, name + "-replica", launcher));
+        pair.attach();
+        try (Jedis primary = pair.primary().client();
+                Pipeline pipeline = primary.pipelined()) {
+            IntStream.range(0, keys).forEach(key -> pipeline.set(text("read:%08d", key), VALUE));
+        }
+        pair.awaitSameKeys();
+        return pair;
+    }
+
+    private ServerProcess launch(Scratch scratch, String name, Launcher launcher)
+            throws IOException, InterruptedException {
+        ServerProcess process = launcher.prepare(name, scratch.directory(name), ServerProcess.freePort());
+        processes.add(process);
+        process.start();
+        return process;
+    }
+
+    /** Returns the measured runs of each setup. */
+    private List<List<Run>> measure(Workload workload, List<Setup> setups) throws IOException, InterruptedException {
+        List<List<Run>> runs = new ArrayList<>();
+        for (Setup setup : setups) {
+            progress.status(workload.name() + ": warming up " + setup.name());
+            run(workload, setup, setup.waits() ? seconds / 2 : 2 * seconds);
+            runs.add(new ArrayList<>());
+        }
+        for (int round = 0; round < rounds; round++) {
+            progress.status(workload.name() + ": round " + (round + 1));
+            for (int i = 0; i < setups.size(); i++) {
+                int next = (round + i) % setups.size();
+                runs.get(next).add(run(workload, setups.get(next), seconds));
+            }
+        }
+        return runs;
+    }
+
+    private Run run(Workload workload, Setup setup, double duration) throws IOException, InterruptedException {
+        double unlimited = Double.POSITIVE_INFINITY;
+        int depth = workload.pipeline();
+        List<ClosedLoop.Group> groups = workload.reads()
+                ? List.of(
+                        new ClosedLoop.Group(
+                                CONNECTIONS,
+                                request("GET", "read:" + NUMBER).repeat(depth),
+                                ("$" + VALUE.length() + "\r\n" + VALUE + "\r\n").repeat(depth),
+                                keys,
+                                unlimited),
+                        writers(setup, BACKGROUND_CONNECTIONS, depth, (double) BACKGROUND_WRITES_PER_SECOND / depth))
+                : List.of(writers(setup, CONNECTIONS, depth, unlimited));
+        ReplicationPair pair = setup.pair();
+        long beforeNanos = cpuNanos(pair);
+        double perSecond = depth * ClosedLoop.run(pair.primary().port(), groups, duration);
+        pair.awaitSameOffset(); // otherwise the replica would use CPU time during the next run
+        return new Run(perSecond, (cpuNanos(pair) - beforeNanos) / 1e3 / (perSecond * duration));
+    }
+
+    private ClosedLoop.Group writers(Setup setup, int connections, int depth, double maxPerSecond) {
+        return new ClosedLoop.Group(
+                connections,
+                request("SET", "write:" + NUMBER, VALUE).repeat(depth)
+                        + (setup.waits() ? request("WAIT", "1", "0") : ""),
+                "+OK\r\n".repeat(depth) + (setup.waits() ? ":1\r\n" : ""),
+                keys,
+                maxPerSecond);
+    }
+
+    private static long cpuNanos(ReplicationPair pair) {
+        return Contender.of(pair.primary()).cpuNanos()
+                + Contender.of(pair.replica()).cpuNanos();
+    }
+
+    private static ResultTable table(Workload workload, List<Setup> setups, List<List<Run>> runs) {
+        ResultTable table = new ResultTable(
+                workload.name(), "setup", "requests/s", "ratio to N=0", "ratio to Redis", "CPU time, µs per request");
+        for (int i = 0; i < setups.size(); i++) {
+            List<Run> own = runs.get(i);
+            Spread rate = Spread.of(own.stream().map(Run::perSecond).toList());
+            Spread cpu = Spread.of(own.stream().map(Run::cpuMicros).toList());
+            table.row(
+                    setups.get(i).name(),
+                    text("%,.0f", rate.median()),
+                    ratio(own, runs.get(0)),
+                    ratio(own, runs.get(2)),
+                    text("%.2f", cpu.median()));
+        }
+        return table;
+    }
+
+    private static String ratio(List<Run> own, List<Run> other) {
+        Spread spread = Spread.of(IntStream.range(0, own.size())
+                .mapToDouble(
+                        round -> own.get(round).perSecond() / other.get(round).perSecond())
+                .toArray());
+        return text("%.2f (%.2f to %.2f)", spread.median(), spread.min(), spread.max());
+    }
+}
