@@ -1,0 +1,35 @@
+package io.cairn.replication.quorum;
+
+/**
+ * Whether a replica's acknowledgements count towards {@code min-replicas-to-ack}, and otherwise why not.
+ *
+ * <p><i>Immutable.</i>
+ */
+public enum Eligibility {
+    ELIGIBLE,
+
+    // Reported by the replica, which cannot be promoted.
+    NO_WAL,
+    DIVERGED,
+    STOPPED,
+    PRIORITY_0,
+    NO_FAILOVER,
+    BACKUP_FOLLOWER,
+
+    // Determined by the primary.
+    /** The replica is Redis, Valkey or an earlier Cairn. */
+    UNSUPPORTED,
+    /** Another connection has the same node ID. */
+    DUPLICATE,
+    /** The replica is not a member yet, or has yet to adopt the epoch. */
+    CATCHING_UP,
+    /** The replica has promised a later epoch. */
+    FENCED,
+    /** The replica has sent nothing for {@code min-replicas-max-lag}. */
+    SILENT;
+
+    /** The name in INFO and in messages between nodes. */
+    public String code() {
+        return Words.code(this);
+    }
+}

@@ -1,0 +1,62 @@
+package io.cairn.replication.quorum;
+
+/**
+ * What a primary knows about the replica on one connection. It is changed through the {@link Leader}.
+ *
+ * <p><i>Guarded by the leader's monitor</i>; the public accessors may be called from any thread.
+ */
+public final class Follower {
+    private volatile Report report;
+    private volatile long logged = -1;
+    private volatile long heardMillis;
+    private boolean isCaughtUp;
+
+    Follower(Report report, long nowMillis) {
+        this.report = report;
+        this.heardMillis = nowMillis;
+    }
+
+    /** The replica's latest report. */
+    public Report report() {
+        return report;
+    }
+
+    /** The offset that the replica has confirmed on this connection, or -1 if it has confirmed none. */
+    public long logged() {
+        return logged;
+    }
+
+    /** Records that the replica is alive. */
+    public void heard(long nowMillis) {
+        heardMillis = nowMillis;
+    }
+
+    String node() {
+        return report.node();
+    }
+
+    void report(Report next) {
+        report = next;
+    }
+
+    void log(long offset) {
+        logged = Math.max(logged, offset);
+    }
+
+    long heardMillis() {
+        return heardMillis;
+    }
+
+    boolean isCaughtUp() {
+        return isCaughtUp;
+    }
+
+    void catchUp() {
+        isCaughtUp = true;
+    }
+
+    /** Whether the replica has adopted the epoch and confirmed bytes in it, and can be promoted. */
+    boolean confirmsIn(Epoch epoch) {
+        return logged >= 0 && report.adopted().equals(epoch) && report.eligibility() == Eligibility.ELIGIBLE;
+    }
+}

@@ -1,0 +1,570 @@
+package io.cairn.replication.quorum;
+
+import java.io.UncheckedIOException;
+import java.util.Collection;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The protocol on a node in the primary role. It wins an epoch, decides on the membership and commits offsets.
+ *
+ * <pre>
+ *   from      event                                                  to
+ *   STOPPED   {@link #start}: N is 0, the node is in no group, or it
+ *             still holds its epoch and has its whole WAL            LEADING
+ *   STOPPED   {@link #start} otherwise                               ELECTING
+ *   ELECTING  the election is won, or N is lowered                   LEADING
+ *   ELECTING  a member is ahead                                      FETCHING
+ *   FETCHING  {@link #fetched}                                       ELECTING
+ *   LEADING   a later epoch was promised, or the WAL proves short    ELECTING
+ *   any       {@link #stop}                                          STOPPED
+ * </pre>
+ *
+ * <p>Methods may block while the node's state is stored, which happens only if the epoch or the membership changes.
+ *
+ * <p><i>Thread-safe.</i>
+ */
+public final class Leader {
+    /** The phases of a primary. */
+    public enum Phase {
+        STOPPED,
+        ELECTING,
+        FETCHING,
+        LEADING
+    }
+
+    /** The leader's environment. It is called under the leader's monitor, and must neither block nor call back. */
+    public interface Host {
+        /** The wall-clock time. */
+        long millis();
+
+        /** Returns a random ID. */
+        String newId();
+
+        /** The time after which a replica that sends nothing is considered absent. */
+        long silenceMillis();
+
+        /** The time after which an absent member is removed, outside a cluster. */
+        long absenceMillis();
+
+        /** The WAL is committed up to an offset. */
+        void committed(long offset);
+
+        /** Reports whether enough replicas are present to commit a new write. */
+        void available(boolean enough);
+
+        /** The replicas must be sent the new {@link Leader#announcement}. */
+        void announce();
+
+        /** The replicas must be disconnected, so that they repeat the handshake. */
+        void disconnectReplicas(String reason);
+
+        /** The WAL must be made a copy of the donor's, after which {@link Leader#fetched} must be called. */
+        void fetch(Report donor, Address address);
+    }
+
+    /**
+     * The state for INFO.
+     *
+     * @param isAvailable whether enough replicas are present to commit a new write
+     * @param awaited the members that an election, a commit or a change of the membership is waiting for
+     */
+    public record Status(Phase phase, boolean isAvailable, Set<String> awaited) {}
+
+    private static final Logger LOG = LoggerFactory.getLogger(Leader.class);
+
+    /** How long a primary lets another candidate proceed before it takes a later epoch. */
+    private static final long OUTBID_MILLIS = 1000;
+
+    private final Voter voter;
+    private final Host host;
+    private final Followers followers = new Followers();
+    private final Reconfiguration reconfiguration = new Reconfiguration(followers);
+    private final Set<String> greeted = new HashSet<>(); // the nodes heard from before the first commit
+    private final Set<String> outbidders = new HashSet<>();
+
+    private volatile Status status = new Status(Phase.STOPPED, false, Set.of());
+    private volatile @Nullable Report announcement;
+    private volatile boolean hasCompleteWal;
+    private Phase phase = Phase.STOPPED;
+    private int acks;
+    private boolean isForced;
+    private @Nullable Candidacy candidacy;
+    private @Nullable Membership membership; // while leading with N > 0
+    private Set<String> missing = Set.of();
+    private Epoch outbidBy = Epoch.NONE;
+    private long outbidMillis;
+    private long unconfirmedStart = -1; // the offset at which this node resumed its epoch, until the first commit
+    private boolean cannotSave;
+
+    /** Creates a leader that is stopped. */
+    public Leader(Voter voter, Host host) {
+        this.voter = voter;
+        this.host = host;
+    }
+
+    // ---- state
+
+    /** The state after the last event. It does not block. */
+    public Status status() {
+        return status;
+    }
+
+    /**
+     * The report that replicas adopt the membership from, or null if there is none. It must be sent to a replica after
+     * all bytes that were logged before this call. It does not block.
+     */
+    public @Nullable Report announcement() {
+        return announcement;
+    }
+
+    /** Whether the WAL is known to hold every committed write. It does not block. */
+    public boolean hasCompleteWal() {
+        return hasCompleteWal;
+    }
+
+    /** Whether a replica counts, and otherwise why not. */
+    public synchronized Eligibility eligibility(Follower follower) {
+        Membership now = membership;
+        Report report = follower.report();
+        if (report.eligibility() != Eligibility.ELIGIBLE) {
+            return report.eligibility();
+        }
+        if (report.node().equals(voter.node().id()) || followers.isSuperseded(follower)) {
+            return Eligibility.DUPLICATE;
+        }
+        if (isFenced(follower)) {
+            return Eligibility.FENCED;
+        }
+        if (now == null
+                || !follower.confirmsIn(now.epoch())
+                || !now.current().members().contains(report.node())) {
+            return Eligibility.CATCHING_UP;
+        }
+        return isSilent(follower) ? Eligibility.SILENT : Eligibility.ELIGIBLE;
+    }
+
+    // ---- role and configuration
+
+    /** Sets N. Lowering it ends an election without a quorum. */
+    public synchronized void require(int replicas) {
+        isForced |= replicas < acks && candidacy != null;
+        acks = replicas;
+        step();
+    }
+
+    /** Makes this node part of a cluster, which tells whether a node was forgotten or has moved to another shard. */
+    public synchronized void departed(Predicate<String> hasLeftShard) {
+        reconfiguration.departed(hasLeftShard);
+    }
+
+    /** Called when the node starts as a primary or is promoted. */
+    public synchronized void start() {
+        Report own = voter.report();
+        Epoch epoch = own.adopted();
+        boolean holdsEpoch = epoch.node().equals(own.node()) && epoch.equals(own.fence());
+        if (!own.isSynchronous() || (holdsEpoch && (!own.mayHaveLostTail() || isProvisional()))) {
+            enter(Phase.LEADING, null);
+            unconfirmedStart = own.offset();
+            resume(own);
+        } else {
+            stand(own.fence().next(own.node()), List.of());
+        }
+        step();
+    }
+
+    /** Called when the node is promoted after an election that the cluster has held for an epoch. */
+    public synchronized void start(Epoch epoch, Collection<Report> reports) {
+        if (voter.report().isSynchronous()) {
+            stand(epoch, reports);
+            step();
+        } else {
+            start();
+        }
+    }
+
+    /** Called when the node is promoted regardless of what the other members have. */
+    public synchronized void startByForce() {
+        if (voter.report().isSynchronous()) {
+            stand(voter.state().fence().next(voter.node().id()), List.of());
+            isForced = true;
+            step();
+        } else {
+            start();
+        }
+    }
+
+    /** Called before the node becomes a replica or shuts down. Nothing is committed after it returns. */
+    public synchronized void stop() {
+        enter(Phase.STOPPED, null);
+        publish();
+    }
+
+    /** Runs periodic work. */
+    public synchronized void tick() {
+        step();
+    }
+
+    // ---- replicas
+
+    /** Handles a replica's greeting and returns the reply, or null if this node is not in the primary role. */
+    public synchronized @Nullable Greeting greet(Greeting greeting, Address address) {
+        if (phase == Phase.STOPPED) {
+            return null;
+        }
+        Report other = greeting.report();
+        if (greeting.role() != Greeting.Role.FETCHING && !other.node().equals(voter.node().id())) {
+            if (phase == Phase.LEADING && membership != null) {
+                examine(greeting, membership);
+            }
+            if (candidacy != null) {
+                candidacy.add(other, address);
+            }
+            step();
+        }
+        return new Greeting(phase == Phase.LEADING ? Greeting.Role.PRIMARY : Greeting.Role.CANDIDATE, voter.report());
+    }
+
+    /** Looks for signs that this node's WAL is not the one that the group relies on. */
+    private void examine(Greeting greeting, Membership now) {
+        Report other = greeting.report();
+        String group = other.group();
+        if (group == null || !other.isSynchronous()) {
+            return;
+        }
+        if (group.equals(voter.state().group())) {
+            boolean isFirst = unconfirmedStart >= 0 && greeted.add(other.node());
+            if (isFirst && other.adopted().equals(now.epoch()) && other.offset() > unconfirmedStart) {
+                LOG.warn("a replica has writes that this primary has lost replica={} offset={}", other.node(), other.offset());
+                voter.loseTail();
+                stand(now.epoch().next(voter.node().id()), List.of());
+            } else {
+                noteFence(other, now);
+            }
+        } else if (isProvisional() && other.membership() != null) {
+            // A replica that is pointed at an unrelated primary must not replace that primary's data.
+            boolean mayBeUnrelated = voter.node().offset() > 0 || reconfiguration.isInCluster();
+            if (greeting.role() == Greeting.Role.RETURNING || !mayBeUnrelated) {
+                LOG.warn("a replica has the data of an earlier primary at this address replica={}", other.node());
+                enter(Phase.ELECTING, new Candidacy(voter, group, other.fence().next(voter.node().id())));
+            }
+        }
+    }
+
+    /** Registers a replica that is about to be sent data, with the report from its greeting. */
+    public synchronized Follower attach(Report report) {
+        Follower follower = new Follower(report, host.millis());
+        followers.add(follower);
+        return follower;
+    }
+
+    /** Called when a replica has first been sent the whole WAL. */
+    public synchronized void caughtUp(Follower follower) {
+        follower.catchUp();
+        step();
+    }
+
+    /** Handles a replica's new report. */
+    public synchronized void reported(Follower follower, Report report) {
+        if (report.node().equals(follower.node())) {
+            follower.report(report);
+            if (membership != null && Objects.equals(report.group(), voter.state().group())) {
+                noteFence(report, membership);
+            }
+            step();
+        }
+    }
+
+    /** Handles a replica's acknowledgement of logged bytes. */
+    public synchronized void logged(Follower follower, long offset) {
+        boolean isFirst = follower.logged() < 0;
+        follower.log(offset);
+        if (isFirst || !status.isAvailable()) {
+            step();
+        } else {
+            commit();
+        }
+    }
+
+    /** Called when a replica's connection has been closed. */
+    public synchronized void detach(Follower follower) {
+        followers.remove(follower);
+        publish();
+    }
+
+    /**
+     * Ends the transfer that {@link Host#fetch} asked for.
+     *
+     * @param copied the donor's report if the WAL is now a copy of its WAL, or null if the transfer failed
+     */
+    public synchronized void fetched(String donor, @Nullable Report copied) {
+        if (phase != Phase.FETCHING || candidacy == null) {
+            return;
+        }
+        phase = Phase.ELECTING;
+        candidacy.remove(donor);
+        if (copied != null) {
+            voter.copied(copied.membership());
+            candidacy.add(copied, null);
+        }
+        step();
+    }
+
+    // ---- transitions
+
+    private void enter(Phase next, @Nullable Candidacy running) {
+        if (phase == Phase.LEADING && next == Phase.ELECTING) {
+            host.disconnectReplicas("this primary needs a new epoch");
+        }
+        phase = next;
+        candidacy = running;
+        membership = null;
+        announcement = null;
+        hasCompleteWal = false;
+        isForced = false;
+        missing = Set.of();
+        outbidBy = Epoch.NONE;
+        unconfirmedStart = -1;
+        outbidders.clear();
+        greeted.clear();
+        followers.clear();
+        reconfiguration.reset();
+    }
+
+    private void stand(Epoch epoch, Collection<Report> reports) {
+        Candidacy next = new Candidacy(voter, Objects.requireNonNull(voter.state().group()), epoch);
+        next.addAll(reports);
+        enter(Phase.ELECTING, next);
+    }
+
+    private void resume(Report own) {
+        hasCompleteWal = own.isSynchronous() ? !own.mayHaveLostTail() : acks == 0;
+        membership = own.isSynchronous() ? own.membership() : null;
+        announcement = own.membership() == null ? null : own;
+    }
+
+    /**
+     * Whether this node founded a group at startup that no replica has joined. Its directory may have been emptied or
+     * restored, in which case the replicas of the real group have yet to connect.
+     */
+    private boolean isProvisional() {
+        VoterState own = voter.state();
+        Membership adopted = own.membership();
+        return own.mayHaveLostTail() && adopted != null && isAlone(adopted);
+    }
+
+    private void noteFence(Report report, Membership now) {
+        if (report.fence().isAfter(now.epoch())) {
+            outbidMillis = outbidders.isEmpty() ? host.millis() : outbidMillis;
+            outbidders.add(report.node());
+            outbidBy = outbidBy.max(report.fence());
+        }
+    }
+
+    private void step() {
+        try {
+            if (phase == Phase.ELECTING && candidacy != null) {
+                elect(candidacy);
+            }
+            if (phase == Phase.LEADING) {
+                lead();
+            }
+            cannotSave = false;
+        } catch (UncheckedIOException e) {
+            if (!cannotSave) {
+                LOG.error("cannot store the quorum state, retrying reason=\"{}\"", e.getMessage());
+            }
+            cannotSave = true;
+        }
+        publish();
+        commit();
+    }
+
+    private void elect(Candidacy running) {
+        Election election = running.evaluate();
+        Membership newest = election.membership();
+        hasCompleteWal = election.verdict() == Election.Verdict.WON;
+        if (isForced || acks == 0) {
+            LOG.warn(
+                    "becoming the primary without an election; acknowledged writes may be lost epoch={} acks={}"
+                            + " membership={}",
+                    running.epoch(),
+                    acks,
+                    newest);
+            win(running, new Membership(running.epoch(), 1, alone(), null));
+        } else if (election.verdict() == Election.Verdict.BEHIND) {
+            fetch(running, election.mostAdvanced());
+        } else if (hasCompleteWal && newest != null && (running.hasHeardAnother() || isAlone(newest))) {
+            if (election.isBestEffort()) {
+                LOG.warn(
+                        "too few members are known to have their whole WAL, continuing with the most advanced one;"
+                                + " acknowledged writes may be lost membership={}",
+                        newest);
+            }
+            win(running, newest.in(running.epoch()));
+        } else {
+            Set<String> awaited = hasCompleteWal && newest != null ? absent(newest, Set.of()) : election.missing();
+            if (!awaited.equals(missing)) {
+                LOG.warn("this primary accepts no writes until it hears from more members epoch={} missing={}", running.epoch(), awaited);
+            }
+            missing = awaited;
+        }
+    }
+
+    private boolean isAlone(Membership of) {
+        return absent(of, Set.of()).isEmpty();
+    }
+
+    private Quorum alone() {
+        return new Quorum(acks, Set.of(voter.node().id()));
+    }
+
+    private void fetch(Candidacy running, Report donor) {
+        Address address = running.addressOf(donor.node());
+        missing = Set.of(donor.node());
+        if (address != null) {
+            LOG.warn(
+                    "fetching the end of the WAL from a replica replica={} epoch={} offset={} own_offset={}",
+                    donor.node(),
+                    donor.adopted(),
+                    donor.offset(),
+                    voter.node().offset());
+            if (!voter.state().mayHaveLostTail()) {
+                running.add(voter.report(), null); // this vote stays valid if a snapshot replaces the WAL
+            }
+            phase = Phase.FETCHING;
+            host.fetch(donor, address);
+        }
+    }
+
+    private void win(Candidacy running, Membership first) {
+        if (voter.lead(running.group(), first, false)) {
+            enter(Phase.LEADING, null);
+            resume(voter.report());
+        }
+    }
+
+    private void lead() {
+        Membership now = membership;
+        if (now == null) {
+            if (acks > 0) {
+                found();
+            }
+            return;
+        }
+        noteFence(voter.report(), now);
+        if (acks == 0) {
+            Epoch epoch = outbidders.isEmpty() ? now.epoch() : outbidBy.next(voter.node().id());
+            change(new Membership(epoch, now.version() + 1, alone(), null), false);
+        } else if (mustStandAgain(now)) {
+            stand(outbidBy.next(voter.node().id()), List.of());
+            elect(Objects.requireNonNull(candidacy));
+        } else {
+            Membership next = reconfiguration.next(now, acks, present(), host.absenceMillis(), host.millis());
+            if (!next.equals(now)) {
+                change(next, isProvisional() && isAlone(next));
+            }
+        }
+    }
+
+    /** Starts to wait for replicas. A node that had N at 0 has acknowledged its WAL already, so it need not recover. */
+    private void found() {
+        Epoch epoch = voter.state().fence().next(voter.node().id());
+        change(new Membership(epoch, 0, alone(), null), !hasCompleteWal);
+    }
+
+    private void change(Membership next, boolean mayHaveLostTail) {
+        String group = voter.state().group();
+        if (voter.lead(group == null ? host.newId() : group, next, mayHaveLostTail)) {
+            resume(voter.report());
+            host.announce();
+        }
+    }
+
+    /** A primary that can still commit keeps its epoch until enough members are present to win the next one. */
+    private boolean mustStandAgain(Membership now) {
+        if (outbidders.isEmpty() || host.millis() - outbidMillis < OUTBID_MILLIS) {
+            return false;
+        }
+        Set<String> reachable = present();
+        reachable.addAll(outbidders);
+        return !isAvailable()
+                || now.quorums().stream().allMatch(quorum -> quorum.count(reachable::contains) >= quorum.electionSize());
+    }
+
+    // ---- commits
+
+    private void commit() {
+        Membership now = membership;
+        if (now != null) {
+            // Until the membership has caught up with a higher N, its write quorum is too small.
+            long offset = followers.committed(now, acks, voter.acknowledgeable(now.epoch()));
+            if (offset >= 0) {
+                unconfirmedStart = -1;
+                host.committed(offset);
+            }
+        }
+    }
+
+    private void publish() {
+        boolean isAvailable = isAvailable();
+        Membership now = membership;
+        boolean waits = now != null && (!isAvailable || now.previous() != null);
+        status = new Status(phase, isAvailable, now != null && waits ? absent(now, usable()) : missing);
+        host.available(isAvailable);
+    }
+
+    /** Replicas that are about to join count here, so that writes wait for them rather than being refused. */
+    private boolean isAvailable() {
+        Set<String> usable = usable();
+        Membership now = membership;
+        if (phase != Phase.LEADING || usable.size() <= Math.max(1, acks)) {
+            return false;
+        }
+        return now == null
+                || (voter.state().fence().equals(now.epoch()) && reconfiguration.isAcceptedBy(now, usable, present()));
+    }
+
+    private Set<String> absent(Membership of, Set<String> nodes) {
+        Set<String> absent = new TreeSet<>();
+        of.quorums().forEach(quorum -> absent.addAll(quorum.members()));
+        absent.removeAll(nodes);
+        absent.remove(voter.node().id());
+        return absent;
+    }
+
+    /** This node, and the replicas that are connected and not silent. */
+    private Set<String> present() {
+        Set<String> nodes = followers.nodes(follower -> !isSilent(follower));
+        nodes.add(voter.node().id());
+        return nodes;
+    }
+
+    /** This node, and the replicas that can be expected to acknowledge a new write. */
+    private Set<String> usable() {
+        Set<String> nodes = followers.nodes(follower -> follower.isCaughtUp()
+                && follower.report().eligibility() == Eligibility.ELIGIBLE
+                && !isFenced(follower)
+                && !isSilent(follower));
+        nodes.add(voter.node().id());
+        return nodes;
+    }
+
+    private boolean isFenced(Follower follower) {
+        Report report = follower.report();
+        return membership != null
+                && Objects.equals(report.group(), voter.state().group())
+                && report.fence().isAfter(membership.epoch());
+    }
+
+    private boolean isSilent(Follower follower) {
+        return host.millis() - follower.heardMillis() > host.silenceMillis();
+    }
+}

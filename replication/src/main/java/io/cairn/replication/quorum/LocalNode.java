@@ -1,0 +1,27 @@
+package io.cairn.replication.quorum;
+
+/**
+ * The protocol's view of the node that it runs on. Only {@link #save} may block.
+ *
+ * <p><i>Thread-safe.</i>
+ */
+public interface LocalNode {
+    /** The node's ID, which is stable across restarts. */
+    String id();
+
+    /** The end of the WAL. */
+    long offset();
+
+    /** The offset that the node may acknowledge: the end of the WAL, or its synced part under appendfsync always. */
+    long logged();
+
+    /** Whether the node can be promoted. */
+    Eligibility eligibility();
+
+    /**
+     * Syncs the WAL, and then replaces the stored state atomically and durably.
+     *
+     * @throws java.io.UncheckedIOException if either fails
+     */
+    void save(VoterState state);
+}

@@ -1,0 +1,75 @@
+package io.cairn.replication.quorum;
+
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What a node tells others about its state.
+ *
+ * <p><i>Immutable.</i>
+ *
+ * @param node its ID
+ * @param group the ID that a primary and its replicas share, or null if the node is in no group. The epochs of
+ *     different groups are unrelated
+ * @param fence the node acknowledges nothing to the primaries of earlier epochs
+ * @param membership the last membership that it adopted, or null if it has not caught up with a primary of its group
+ * @param offset the end of its WAL
+ * @param mayHaveLostTail whether it may lack bytes that it has acknowledged
+ * @param eligibility whether it can be promoted
+ */
+public record Report(
+        String node,
+        @Nullable String group,
+        Epoch fence,
+        @Nullable Membership membership,
+        long offset,
+        boolean mayHaveLostTail,
+        Eligibility eligibility) {
+    /** The latest epoch that the node has adopted. */
+    public Epoch adopted() {
+        return membership == null ? Epoch.NONE : membership.epoch();
+    }
+
+    /** Compares the adopted epochs, and then the offsets. A node that has adopted no epoch is ahead of none. */
+    public boolean isAheadOf(Report other) {
+        return adopted().equals(other.adopted())
+                ? membership != null && offset > other.offset
+                : adopted().isAfter(other.adopted());
+    }
+
+    /** Whether the node knows that its acknowledgements count. Until then they do not. */
+    public boolean isMember() {
+        return membership != null && membership.contains(node);
+    }
+
+    /** Whether the node is in a group whose writes wait for replicas, as far as it knows. */
+    public boolean isSynchronous() {
+        return group != null && (membership == null || membership.isSynchronous());
+    }
+
+    /** Returns the fields as one line of ASCII words. */
+    public String encode() {
+        return String.join(
+                " ",
+                node,
+                Objects.toString(group, Words.ABSENT),
+                fence.toString(),
+                Objects.toString(membership, Words.ABSENT),
+                Long.toString(offset),
+                mayHaveLostTail ? "1" : "0",
+                eligibility.code());
+    }
+
+    /** Parses the result of {@link #encode}, or throws an {@link IllegalArgumentException}. */
+    public static Report parse(String text) {
+        String[] words = Words.split(text, " ", 7);
+        return new Report(
+                Words.id(words[0]),
+                Words.optionalId(words[1]),
+                Epoch.parse(words[2]),
+                Membership.parseOptional(words[3]),
+                Words.number(words[4]),
+                Words.flag(words[5]),
+                Words.constant(Eligibility.class, words[6]));
+    }
+}

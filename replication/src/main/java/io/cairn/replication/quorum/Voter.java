@@ -1,0 +1,249 @@
+package io.cairn.replication.quorum;
+
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * A node's durable promises, and the rules by which it follows and acknowledges a primary.
+ *
+ * <ul>
+ *   <li>It acknowledges only the primary whose epoch it has adopted, and only until it is fenced at a later one.
+ *   <li>It adopts an epoch only when its WAL is a prefix of that primary's, and includes everything committed.
+ *   <li>It discards bytes only for a later epoch than it has adopted, or when it is told to follow another group.
+ * </ul>
+ *
+ * <p>A change is stored before it takes effect. Methods that change the state block, and throw an
+ * {@link java.io.UncheckedIOException} if it cannot be stored. A node that is in no group stores nothing.
+ *
+ * <p><i>Thread-safe.</i>
+ */
+public final class Voter {
+    /** What the replication IDs prove about this node's WAL and that of the node it connects to. */
+    public enum Relation {
+        /** The other WAL continues this one. */
+        PREFIX,
+        /** This WAL has bytes that the other lacks. */
+        DIVERGED,
+        /** They have no ID in common. */
+        UNKNOWN
+    }
+
+    /** What a replica does after the handshake. */
+    public enum Decision {
+        /** It synchronizes, and may discard bytes to do so. */
+        FOLLOW,
+        /** It has made a promise to a candidate, and reconnects immediately to report that. */
+        REPORT,
+        /** It retries later, because the other node cannot serve it yet. */
+        WAIT,
+        /** It retries later, because following the other node could lose acknowledged writes. */
+        REFUSE
+    }
+
+    private static final Logger LOG = LoggerFactory.getLogger(Voter.class);
+
+    private final LocalNode node;
+    private volatile VoterState state; // written under this object's monitor
+    private volatile boolean followsAsynchronously;
+
+    /** @param stored the state that the node last saved, marked if the WAL may have lost its tail since */
+    public Voter(LocalNode node, VoterState stored) {
+        this.node = node;
+        this.state = stored;
+    }
+
+    /** The current state. */
+    public VoterState state() {
+        return state;
+    }
+
+    /** This node's report. It does not block. */
+    public Report report() {
+        while (true) {
+            VoterState before = state;
+            long offset = node.offset(); // read after the fence, so it covers everything acknowledged before that
+            if (before.equals(state)) {
+                return new Report(
+                        node.id(),
+                        before.group(),
+                        before.fence(),
+                        before.membership(),
+                        offset,
+                        before.mayHaveLostTail(),
+                        node.eligibility());
+            }
+        }
+    }
+
+    /** Stops acknowledging and committing in all epochs before the given one, and returns the report after that. */
+    public synchronized Report fence(Epoch epoch) {
+        if (state.group() != null) {
+            change(state.withFence(epoch));
+            return report();
+        }
+        // A node outside a group acknowledges nothing, so it has nothing to store.
+        return new Report(node.id(), null, epoch, null, node.offset(), true, node.eligibility());
+    }
+
+    /** Records that the WAL may lack bytes that this node has acknowledged. */
+    public synchronized void loseTail() {
+        change(state.withLostTail());
+    }
+
+    /** Must be called before the WAL is replaced by one that ends earlier and may lack the adopted epoch's start. */
+    public synchronized void forgetProgress() {
+        change(state.withMembership(null, true));
+    }
+
+    /** The offset that this node may confirm in an epoch, or -1 if it may confirm none. It does not block. */
+    public long acknowledgeable(Epoch epoch) {
+        long logged = node.logged(); // read before the fence, so that a later report covers it
+        VoterState now = state;
+        Membership adopted = now.membership();
+        boolean isCurrent = adopted != null
+                && adopted.epoch().equals(epoch)
+                && now.fence().equals(epoch);
+        return isCurrent && !now.mayHaveLostTail() ? logged : -1;
+    }
+
+    /**
+     * Whether this replica must report priority 0, because it may lack committed writes.
+     *
+     * @param acks this node's own {@code min-replicas-to-ack}, which decides until it has reached a primary
+     */
+    public boolean mayLackCommittedWrites(int acks) {
+        Report own = report();
+        if (!own.isSynchronous()) {
+            return acks > 0 && !followsAsynchronously;
+        }
+        return !own.isMember() || own.mayHaveLostTail() || own.eligibility() != Eligibility.ELIGIBLE;
+    }
+
+    // ---- as a replica
+
+    /** The greeting for the node at an address. */
+    public Greeting greeting(String address) {
+        boolean returns = address.equals(state.source());
+        return new Greeting(returns ? Greeting.Role.RETURNING : Greeting.Role.REDIRECTED, report());
+    }
+
+    /**
+     * Decides whether to replicate from a node, and makes the promises that this takes.
+     *
+     * @param reply the node's greeting, or null if it does not support this protocol
+     */
+    public synchronized Decision meet(String address, @Nullable Greeting reply, Relation relation) {
+        Report own = report();
+        // Pointing a replica at another address is the operator's consent to replace its data with another group's.
+        boolean hasConfirmed = own.isSynchronous() && own.isMember();
+        boolean mayLeave = !hasConfirmed || !address.equals(state.source()) || relation == Relation.PREFIX;
+        String group = reply == null ? null : reply.report().group();
+        boolean isSameGroup = group != null && group.equals(own.group());
+        if (reply != null && reply.role() == Greeting.Role.DISCONNECTED && own.isSynchronous()) {
+            return Decision.WAIT;
+        }
+        if (!isSameGroup && !mayLeave) {
+            return Decision.REFUSE;
+        }
+        if (reply == null || group == null || !reply.report().isSynchronous()) {
+            change(VoterState.NONE);
+            followsAsynchronously = true;
+            return Decision.FOLLOW;
+        }
+        followsAsynchronously = false;
+        Report other = reply.report();
+        VoterState joined = own.isSynchronous() ? state.in(group) : VoterState.NONE.in(group);
+        if (reply.role() == Greeting.Role.CANDIDATE) {
+            return change(joined.withFence(other.fence())) ? Decision.REPORT : Decision.WAIT;
+        }
+        if (reply.role() != Greeting.Role.PRIMARY) {
+            if (!mayLeave && !other.adopted().isAfter(own.adopted())) {
+                return Decision.REFUSE;
+            }
+            change(joined.withMembership(null, true).withSource(address)); // a chained replica learns of no epochs
+            return Decision.FOLLOW;
+        }
+        if (isSameGroup && own.isSynchronous() && !continues(other, own, relation)) {
+            return Decision.REFUSE;
+        }
+        change(joined.withFence(other.adopted()).withSource(address));
+        return Decision.FOLLOW;
+    }
+
+    /** Whether a primary's WAL has every committed write that this node has. */
+    private static boolean continues(Report primary, Report own, Relation relation) {
+        return primary.adopted().equals(own.adopted())
+                ? relation != Relation.DIVERGED && !own.isAheadOf(primary)
+                : primary.adopted().isAfter(own.adopted());
+    }
+
+    /**
+     * Adopts the membership in a primary's announcement, unless this node is fenced at a later epoch. The WAL must hold
+     * everything that the primary had logged when it made the announcement.
+     *
+     * @return whether this node now acknowledges that primary
+     */
+    public synchronized boolean adopt(String address, Report primary) {
+        String group = primary.group();
+        Membership announced = primary.membership();
+        if (group == null || announced == null) {
+            return false;
+        }
+        VoterState joined = state.in(group);
+        if (joined.fence().isAfter(announced.epoch())) {
+            return false;
+        }
+        followsAsynchronously = !announced.isSynchronous();
+        change(
+                followsAsynchronously
+                        ? VoterState.NONE
+                        : joined.withMembership(announced, false).withSource(address));
+        return !followsAsynchronously;
+    }
+
+    // ---- as a primary
+
+    LocalNode node() {
+        return node;
+    }
+
+    /** Takes a membership as its primary. Returns false if this node has been fenced at a later epoch. */
+    synchronized boolean lead(String group, Membership membership, boolean mayHaveLostTail) {
+        VoterState joined = state.in(group);
+        if (joined.fence().isAfter(membership.epoch())) {
+            return false;
+        }
+        change(joined.withMembership(membership, mayHaveLostTail).withSource(null));
+        return true;
+    }
+
+    /** Joins a group as a candidate, with the promises that this node has already made in it. */
+    synchronized void stand(String group, Epoch epoch) {
+        change(state.in(group).withFence(epoch).withSource(null));
+    }
+
+    /** Records that the WAL is now a copy of that of a node which had adopted the given membership. */
+    synchronized void copied(@Nullable Membership membership) {
+        if (membership != null && membership.isNewerThan(state.membership())) {
+            change(state.withMembership(membership, state.mayHaveLostTail()));
+        }
+    }
+
+    private boolean change(VoterState next) {
+        if (next.equals(state)) {
+            return false;
+        }
+        node.save(next);
+        state = next;
+        LOG.info(
+                "quorum state changed group={} fence={} membership={} may_have_lost_tail={} offset={}",
+                Objects.toString(next.group(), Words.ABSENT),
+                next.fence(),
+                Objects.toString(next.membership(), Words.ABSENT),
+                next.mayHaveLostTail(),
+                node.offset());
+        return true;
+    }
+}

@@ -1,0 +1,65 @@
+package io.cairn.replication.quorum;
+
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The part of a node's state that survives a restart. {@link Report} explains the fields that both have.
+ *
+ * <p><i>Immutable.</i>
+ *
+ * @param source the address of the node that it last replicated from, or null if it has been a primary since
+ */
+public record VoterState(
+        @Nullable String group,
+        Epoch fence,
+        @Nullable Membership membership,
+        boolean mayHaveLostTail,
+        @Nullable String source) {
+    /** The state of a node that is in no group. */
+    public static final VoterState NONE = new VoterState(null, Epoch.NONE, null, true, null);
+
+    /** Returns the state after an event that may have shortened the WAL. */
+    public VoterState withLostTail() {
+        return new VoterState(group, fence, membership, true, source);
+    }
+
+    VoterState withFence(Epoch epoch) {
+        return new VoterState(group, fence.max(epoch), membership, mayHaveLostTail, source);
+    }
+
+    VoterState withSource(@Nullable String address) {
+        return new VoterState(group, fence, membership, mayHaveLostTail, address);
+    }
+
+    VoterState withMembership(@Nullable Membership next, boolean lostTail) {
+        return new VoterState(group, next == null ? fence : fence.max(next.epoch()), next, lostTail, source);
+    }
+
+    /** Returns this state if it belongs to the group, and otherwise that of a newcomer. */
+    VoterState in(String other) {
+        return other.equals(group) ? this : new VoterState(other, Epoch.NONE, null, true, null);
+    }
+
+    /** Returns the fields as one line of words. */
+    public String encode() {
+        return String.join(
+                " ",
+                Objects.toString(group, Words.ABSENT),
+                fence.toString(),
+                Objects.toString(membership, Words.ABSENT),
+                mayHaveLostTail ? "1" : "0",
+                Objects.toString(source, Words.ABSENT));
+    }
+
+    /** Parses the result of {@link #encode}, or throws an {@link IllegalArgumentException}. */
+    public static VoterState parse(String text) {
+        String[] words = Words.split(text, " ", 5);
+        return new VoterState(
+                Words.optionalId(words[0]),
+                Epoch.parse(words[1]),
+                Membership.parseOptional(words[2]),
+                Words.flag(words[3]),
+                words[4].equals(Words.ABSENT) ? null : words[4]);
+    }
+}
