@@ -1,7 +1,9 @@
 package io.cairn.replication;
 
 import io.cairn.engine.Engine;
+import io.cairn.engine.keyspace.CommittedOffset;
 import io.cairn.replication.primary.ReplicaFeed;
+import io.cairn.replication.quorum.Eligibility;
 import io.cairn.replication.replica.TakeOverListener;
 import java.util.concurrent.Executor;
 import java.util.function.LongSupplier;
@@ -138,8 +140,14 @@ public final class Failover {
     }
 
     private @Nullable ReplicaFeed ready() {
+        CommittedOffset committed = engine.context().committed();
+        if (committed.hasPending() && !committed.lacksReplicas()) {
+            return null; // a demotion would leave the clients of these writes in doubt
+        }
         for (ReplicaFeed feed : replication.feeds().all()) {
-            boolean isTarget = request.host() == null || feed.isAt(request.host(), request.port());
+            boolean isTarget = request.host() == null
+                    ? !committed.isActive() || feed.eligibility() == Eligibility.ELIGIBLE
+                    : feed.isAt(request.host(), request.port());
             if (isTarget
                     && feed.hello().canTakeOver()
                     && feed.state() == ReplicaFeed.State.ONLINE

@@ -2,12 +2,22 @@ package io.cairn.replication;
 
 import io.cairn.engine.Engine;
 import io.cairn.replication.primary.ReplicaFeeds;
+import io.cairn.replication.quorum.Address;
+import io.cairn.replication.quorum.Epoch;
+import io.cairn.replication.quorum.Greeting;
+import io.cairn.replication.quorum.Leader;
+import io.cairn.replication.quorum.Report;
+import io.cairn.replication.quorum.Voter;
+import io.cairn.replication.quorum.VoterState;
 import io.cairn.replication.replica.LinkContext;
 import io.cairn.replication.replica.LinkState;
 import io.cairn.replication.replica.ReplicaLink;
 import io.cairn.replication.replica.TakeOverListener;
+import java.io.IOException;
+import java.util.Collection;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.ObjIntConsumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -28,7 +38,11 @@ public final class Replication {
     private final LinkContext context;
     private final ObjIntConsumer<String> primaryChanged;
     private final AtomicLong earlierConnects = new AtomicLong();
+    private final EngineNode node;
+    private final Voter voter;
+    private final Leader leader;
     private volatile @Nullable ReplicaLink link;
+    private volatile @Nullable TailFetch fetch;
 
     /**
      * Sets up replication for an engine. The node is a primary until {@link #follow} is called.
@@ -36,12 +50,67 @@ public final class Replication {
      * @param primaryChanged receives the host and port of each new primary, or an empty host when this node becomes a
      *     primary; called while no batch is in progress
      */
-    public Replication(Engine engine, ReplicaFeeds feeds, LinkContext context, ObjIntConsumer<String> primaryChanged) {
+    public Replication(
+            Engine engine,
+            ReplicaFeeds feeds,
+            LinkContext context,
+            Supplier<QuorumSettings> settings,
+            ObjIntConsumer<String> primaryChanged) {
         this.engine = engine;
         this.feeds = feeds;
         this.context = context;
         this.primaryChanged = primaryChanged;
+        this.node = new EngineNode(engine, settings);
+        this.voter = new Voter(node, VoterState.NONE);
+        this.leader = new Leader(
+                voter,
+                new LeaderHost(
+                        engine,
+                        feeds,
+                        settings,
+                        context.wallMillis(),
+                        (donor, address) -> context.snapshots().execute(() -> beginFetch(donor, address))));
+        feeds.reportTo(leader);
         engine.onRenewal(() -> feeds.dropAll("the WAL was reopened"));
+    }
+
+    /**
+     * Reads the state of the failover protocol. Call it once the engine has its data and its role, and then either
+     * {@link #resume} or {@link #promote}.
+     */
+    public void open() throws IOException {
+        voter.restore(node.load());
+        node.refresh();
+    }
+
+    /** This node's promises in the failover protocol. They are unknown before {@link #open}. */
+    public Voter voter() {
+        return voter;
+    }
+
+    /** The failover protocol in the primary role. */
+    public Leader leader() {
+        return leader;
+    }
+
+    /** Whether this node is a primary that is copying the end of the WAL from a replica, and has no data to serve. */
+    public boolean isFetching() {
+        return fetch != null;
+    }
+
+    /**
+     * Handles the greeting of a node that connects to this one, and returns the reply.
+     *
+     * @param address where that node accepts connections
+     */
+    public Greeting greet(Greeting greeting, Address address) {
+        Greeting reply = leader.greet(greeting, address);
+        if (reply != null) {
+            return reply;
+        }
+        ReplicaLink current = link;
+        boolean isUp = current != null && current.state() == LinkState.CONNECTED;
+        return new Greeting(isUp ? Greeting.Role.REPLICA : Greeting.Role.DISCONNECTED, voter.report());
     }
 
     /** The replicas of this node. */
@@ -82,7 +151,7 @@ public final class Replication {
 
     /** Records the primary during startup. {@link #resume} connects to it once the data is loaded. */
     public void expect(String host, int port) {
-        link = new ReplicaLink(host, port, false, context, feeds::dropAll);
+        link = new ReplicaLink(host, port, false, context, voter, feeds::dropAll);
     }
 
     /** Resumes replication after a restart. It does not force a full resync, so an unappliable stream stays halted. */
@@ -101,9 +170,10 @@ public final class Replication {
 
     private void begin(String host, int port, boolean forceFullResync, @Nullable TakeOverListener successor) {
         engine.context().exclusively(() -> {
+            leader.stop();
             stopLink();
             engine.follow();
-            ReplicaLink next = new ReplicaLink(host, port, forceFullResync, context, feeds::dropAll);
+            ReplicaLink next = new ReplicaLink(host, port, forceFullResync, context, voter, feeds::dropAll);
             next.askToTakeOver(successor);
             link = next;
             LOG.info(
@@ -121,21 +191,99 @@ public final class Replication {
     }
 
     /**
-     * Implements REPLICAOF NO ONE. Also called when a node starts as a primary with data that last belonged to a
-     * replica.
+     * Implements REPLICAOF NO ONE. Also called when a node starts as a primary. With {@code min-replicas-to-ack}, the
+     * node accepts no writes until it has won an epoch.
      */
     public void promote() {
+        promote(() -> {
+            if (leader.phase() == Leader.Phase.STOPPED) {
+                leader.start();
+            }
+        });
+    }
+
+    /** Promotes this node after an election that the cluster has held for an epoch, with the reports it collected. */
+    public void promote(Epoch epoch, Collection<Report> reports) {
+        promote(() -> leader.start(epoch, reports));
+    }
+
+    /** Promotes this node without an election, which can lose acknowledged writes. */
+    public void promoteByForce() {
+        promote(leader::startByForce);
+    }
+
+    /**
+     * Stops replicating and leaves the group, because this node's data is about to be discarded. Call {@link #promote}
+     * next.
+     */
+    public void leaveGroup() {
+        engine.context().exclusively(() -> {
+            leader.stop();
+            stopLink();
+            voter.leaveGroup();
+        });
+    }
+
+    private void promote(Runnable startLeader) {
         if (!engine.context().isExclusive()) {
             settle();
         }
         engine.context().exclusively(() -> {
-            boolean wasReplica = engine.isReplica();
-            stopLink();
-            engine.promote();
-            if (wasReplica) {
-                feeds.dropAll("this node became a primary");
+            if (fetch != null) {
+                return; // the node is a primary already
             }
+            stopLink();
+            promoteEngine();
+            startLeader.run();
             primaryChanged.accept("", 0);
+        });
+    }
+
+    private void promoteEngine() {
+        if (!engine.isReplica()) {
+            return;
+        }
+        long end = engine.offset();
+        if (engine.applier().stopped() != null) {
+            voter.forgetProgress(); // the promotion truncates the WAL
+        }
+        engine.promote();
+        if (engine.offset() < end) {
+            voter.forgetProgress();
+        }
+        feeds.dropAll("this node became a primary");
+    }
+
+    private void beginFetch(Report donor, Address address) {
+        engine.context().exclusively(() -> {
+            if (leader.phase() != Leader.Phase.FETCHING || fetch != null) {
+                return;
+            }
+            ReplicaLink toDonor =
+                    new ReplicaLink(address.host(), address.port(), false, context, voter, feeds::dropAll);
+            toDonor.fetchFrom(donor);
+            fetch = new TailFetch(engine, donor.node(), toDonor);
+            engine.follow();
+            feeds.dropAll("this node is fetching the end of the WAL");
+            feeds.waiters().abandon();
+            // Blocked clients must be released as in any demotion, but the configured role stays the same.
+            primaryChanged.accept(address.host(), address.port());
+            primaryChanged.accept("", 0);
+            toDonor.start();
+        });
+    }
+
+    private void endFetch(TailFetch ended) {
+        ended.link().stop();
+        engine.applier().awaitApplied();
+        engine.context().exclusively(() -> {
+            if (fetch != ended) {
+                return;
+            }
+            long end = engine.offset();
+            promoteEngine();
+            fetch = null;
+            leader.fetched(ended.donor(), engine.offset() < end ? null : ended.copied());
         });
     }
 
@@ -152,6 +300,11 @@ public final class Replication {
     }
 
     private void stopLink() {
+        TailFetch fetching = fetch;
+        fetch = null;
+        if (fetching != null) {
+            fetching.link().stop();
+        }
         ReplicaLink current = link;
         link = null;
         if (current != null) {
@@ -160,14 +313,24 @@ public final class Replication {
         }
     }
 
-    /** Whether this node has a primary, a replica, or a client that waits for replicas. */
+    /** Whether this node has a primary, a replica, or anything that waits for replicas. */
     public boolean isActive() {
-        return link != null || feeds.isActive();
+        return link != null || feeds.isActive() || engine.context().committed().required() > 0;
     }
 
     /** Runs periodic work. Call it about ten times per second while {@link #isActive} is true. */
     public void tick() {
         feeds.tick();
+        node.refresh();
+        leader.tick();
+        TailFetch fetching = fetch;
+        if (fetching != null) {
+            context.connector().execute(() -> {
+                if (fetching.tick()) {
+                    context.snapshots().execute(() -> endFetch(fetching));
+                }
+            });
+        }
         ReplicaLink current = link;
         if (current != null) {
             context.connector().execute(current::tick);
@@ -176,7 +339,11 @@ public final class Replication {
 
     /** Stops the link and disconnects all replicas. */
     public void close() {
-        engine.context().exclusively(this::stopLink);
+        engine.context().exclusively(() -> {
+            leader.stop();
+            stopLink();
+        });
         feeds.dropAll("this node is shutting down");
+        node.close();
     }
 }

@@ -3,6 +3,7 @@ package io.cairn.engine.replay;
 import io.cairn.engine.resp.ProtocolException;
 import io.cairn.engine.resp.RequestDecoder;
 import java.nio.ByteBuffer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Finds the boundaries of atomic units (a command, or MULTI ... EXEC) in a stream and the database selected at each. It
@@ -14,6 +15,7 @@ public final class StreamScanner {
     private static final int WORD_BYTES = 10; // fits the longest control command and any database index
 
     private final RequestDecoder decoder = RequestDecoder.ofStream(WORD_BYTES);
+    private final boolean stopsAtMessages;
     private boolean inMulti;
     private int db;
     private int unitDb;
@@ -21,6 +23,12 @@ public final class StreamScanner {
 
     /** Starts at a unit boundary with {@code db} selected (-1 for none). */
     public StreamScanner(int db) {
+        this(db, false);
+    }
+
+    /** @param stopsAtMessages whether a scan stops {@linkplain #isAtMessage at a message} instead of rejecting it */
+    public StreamScanner(int db, boolean stopsAtMessages) {
+        this.stopsAtMessages = stopsAtMessages;
         this.db = db;
         this.unitDb = db;
     }
@@ -33,7 +41,7 @@ public final class StreamScanner {
      */
     public void scan(ByteBuffer buffer) {
         unitEnd = -1;
-        for (byte[][] args = decoder.next(buffer); args != null; args = decoder.next(buffer)) {
+        for (byte[][] args = next(buffer); args != null; args = next(buffer)) {
             switch (args.length == 0 ? ControlCommand.NONE : ControlCommand.of(args[0], args[0].length)) {
                 case MULTI -> inMulti = true;
                 case EXEC -> inMulti = false;
@@ -45,6 +53,22 @@ public final class StreamScanner {
                 unitDb = db;
             }
         }
+    }
+
+    private byte @Nullable [][] next(ByteBuffer buffer) {
+        return isAtMessage(buffer) ? null : decoder.next(buffer);
+    }
+
+    /**
+     * Returns whether a scanned buffer continues with a message from the primary that is not part of the stream: a line
+     * that starts with '+', between two units. The caller must remove it.
+     */
+    public boolean isAtMessage(ByteBuffer buffer) {
+        return stopsAtMessages
+                && !inMulti
+                && !decoder.isWithinRequest()
+                && buffer.hasRemaining()
+                && buffer.get(buffer.position()) == '+';
     }
 
     /** Returns the buffer position after the last unit that the last scan completed, or -1 if it completed none. */

@@ -26,5 +26,14 @@ public final class Capabilities {
     /** The replica exists only to archive its primary, so FAILOVER, WAIT and min-replicas-to-write ignore it. */
     public static final String BACKUP_FOLLOWER = "backup-follower";
 
+    /**
+     * The prefix of a capability that carries the replica's greeting in the failover protocol. A primary that supports
+     * the protocol replies with {@link #QUORUM_REPLY} and its own greeting.
+     */
+    public static final String QUORUM = "quorum:";
+
+    /** The start of the status reply to {@link #QUORUM}. */
+    public static final String QUORUM_REPLY = "QUORUM ";
+
     private Capabilities() {}
 }

@@ -2,6 +2,7 @@ package io.cairn.replication.primary;
 
 import io.cairn.engine.directory.Checkpoint;
 import io.cairn.replication.peer.PeerChannel;
+import io.cairn.replication.quorum.Eligibility;
 import io.cairn.wal.Pin;
 import io.cairn.wal.Region;
 import io.cairn.wal.Wal;
@@ -54,6 +55,7 @@ public final class ReplicaFeed {
     private final PeerChannel peer;
     private final ReplicaHello hello;
     private final Wal wal;
+    private volatile @Nullable FeedQuorum quorum;
     private final AtomicBoolean wakePending = new AtomicBoolean();
 
     private volatile State state = State.WAIT_SNAPSHOT;
@@ -115,6 +117,21 @@ public final class ReplicaFeed {
     /** The options that the replica announced. */
     public ReplicaHello hello() {
         return hello;
+    }
+
+    /** The failover protocol on this connection, or null if the replica or this node's role does not take part. */
+    public @Nullable FeedQuorum quorum() {
+        return quorum;
+    }
+
+    void quorum(FeedQuorum attached) {
+        quorum = attached;
+    }
+
+    /** Whether the replica counts towards {@code min-replicas-to-ack}, and otherwise why not. */
+    public Eligibility eligibility() {
+        FeedQuorum attached = quorum;
+        return attached == null ? Eligibility.UNSUPPORTED : attached.eligibility();
     }
 
     /** The address at which clients reach the replica. */
@@ -212,7 +229,7 @@ public final class ReplicaFeed {
      * @param syncedOffset offset up to which the replica has synced the stream, or -1 if it does not report one
      */
     public void onAck(long offset, long syncedOffset, long nowMillis) {
-        lastReceivedMillis = nowMillis;
+        onKeepalive(nowMillis);
         hasReportedOffset = true;
         synced = Math.max(synced, syncedOffset);
         if (offset > acknowledged) {
@@ -239,6 +256,10 @@ public final class ReplicaFeed {
     /** Handles a bare newline, which a busy replica sends as a keepalive. */
     public void onKeepalive(long nowMillis) {
         lastReceivedMillis = nowMillis;
+        FeedQuorum attached = quorum;
+        if (attached != null) {
+            attached.heard(nowMillis);
+        }
     }
 
     /** Called when the connection becomes writable again. */
@@ -271,10 +292,12 @@ public final class ReplicaFeed {
         if (from == null) {
             return;
         }
+        FeedQuorum attached = quorum;
         try {
             while (peer.isWritable()) {
                 verifyAhead(from);
-                Region region = from.next(REGION_BYTES);
+                long maxBytes = attached == null ? REGION_BYTES : attached.advanceTo(sentPosition);
+                Region region = from.next((int) Math.min(maxBytes, REGION_BYTES));
                 if (region == null) {
                     return;
                 }
@@ -388,6 +411,10 @@ public final class ReplicaFeed {
             } catch (IOException e) {
                 LOG.warn("cannot close the WAL reader of replica={}", name(), e);
             }
+        }
+        FeedQuorum attached = quorum;
+        if (attached != null) {
+            attached.close();
         }
         feeds.remove(this);
     }

@@ -7,6 +7,8 @@ import io.cairn.engine.rows.StorageException;
 import io.cairn.replication.peer.Capabilities;
 import io.cairn.replication.peer.PeerChannel;
 import io.cairn.replication.peer.ReplicationSettings;
+import io.cairn.replication.quorum.Greeting;
+import io.cairn.replication.quorum.Leader;
 import io.cairn.wal.GroupSync;
 import io.cairn.wal.LogIdentity;
 import io.cairn.wal.LogTruncatedException;
@@ -61,6 +63,7 @@ public final class ReplicaFeeds {
     private final CommandBatch batch; // guarded by logging
     private @Nullable Wal watched; // guarded by this
     private @Nullable Subscription subscription; // guarded by this
+    private volatile @Nullable Leader leader;
     private volatile @Nullable String lastRefused;
     private volatile long askedTo; // offset of the last GETACK, whose answer covers all earlier data
     private volatile long askedSyncedTo;
@@ -82,6 +85,11 @@ public final class ReplicaFeeds {
         for (Resync.Reason reason : Resync.Reason.values()) {
             decisions.put(reason, new LongAdder());
         }
+    }
+
+    /** Lets the replicas that connect from now on take part in the failover protocol. */
+    public void reportTo(Leader primary) {
+        leader = primary;
     }
 
     /** Whether there are replicas, or clients that wait for replicas. */
@@ -142,7 +150,10 @@ public final class ReplicaFeeds {
         }
         Resync resync = Resync.decide(ids, offset, identity, wal.start(), wal.replicable())
                 .unlessCorrupt(wal.intactFrom());
-        String retryReason = resync.partial() ? null : reasonToWait(resync, feed, wal);
+        String retryReason = reasonToWithhold(hello, resync, offset);
+        if (retryReason == null && !resync.partial()) {
+            retryReason = reasonToWait(resync, feed, wal);
+        }
         if (retryReason != null) {
             LOG.debug("replica must retry later replica={} reason=\"{}\"", feed.name(), retryReason);
             peer.send("-NOMASTERLINK " + retryReason + "\r\n"); // replicas retry after this error
@@ -152,11 +163,32 @@ public final class ReplicaFeeds {
         if (!hello.rdbOnly()) {
             engine.context().followed();
         }
+        Leader primary = leader;
+        Greeting greeting = hello.greeting();
+        if (primary != null && greeting != null && !hello.isFetching() && !hello.rdbOnly() && !engine.isReplica()) {
+            feed.quorum(new FeedQuorum(primary, greeting.report(), peer, wal));
+        }
         feeds.add(feed);
         if (!resync.partial() || !startPartialResync(feed, resync, identity, wal)) {
             snapshots.execute(() -> fullResync(feed, id != null));
         }
         return feed;
+    }
+
+    /** Returns why a primary that may lack committed writes must not serve a replica, or null if it may. */
+    private @Nullable String reasonToWithhold(ReplicaHello hello, Resync resync, long offset) {
+        Leader primary = leader;
+        if (primary == null || hello.isFetching()) {
+            return null;
+        }
+        boolean isOther = hello.greeting() == null; // it cannot tell by itself whether its data is worth keeping
+        boolean mayServe = switch (primary.status().phase()) {
+            case STOPPED -> true;
+            case FETCHING -> false;
+            case ELECTING -> isOther && primary.hasCompleteWal();
+            case LEADING -> primary.hasCompleteWal() || !isOther || resync.partial() || offset <= 1;
+        };
+        return mayServe ? null : "This primary is waiting to hear from the replicas that count for min-replicas-to-ack";
     }
 
     /** Returns why a full resync would be pointless right now, or null if it can start. */
@@ -344,7 +376,8 @@ public final class ReplicaFeeds {
         }
     }
 
-    private void wakeAll() {
+    /** Makes every feed send what it has not sent yet. */
+    public void wakeAll() {
         for (ReplicaFeed feed : feeds) {
             feed.wake();
         }

@@ -1,6 +1,7 @@
 package io.cairn.replication.primary;
 
 import io.cairn.replication.peer.Capabilities;
+import io.cairn.replication.quorum.Greeting;
 import io.cairn.snapshot.rdb.RdbDialect;
 import java.util.ArrayList;
 import java.util.List;
@@ -24,6 +25,7 @@ import org.jspecify.annotations.Nullable;
  * @param ids further replication ids under which its position is valid, besides the one in PSYNC (capa
  *     {@link Capabilities#ID})
  * @param backupFollower whether it announced capa {@link Capabilities#BACKUP_FOLLOWER}
+ * @param greeting its greeting in the failover protocol (capa {@link Capabilities#QUORUM}), or null
  */
 public record ReplicaHello(
         int listeningPort,
@@ -35,7 +37,8 @@ public record ReplicaHello(
         RdbDialect dialect,
         boolean formerIds,
         List<String> ids,
-        boolean backupFollower) {
+        boolean backupFollower,
+        @Nullable Greeting greeting) {
     /** What a snapshot contains (rdb-filter-only). */
     public enum Contents {
         ALL,
@@ -44,8 +47,8 @@ public record ReplicaHello(
     }
 
     /** The defaults for a replica that announced nothing. */
-    public static final ReplicaHello NONE =
-            new ReplicaHello(0, null, false, false, false, Contents.ALL, RdbDialect.COMMON, false, List.of(), false);
+    public static final ReplicaHello NONE = new ReplicaHello(
+            0, null, false, false, false, Contents.ALL, RdbDialect.COMMON, false, List.of(), false, null);
 
     /** Makes a defensive copy of the ids. */
     public ReplicaHello {
@@ -57,15 +60,37 @@ public record ReplicaHello(
         return listeningPort > 0 && !rdbOnly && !backupFollower;
     }
 
+    /** Whether it is a candidate that needs the end of this node's WAL. */
+    public boolean isFetching() {
+        return greeting != null && greeting.role() == Greeting.Role.FETCHING;
+    }
+
+    /** Returns a copy with the given greeting. */
+    public ReplicaHello withGreeting(Greeting sent) {
+        return new ReplicaHello(
+                listeningPort, ip, eof, psync2, rdbOnly, contents, dialect, formerIds, ids, backupFollower, sent);
+    }
+
     /** Returns a copy with the given port. */
     public ReplicaHello withPort(int port) {
-        return new ReplicaHello(port, ip, eof, psync2, rdbOnly, contents, dialect, formerIds, ids, backupFollower);
+        return new ReplicaHello(
+                port, ip, eof, psync2, rdbOnly, contents, dialect, formerIds, ids, backupFollower, greeting);
     }
 
     /** Returns a copy with the given address. */
     public ReplicaHello withIp(@Nullable String address) {
         return new ReplicaHello(
-                listeningPort, address, eof, psync2, rdbOnly, contents, dialect, formerIds, ids, backupFollower);
+                listeningPort,
+                address,
+                eof,
+                psync2,
+                rdbOnly,
+                contents,
+                dialect,
+                formerIds,
+                ids,
+                backupFollower,
+                greeting);
     }
 
     /** Returns a copy with an additional capability. Unknown capabilities are ignored. */
@@ -87,14 +112,25 @@ public record ReplicaHello(
                         : atLeast(known.equals("rdb-channel-repl") ? RdbDialect.REDIS_8 : RdbDialect.COMMON),
                 formerIds || known.equals(Capabilities.FORMER_IDS),
                 all,
-                backupFollower || known.equals(Capabilities.BACKUP_FOLLOWER));
+                backupFollower || known.equals(Capabilities.BACKUP_FOLLOWER),
+                greeting);
     }
 
     /** Returns a copy for the version that a Valkey replica announced, such as 9.1.0. An invalid version is ignored. */
     public ReplicaHello withVersion(String version) {
         RdbDialect known = version.matches("(9|[1-9][0-9]+)\\..*") ? RdbDialect.VALKEY_9 : RdbDialect.COMMON;
         return new ReplicaHello(
-                listeningPort, ip, eof, psync2, rdbOnly, contents, atLeast(known), formerIds, ids, backupFollower);
+                listeningPort,
+                ip,
+                eof,
+                psync2,
+                rdbOnly,
+                contents,
+                atLeast(known),
+                formerIds,
+                ids,
+                backupFollower,
+                greeting);
     }
 
     private RdbDialect atLeast(RdbDialect other) {
@@ -104,7 +140,7 @@ public record ReplicaHello(
     /** Returns a copy with the given rdb-only flag. */
     public ReplicaHello withRdbOnly(boolean only) {
         return new ReplicaHello(
-                listeningPort, ip, eof, psync2, only, contents, dialect, formerIds, ids, backupFollower);
+                listeningPort, ip, eof, psync2, only, contents, dialect, formerIds, ids, backupFollower, greeting);
     }
 
     /**
@@ -115,11 +151,22 @@ public record ReplicaHello(
         return !rdbOnly || dialect != RdbDialect.COMMON
                 ? this
                 : new ReplicaHello(
-                        listeningPort, ip, eof, psync2, true, contents, ofFiles, formerIds, ids, backupFollower);
+                        listeningPort,
+                        ip,
+                        eof,
+                        psync2,
+                        true,
+                        contents,
+                        ofFiles,
+                        formerIds,
+                        ids,
+                        backupFollower,
+                        greeting);
     }
 
     /** Returns a copy with the given snapshot contents. */
     public ReplicaHello withContents(Contents only) {
-        return new ReplicaHello(listeningPort, ip, eof, psync2, rdbOnly, only, dialect, formerIds, ids, backupFollower);
+        return new ReplicaHello(
+                listeningPort, ip, eof, psync2, rdbOnly, only, dialect, formerIds, ids, backupFollower, greeting);
     }
 }

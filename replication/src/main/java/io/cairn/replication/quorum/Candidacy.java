@@ -65,11 +65,12 @@ final class Candidacy {
     }
 
     /**
-     * Whether another node has reported. A node that is an election quorum by itself waits for that, because it could
-     * not commit anything alone, and the report may show that its membership is out of date.
+     * Whether another node has been fenced. A node that is an election quorum by itself waits for that, because it
+     * could not commit anything alone, and the report may show that its membership is out of date.
      */
     boolean hasHeardAnother() {
-        return reports.keySet().stream().anyMatch(node -> !node.equals(epoch.node()));
+        return reports.values().stream()
+                .anyMatch(report -> !report.node().equals(epoch.node()) && !epoch.isAfter(report.fence()));
     }
 
     /** Fences this node, at a later epoch if it has been outbid, and applies the election rule. */

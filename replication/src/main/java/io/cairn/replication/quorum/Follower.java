@@ -3,7 +3,9 @@ package io.cairn.replication.quorum;
 /**
  * What a primary knows about the replica on one connection. It is changed through the {@link Leader}.
  *
- * <p><i>Guarded by the leader's monitor</i>; the public accessors may be called from any thread.
+ * <p>The public methods may be called from any thread.
+ *
+ * <p><i>Guarded by the leader's monitor.</i>
  */
 public final class Follower {
     private volatile Report report;

@@ -53,8 +53,8 @@ final class Followers {
         Epoch epoch = membership.epoch();
         long committed = own;
         for (Quorum quorum : membership.quorums()) {
-            committed = Math.min(
-                    committed, quorum.reached(node -> node.equals(epoch.node()) ? own : logged(node, epoch)));
+            committed =
+                    Math.min(committed, quorum.reached(node -> node.equals(epoch.node()) ? own : logged(node, epoch)));
         }
         Quorum current = membership.current();
         return current.writeSize() > acks ? committed : -1;
@@ -63,7 +63,9 @@ final class Followers {
     private long logged(String node, Epoch epoch) {
         long logged = -1;
         for (Follower follower : all) {
-            if (follower.node().equals(node) && follower.confirmsIn(epoch) && follower.report().isMember()) {
+            if (follower.node().equals(node)
+                    && follower.confirmsIn(epoch)
+                    && follower.report().isMember()) {
                 logged = Math.max(logged, follower.logged());
             }
         }

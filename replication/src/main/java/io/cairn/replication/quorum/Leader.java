@@ -60,6 +60,9 @@ public final class Leader {
         /** Reports whether enough replicas are present to commit a new write. */
         void available(boolean enough);
 
+        /** The WAL may lack committed writes, so no read may be answered before the next commit. */
+        default void holdReads() {}
+
         /** The replicas must be sent the new {@link Leader#announcement}. */
         void announce();
 
@@ -128,6 +131,11 @@ public final class Leader {
     /** Whether the WAL is known to hold every committed write. It does not block. */
     public boolean hasCompleteWal() {
         return hasCompleteWal;
+    }
+
+    /** The current phase. Unlike {@link #status}, this waits for a transition that is in progress. */
+    public synchronized Phase phase() {
+        return phase;
     }
 
     /** Whether a replica counts, and otherwise why not. */
@@ -220,7 +228,8 @@ public final class Leader {
             return null;
         }
         Report other = greeting.report();
-        if (greeting.role() != Greeting.Role.FETCHING && !other.node().equals(voter.node().id())) {
+        if (greeting.role() != Greeting.Role.FETCHING
+                && !other.node().equals(voter.node().id())) {
             if (phase == Phase.LEADING && membership != null) {
                 examine(greeting, membership);
             }
@@ -242,7 +251,10 @@ public final class Leader {
         if (group.equals(voter.state().group())) {
             boolean isFirst = unconfirmedStart >= 0 && greeted.add(other.node());
             if (isFirst && other.adopted().equals(now.epoch()) && other.offset() > unconfirmedStart) {
-                LOG.warn("a replica has writes that this primary has lost replica={} offset={}", other.node(), other.offset());
+                LOG.warn(
+                        "a replica has writes that this primary has lost replica={} offset={}",
+                        other.node(),
+                        other.offset());
                 voter.loseTail();
                 stand(now.epoch().next(voter.node().id()), List.of());
             } else {
@@ -253,7 +265,10 @@ public final class Leader {
             boolean mayBeUnrelated = voter.node().offset() > 0 || reconfiguration.isInCluster();
             if (greeting.role() == Greeting.Role.RETURNING || !mayBeUnrelated) {
                 LOG.warn("a replica has the data of an earlier primary at this address replica={}", other.node());
-                enter(Phase.ELECTING, new Candidacy(voter, group, other.fence().next(voter.node().id())));
+                enter(
+                        Phase.ELECTING,
+                        new Candidacy(
+                                voter, group, other.fence().next(voter.node().id())));
             }
         }
     }
@@ -275,7 +290,8 @@ public final class Leader {
     public synchronized void reported(Follower follower, Report report) {
         if (report.node().equals(follower.node())) {
             follower.report(report);
-            if (membership != null && Objects.equals(report.group(), voter.state().group())) {
+            if (membership != null
+                    && Objects.equals(report.group(), voter.state().group())) {
                 noteFence(report, membership);
             }
             step();
@@ -339,7 +355,8 @@ public final class Leader {
     }
 
     private void stand(Epoch epoch, Collection<Report> reports) {
-        Candidacy next = new Candidacy(voter, Objects.requireNonNull(voter.state().group()), epoch);
+        Candidacy next =
+                new Candidacy(voter, Objects.requireNonNull(voter.state().group()), epoch);
         next.addAll(reports);
         enter(Phase.ELECTING, next);
     }
@@ -412,7 +429,10 @@ public final class Leader {
         } else {
             Set<String> awaited = hasCompleteWal && newest != null ? absent(newest, Set.of()) : election.missing();
             if (!awaited.equals(missing)) {
-                LOG.warn("this primary accepts no writes until it hears from more members epoch={} missing={}", running.epoch(), awaited);
+                LOG.warn(
+                        "this primary accepts no writes until it hears from more members epoch={} missing={}",
+                        running.epoch(),
+                        awaited);
             }
             missing = awaited;
         }
@@ -461,7 +481,9 @@ public final class Leader {
         }
         noteFence(voter.report(), now);
         if (acks == 0) {
-            Epoch epoch = outbidders.isEmpty() ? now.epoch() : outbidBy.next(voter.node().id());
+            Epoch epoch = outbidders.isEmpty()
+                    ? now.epoch()
+                    : outbidBy.next(voter.node().id());
             change(new Membership(epoch, now.version() + 1, alone(), null), false);
         } else if (mustStandAgain(now)) {
             stand(outbidBy.next(voter.node().id()), List.of());
@@ -496,7 +518,8 @@ public final class Leader {
         Set<String> reachable = present();
         reachable.addAll(outbidders);
         return !isAvailable()
-                || now.quorums().stream().allMatch(quorum -> quorum.count(reachable::contains) >= quorum.electionSize());
+                || now.quorums().stream()
+                        .allMatch(quorum -> quorum.count(reachable::contains) >= quorum.electionSize());
     }
 
     // ---- commits
@@ -519,6 +542,9 @@ public final class Leader {
         boolean waits = now != null && (!isAvailable || now.previous() != null);
         status = new Status(phase, isAvailable, now != null && waits ? absent(now, usable()) : missing);
         host.available(isAvailable);
+        if (phase != Phase.STOPPED && !hasCompleteWal && acks > 0) {
+            host.holdReads();
+        }
     }
 
     /** Replicas that are about to join count here, so that writes wait for them rather than being refused. */

@@ -116,7 +116,8 @@ final class Reconfiguration {
         Set<String> old = now.current().members();
         Set<String> members = new TreeSet<>(old);
         members.add(now.epoch().node());
-        members.addAll(followers.nodes(follower -> follower.confirmsIn(now.epoch()) && present.contains(follower.node())));
+        members.addAll(
+                followers.nodes(follower -> follower.confirmsIn(now.epoch()) && present.contains(follower.node())));
         int newcomers = members.size() - old.size();
         Set<String> ineligible = followers.nodes(follower -> follower.report().eligibility() != Eligibility.ELIGIBLE);
         ineligible.removeAll(followers.nodes(follower -> follower.confirmsIn(now.epoch())));

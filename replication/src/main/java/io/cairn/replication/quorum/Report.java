@@ -47,6 +47,11 @@ public record Report(
         return group != null && (membership == null || membership.isSynchronous());
     }
 
+    /** Whether two reports differ in the offset at most. */
+    public boolean hasSameStateAs(Report other) {
+        return other.equals(new Report(node, group, fence, membership, other.offset, mayHaveLostTail, eligibility));
+    }
+
     /** Returns the fields as one line of ASCII words. */
     public String encode() {
         return String.join(

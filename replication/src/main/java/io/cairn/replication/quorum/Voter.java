@@ -54,6 +54,11 @@ public final class Voter {
         this.state = stored;
     }
 
+    /** Replaces the state that the constructor was given, on a node that reads its stored state later. */
+    public synchronized void restore(VoterState stored) {
+        state = stored;
+    }
+
     /** The current state. */
     public VoterState state() {
         return state;
@@ -94,7 +99,12 @@ public final class Voter {
 
     /** Must be called before the WAL is replaced by one that ends earlier and may lack the adopted epoch's start. */
     public synchronized void forgetProgress() {
-        change(state.withMembership(null, true));
+        change(state.withoutProgress());
+    }
+
+    /** Drops all promises, because the node's data no longer belongs to its group. */
+    public synchronized void leaveGroup() {
+        change(VoterState.NONE);
     }
 
     /** The offset that this node may confirm in an epoch, or -1 if it may confirm none. It does not block. */
@@ -102,9 +112,8 @@ public final class Voter {
         long logged = node.logged(); // read before the fence, so that a later report covers it
         VoterState now = state;
         Membership adopted = now.membership();
-        boolean isCurrent = adopted != null
-                && adopted.epoch().equals(epoch)
-                && now.fence().equals(epoch);
+        boolean isCurrent =
+                adopted != null && adopted.epoch().equals(epoch) && now.fence().equals(epoch);
         return isCurrent && !now.mayHaveLostTail() ? logged : -1;
     }
 
@@ -162,7 +171,7 @@ public final class Voter {
             if (!mayLeave && !other.adopted().isAfter(own.adopted())) {
                 return Decision.REFUSE;
             }
-            change(joined.withMembership(null, true).withSource(address)); // a chained replica learns of no epochs
+            change(joined.withoutProgress().withSource(address)); // a chained replica learns of no epochs
             return Decision.FOLLOW;
         }
         if (isSameGroup && own.isSynchronous() && !continues(other, own, relation)) {
@@ -188,7 +197,7 @@ public final class Voter {
     public synchronized boolean adopt(String address, Report primary) {
         String group = primary.group();
         Membership announced = primary.membership();
-        if (group == null || announced == null) {
+        if (group == null || announced == null || primary.node().equals(node.id())) {
             return false;
         }
         VoterState joined = state.in(group);

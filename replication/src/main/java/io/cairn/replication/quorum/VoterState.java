@@ -24,6 +24,11 @@ public record VoterState(
         return new VoterState(group, fence, membership, true, source);
     }
 
+    /** Returns the state after the WAL was replaced by one that may lack the start of the adopted epoch. */
+    public VoterState withoutProgress() {
+        return withMembership(null, true);
+    }
+
     VoterState withFence(Epoch epoch) {
         return new VoterState(group, fence.max(epoch), membership, mayHaveLostTail, source);
     }

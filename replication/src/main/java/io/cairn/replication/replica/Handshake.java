@@ -2,6 +2,8 @@ package io.cairn.replication.replica;
 
 import io.cairn.replication.peer.Capabilities;
 import io.cairn.replication.peer.ReplicationSettings;
+import io.cairn.replication.quorum.Greeting;
+import io.cairn.replication.quorum.Voter;
 import io.cairn.wal.LogIdentity;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -41,6 +43,7 @@ final class Handshake {
         PING,
         AUTH,
         REPLCONF,
+        QUORUM,
         INFO
     }
 
@@ -50,17 +53,21 @@ final class Handshake {
     private final ReplicationSettings settings;
     private final LogIdentity own;
     private final long position;
+    private final Greeting greeting;
     private final List<String> ids;
     private final Queue<Step> awaited = new ArrayDeque<>();
     private boolean introduced;
     private @Nullable LogIdentity reportedIds;
     private @Nullable PrimaryHistory primary;
+    private @Nullable Greeting reply;
 
     /**
      * @param own this node's replication ids
      * @param position the end of this node's WAL
+     * @param greeting this node's greeting in the failover protocol
      */
-    Handshake(ReplicationSettings settings, LogIdentity own, long position) {
+    Handshake(ReplicationSettings settings, LogIdentity own, long position, Greeting greeting) {
+        this.greeting = greeting;
         this.settings = settings;
         this.own = own;
         this.position = position;
@@ -93,6 +100,22 @@ final class Handshake {
         return known == null ? null : known.identity();
     }
 
+    /** The primary's greeting, or null if it does not support the failover protocol. */
+    @Nullable
+    Greeting reply() {
+        return reply;
+    }
+
+    /** What the replication ids prove about this node's WAL and the primary's. */
+    Voter.Relation relation() {
+        LogIdentity other = primaryIds();
+        long common = other == null ? -1 : own.commonEnd(other);
+        if (position == 0 || common >= position) {
+            return Voter.Relation.PREFIX;
+        }
+        return common < 0 ? Voter.Relation.UNKNOWN : Voter.Relation.DIVERGED;
+    }
+
     ByteBuffer ping() {
         awaited.add(Step.PING);
         return command("PING");
@@ -123,6 +146,7 @@ final class Handshake {
                     reportedIds = PrimaryHistory.ids(line);
                 }
             }
+            case QUORUM -> reply = greetingOf(line);
             case INFO -> { // an error means that this user may not run INFO
                 PrimaryHistory reported = PrimaryHistory.of(line);
                 LogIdentity all = reportedIds;
@@ -131,6 +155,15 @@ final class Handshake {
             }
         }
         return List.of();
+    }
+
+    private static @Nullable Greeting greetingOf(String line) throws IOException {
+        String prefix = "+" + Capabilities.QUORUM_REPLY;
+        try {
+            return line.startsWith(prefix) ? Greeting.parse(line.substring(prefix.length())) : null;
+        } catch (IllegalArgumentException e) {
+            throw new IOException("invalid greeting from primary: \"" + line + "\"", e);
+        }
     }
 
     /**
@@ -167,6 +200,9 @@ final class Handshake {
             // A replica without a node id is never asked to take over.
             replconf(messages, "set-cluster-node-id", nodeId);
         }
+        // This precedes the request for the ids, because a candidate's ids can still change.
+        awaited.add(Step.QUORUM);
+        messages.add(command("REPLCONF", "capa", Capabilities.QUORUM + greeting.encode()));
         replconf(messages, "capa", Capabilities.FIELD_EXPIRY, "capa", Capabilities.FORMER_IDS);
         if (settings.backupFollower()) {
             replconf(messages, "capa", Capabilities.BACKUP_FOLLOWER);

@@ -7,7 +7,9 @@ import io.cairn.wal.Wal;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.function.LongConsumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Consumes the replication stream of one connection after the resync has completed.
@@ -21,13 +23,18 @@ interface LinkStream {
      * @param isCurrent whether this connection may still modify the keyspace; called while neither the role nor the
      *     keyspace can change
      * @param acknowledge sends an offset to the primary; used only without a WAL, since the applier does this otherwise
+     * @param messages receives the primary's announcements, or null if it sends none
      */
-    static LinkStream open(LinkContext context, BooleanSupplier isCurrent, LongConsumer acknowledge)
+    static LinkStream open(
+            LinkContext context,
+            BooleanSupplier isCurrent,
+            LongConsumer acknowledge,
+            @Nullable Consumer<String> messages)
             throws IOException {
         Engine engine = context.engine();
         Wal wal = engine.wal();
         if (wal != null) {
-            return new LoggedStream(engine.intake(isCurrent), wal.streamDbAt(wal.end()));
+            return new LoggedStream(engine.intake(isCurrent), wal.streamDbAt(wal.end()), messages);
         }
         AppliedState applied = engine.keyspace().state();
         StreamApplier.Control control = new StreamApplier.Control() {

@@ -4,6 +4,10 @@ import io.cairn.engine.replay.ReplicaLogWriter;
 import io.cairn.engine.replay.StreamScanner;
 import io.cairn.engine.resp.ProtocolException;
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.Objects;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Appends the stream to the WAL as it arrives; the applier executes it later. Each record holds only complete units,
@@ -16,8 +20,10 @@ import java.nio.ByteBuffer;
  */
 final class LoggedStream implements LinkStream {
     private static final int RECORD_BYTES = 1 << 20;
+    private static final int MESSAGE_BYTES_MAX = 64 << 10;
 
     private final ReplicaLogWriter writer;
+    private final @Nullable Consumer<String> messages;
     private final StreamScanner scanner;
     private final ByteBuffer buffer = ByteBuffer.allocate(RECORD_BYTES);
     private int scanned; // number of buffered bytes that were scanned
@@ -25,10 +31,15 @@ final class LoggedStream implements LinkStream {
     private int unitDb;
     private boolean inParts;
 
-    /** @param db database selected in the stream where it continues, or -1 for none */
-    LoggedStream(ReplicaLogWriter writer, int db) {
+    /**
+     * @param db database selected in the stream where it continues, or -1 for none
+     * @param messages receives each message between the units once everything before it is in the WAL; null if the
+     *     primary sends none
+     */
+    LoggedStream(ReplicaLogWriter writer, int db, @Nullable Consumer<String> messages) {
+        this.messages = messages;
         this.writer = writer;
-        this.scanner = new StreamScanner(db);
+        this.scanner = new StreamScanner(db, messages != null);
     }
 
     @Override
@@ -38,7 +49,9 @@ final class LoggedStream implements LinkStream {
             buffer.put(bytes.slice(bytes.position(), length));
             bytes.position(bytes.position() + length);
             try {
-                scan();
+                while (scan() && takeMessage()) {
+                    // Continue after the message.
+                }
             } catch (ProtocolException e) {
                 append();
                 throw e;
@@ -49,10 +62,12 @@ final class LoggedStream implements LinkStream {
         }
     }
 
-    private void scan() {
+    /** Returns whether the scan stopped at a message. */
+    private boolean scan() {
         ByteBuffer unscanned = buffer.duplicate().flip().position(scanned);
         try {
             scanner.scan(unscanned);
+            return scanner.isAtMessage(unscanned);
         } finally {
             scanned = unscanned.position();
             if (scanner.unitEnd() >= 0) {
@@ -60,6 +75,24 @@ final class LoggedStream implements LinkStream {
                 unitDb = scanner.db();
             }
         }
+    }
+
+    /** Removes the message at which the scan stopped and delivers it. Returns false if it is incomplete. */
+    private boolean takeMessage() {
+        append(); // the buffer now starts with the message
+        for (int end = 0; end < Math.min(buffer.position(), MESSAGE_BYTES_MAX); end++) {
+            if (buffer.get(end) == '\n') {
+                String text = new String(buffer.array(), 1, end - 1, StandardCharsets.US_ASCII).strip();
+                scanned = end + 1;
+                keepFrom(scanned);
+                Objects.requireNonNull(messages).accept(text);
+                return true;
+            }
+        }
+        if (buffer.position() >= MESSAGE_BYTES_MAX) {
+            throw new ProtocolException("message is longer than " + MESSAGE_BYTES_MAX + " bytes");
+        }
+        return false;
     }
 
     @Override

@@ -8,6 +8,8 @@ import io.cairn.engine.replay.UnitFailedException;
 import io.cairn.engine.resp.ProtocolException;
 import io.cairn.replication.peer.PeerChannel;
 import io.cairn.replication.peer.ReplicationSettings;
+import io.cairn.replication.quorum.Report;
+import io.cairn.replication.quorum.Voter;
 import io.cairn.wal.LogIdentity;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -62,6 +64,9 @@ public final class ReplicaLink {
     private final Backpressure backpressure;
     private final SnapshotSpace space;
     private final ResyncPolicy resync;
+    private final Voter voter;
+    private LinkQuorum quorum;
+    private long snapshotOffset;
 
     /**
      * Creates a link without starting it.
@@ -70,7 +75,14 @@ public final class ReplicaLink {
      * @param historyChanged called on the link thread with the reason why this node's own replicas must resynchronize
      */
     public ReplicaLink(
-            String host, int port, boolean forceFullResync, LinkContext context, Consumer<String> historyChanged) {
+            String host,
+            int port,
+            boolean forceFullResync,
+            LinkContext context,
+            Voter voter,
+            Consumer<String> historyChanged) {
+        this.voter = voter;
+        this.quorum = new LinkQuorum(context.engine(), voter, host, port, null);
         this.host = host;
         this.port = port;
         this.engine = context.engine();
@@ -147,7 +159,22 @@ public final class ReplicaLink {
         return space.neededBytes();
     }
 
+    /** The report of the node that this link follows, as of the handshake, or null if it sent none. */
+    public @Nullable Report source() {
+        return quorum.source();
+    }
+
+    /** Why this node refuses to follow the primary, or null if it does not. */
+    public @Nullable String refusal() {
+        return quorum.refusal();
+    }
+
     // ---- life cycle
+
+    /** Copies the WAL of a replica that is ahead of this candidate. Must be called before {@link #start}. */
+    public void fetchFrom(Report donor) {
+        quorum = new LinkQuorum(engine, voter, host, port, donor);
+    }
 
     /**
      * Asks the other node, a replica of this one, to take over as primary first. Must be called before {@link #start}.
@@ -206,6 +233,7 @@ public final class ReplicaLink {
                 if (!disconnectIfTimedOut(now) && acknowledgements.shouldSend(now)) {
                     acknowledge(engine.applied());
                 }
+                quorum.tick();
             }
             case NONE, STOPPED, GO_BACK -> {}
         }
@@ -293,6 +321,7 @@ public final class ReplicaLink {
             ended.close();
         }
         backpressure.clear();
+        quorum.disconnected();
         handshake = null;
         input.clear();
         if (state == LinkState.CONNECTED) {
@@ -353,7 +382,7 @@ public final class ReplicaLink {
     private void startHandshake(PeerChannel opened) {
         channel = opened;
         lastReceivedMillis = wallMillis.getAsLong();
-        Handshake begun = new Handshake(settings.get(), engine.identity(), engine.offset());
+        Handshake begun = new Handshake(settings.get(), engine.identity(), engine.offset(), quorum.greeting());
         handshake = begun;
         state(LinkState.HANDSHAKE, "connected");
         send(begun.ping());
@@ -386,6 +415,7 @@ public final class ReplicaLink {
         if (streaming != null) {
             guarded(() -> {
                 streaming.settle();
+                quorum.confirm();
                 backpressure.begin(channel);
             });
         }
@@ -437,6 +467,9 @@ public final class ReplicaLink {
             currentHandshake.answered(line).forEach(this::send);
             if (currentHandshake.isDone()) {
                 handshake = null;
+                if (!mayFollow(currentHandshake)) {
+                    return;
+                }
                 primaryIds = currentHandshake.primaryIds();
                 acknowledgements.hideOffset(currentHandshake.hidesOffset());
                 long commonOffset =
@@ -452,6 +485,31 @@ public final class ReplicaLink {
         } else if (transfer != null) {
             transfer.announced(line);
         }
+    }
+
+    /** Applies the failover protocol to a completed handshake, and disconnects unless this node may synchronize. */
+    private boolean mayFollow(Handshake completed) {
+        takeOver.greeted(completed.reply());
+        if (takeOver.isWanted() || stopped) {
+            return !stopped;
+        }
+        Voter.Decision decision = quorum.meet(completed.reply(), completed.relation());
+        switch (decision) {
+            case FOLLOW -> {}
+            case REPORT -> reconnect("the primary is a candidate and needs this node's report");
+            case WAIT -> disconnect("the primary cannot serve replicas yet");
+            case REFUSE -> {
+                LOG.warn("refusing to replicate primary={}:{} reason=\"{}\"", host, port, quorum.refusal());
+                disconnect("the primary may lack acknowledged writes");
+            }
+        }
+        return decision == Voter.Decision.FOLLOW;
+    }
+
+    private void reconnect(String reason) {
+        backoff.reset();
+        disconnect(reason);
+        connect();
     }
 
     /** Discards, in the background, the writes that the primary does not have, so that a partial resync is possible. */
@@ -480,7 +538,7 @@ public final class ReplicaLink {
 
     private void psyncAnswered(String line) throws IOException, Handshake.RefusedException {
         // The next attempt finds the common offset.
-        if (takeOver.isAnswered(line) && !line.startsWith("+CONTINUE")) {
+        if (takeOver.isAnswered(line) && (!line.startsWith("+CONTINUE") || quorum.isInGroup())) {
             disconnect("replica replied to PSYNC FAILOVER with " + line);
             return;
         }
@@ -516,7 +574,11 @@ public final class ReplicaLink {
         backoff.reset();
         resync.online();
         int current = attempt;
-        stream = LinkStream.open(context, () -> current == attempt && isFollowed(), this::acknowledge);
+        stream = LinkStream.open(
+                context,
+                () -> current == attempt && isFollowed(),
+                this::acknowledge,
+                quorum.online(channel) ? quorum::announced : null);
         state(LinkState.CONNECTED, reason);
         acknowledge(engine.applied());
     }
@@ -536,6 +598,7 @@ public final class ReplicaLink {
 
     private void beginTransfer(SnapshotPoint point) throws IOException {
         space.require(0);
+        snapshotOffset = point.offset();
         transfer = new SnapshotDownload(context, point, space, new Received());
         state(LinkState.TRANSFER, "waiting for the snapshot");
     }
@@ -577,6 +640,7 @@ public final class ReplicaLink {
         transfer = null;
         state(LinkState.INSTALL, "keys=" + keys + " bytes=" + bytes);
         try {
+            quorum.beforeInstall(snapshotOffset);
             historyChanged.accept("keyspace replaced by a full resynchronization");
             if (!engine.install(staging, primaryIds, this::isFollowed)) {
                 return;

@@ -1,5 +1,6 @@
 package io.cairn.replication.replica;
 
+import io.cairn.replication.quorum.Greeting;
 import io.cairn.wal.LogIdentity;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
@@ -22,6 +23,24 @@ final class TakeOver {
 
     boolean isWanted() {
         return successor != null;
+    }
+
+    /**
+     * Handles the other node's greeting. One that has accepted an earlier request shows it here, because it must hear
+     * from this node before it can reply to PSYNC.
+     */
+    void greeted(@Nullable Greeting reply) {
+        TakeOverListener listener = successor;
+        if (listener == null
+                || attempts == 0
+                || reply == null
+                || !reply.report().isSynchronous()) {
+            return;
+        }
+        if (reply.role() == Greeting.Role.PRIMARY || reply.role() == Greeting.Role.CANDIDATE) {
+            successor = null;
+            listener.tookOver();
+        }
     }
 
     ByteBuffer request(LogIdentity own, long end) {

@@ -11,8 +11,12 @@ import io.cairn.engine.SimpleCommands;
 import io.cairn.engine.directory.EngineOptions;
 import io.cairn.engine.keyspace.CommandBatch;
 import io.cairn.engine.recovery.SnapshotSource;
+import io.cairn.replication.EngineNode;
+import io.cairn.replication.QuorumSettings;
 import io.cairn.replication.peer.PeerChannel;
 import io.cairn.replication.peer.ReplicationSettings;
+import io.cairn.replication.quorum.Voter;
+import io.cairn.replication.quorum.VoterState;
 import io.cairn.snapshot.rdb.RdbHeader;
 import io.cairn.snapshot.rdb.RdbOutput;
 import io.cairn.snapshot.rdb.RdbWriteOptions;
@@ -72,6 +76,7 @@ class ReplicaLinkTest {
                         () -> settings,
                         clock::get,
                         () -> 0),
+                new Voter(new EngineNode(engine, () -> QuorumSettings.DEFAULTS), VoterState.NONE),
                 reason -> {});
     }
 

@@ -12,6 +12,7 @@ import io.cairn.engine.keyspace.CommandBatch;
 import io.cairn.engine.keyspace.Limits;
 import io.cairn.engine.recovery.SnapshotSource;
 import io.cairn.engine.resp.RequestDecoder;
+import io.cairn.replication.QuorumSettings;
 import io.cairn.replication.Replication;
 import io.cairn.replication.peer.ReplicationSettings;
 import io.cairn.replication.primary.ReplicaFeed;
@@ -105,12 +106,14 @@ final class SimulatedNode {
                         () -> settings,
                         world::millis,
                         world.random()::nextLong),
+                () -> QuorumSettings.DEFAULTS,
                 (host, toPort) -> {});
+        replication.open();
         up = true;
         world.listen(port, this);
         if (followedPort != 0) {
             follow(followedPort);
-        } else if (engine.isReplica()) {
+        } else {
             replication.promote();
         }
         Replication ticked = replication;

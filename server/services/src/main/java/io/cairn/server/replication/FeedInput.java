@@ -2,6 +2,7 @@ package io.cairn.server.replication;
 
 import io.cairn.engine.resp.ProtocolException;
 import io.cairn.engine.resp.RequestDecoder;
+import io.cairn.replication.primary.FeedQuorum;
 import io.cairn.replication.primary.ReplicaFeed;
 import io.cairn.server.command.Numbers;
 import io.netty.buffer.ByteBuf;
@@ -12,7 +13,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.Locale;
 
 /**
- * Reads a replica's input after PSYNC: acknowledgements and keepalive newlines, neither of which gets a reply.
+ * Reads a replica's input after PSYNC: acknowledgements, reports and keepalive newlines, none of which gets a reply.
  *
  * <p>This handler precedes the connection's regular handler, which no longer sees input but still sees the close.
  *
@@ -39,7 +40,7 @@ final class FeedInput extends ChannelInboundHandlerAdapter {
             if (decoder.excessBytes() > 0) { // No real replica sends a request this large.
                 ctx.close();
             }
-        } catch (ProtocolException e) {
+        } catch (ProtocolException | IllegalArgumentException e) {
             ctx.close();
         } finally {
             in.release();
@@ -55,9 +56,16 @@ final class FeedInput extends ChannelInboundHandlerAdapter {
     }
 
     private void heard(byte[][] args) {
-        if (args.length >= 3
-                && word(args[0]).equals("replconf")
-                && word(args[1]).equals("ack")) {
+        if (args.length < 3 || !word(args[0]).equals("replconf")) {
+            return;
+        }
+        String option = word(args[1]);
+        FeedQuorum quorum = feed.quorum();
+        if (quorum != null && option.equals("logged")) {
+            quorum.onLogged(Numbers.parseLongOr(args[2], -1));
+        } else if (quorum != null && option.equals("report")) {
+            quorum.onReport(new String(args[2], StandardCharsets.US_ASCII));
+        } else if (option.equals("ack")) {
             boolean reportsSynced = args.length >= 5 && word(args[3]).equals("fack");
             feed.onAck(
                     Numbers.parseLongOr(args[2], -1),

@@ -2,8 +2,11 @@ package io.cairn.server.replication;
 
 import io.cairn.engine.Engine;
 import io.cairn.replication.Replication;
+import io.cairn.replication.peer.Capabilities;
 import io.cairn.replication.primary.ReplicaFeed;
 import io.cairn.replication.primary.ReplicaHello;
+import io.cairn.replication.quorum.Address;
+import io.cairn.replication.quorum.Greeting;
 import io.cairn.server.command.Call;
 import io.cairn.server.command.Command;
 import io.cairn.server.command.CommandException;
@@ -81,6 +84,7 @@ final class PrimaryCommands {
         Channel channel = Session.of(call).wire().channel();
         ReplicaHello known = hello(channel);
         ReplicaHello hello = known;
+        Greeting greeting = null;
         for (int i = 1; i < call.count(); i += 2) {
             if (call.is(i, "listening-port")) {
                 long port = call.integer(i + 1);
@@ -95,6 +99,9 @@ final class PrimaryCommands {
                     throw new CommandException("ERR REPLCONF ip-address is not a valid IP address or hostname");
                 }
                 hello = hello.withIp(ip.isEmpty() ? null : ip);
+            } else if (call.is(i, "capa") && call.text(i + 1).startsWith(Capabilities.QUORUM)) {
+                greeting = greeting(call.text(i + 1).substring(Capabilities.QUORUM.length()));
+                hello = hello.withGreeting(greeting);
             } else if (call.is(i, "capa")) {
                 hello = hello.withCapability(call.text(i + 1));
             } else if (call.is(i, "rdb-only")) {
@@ -111,8 +118,21 @@ final class PrimaryCommands {
             }
         }
         channel.attr(HELLO).set(hello);
+        if (greeting != null) {
+            String host = hello.ip() == null ? SocketPeer.remoteHost(channel) : hello.ip();
+            Greeting reply = replication.greet(greeting, new Address(host, hello.listeningPort()));
+            return Reply.simple(Capabilities.QUORUM_REPLY + reply.encode());
+        }
         boolean asksForIds = hello.formerIds() && !known.formerIds();
         return asksForIds ? Reply.simple("OK " + replication.feeds().ids()) : Reply.OK;
+    }
+
+    private static Greeting greeting(String text) {
+        try {
+            return Greeting.parse(text);
+        } catch (IllegalArgumentException e) {
+            throw new CommandException("ERR Invalid quorum capability: " + e.getMessage());
+        }
     }
 
     /** Parses the space-separated list of rdb-filter-only. */
@@ -167,12 +187,12 @@ final class PrimaryCommands {
         if (session.kind() == Session.Kind.REPLICA) {
             return Reply.SILENT;
         }
-        if (replication.isLinkDown() && !takesOver) {
+        Channel channel = session.wire().channel();
+        ReplicaHello hello = hello(channel).orFile(ofFiles.get());
+        if (replication.isLinkDown() && !takesOver && !hello.isFetching()) {
             throw new CommandException(NO_LINK);
         }
         session.kind(Session.Kind.REPLICA);
-        Channel channel = session.wire().channel();
-        ReplicaHello hello = hello(channel).orFile(ofFiles.get());
         Runnable accepting = () -> channel.eventLoop().execute(() -> accept(session, hello, id, offset));
         if (takesOver) {
             threads.execute(() -> {

@@ -31,12 +31,14 @@ final class ReplicationInfo {
     private final Replication replication;
     private final Failover failover;
     private final Configuration configuration;
+    private final QuorumInfo quorum;
 
     ReplicationInfo(Engine engine, Replication replication, Failover failover, Configuration configuration) {
         this.failover = failover;
         this.engine = engine;
         this.replication = replication;
         this.configuration = configuration;
+        this.quorum = new QuorumInfo(engine, replication);
     }
 
     InfoSection section() {
@@ -89,6 +91,7 @@ final class ReplicationInfo {
         fields.add("master_repl_offset", engine.offset());
         fields.add("second_repl_offset", previous == null ? -1 : identity.previousEnd() + 1);
         log(fields);
+        quorum.fields(fields);
         for (Resync.Reason reason : Resync.Reason.values()) {
             fields.add("psync_" + reason.code(), replication.feeds().decisions(reason));
         }
@@ -127,7 +130,7 @@ final class ReplicationInfo {
                     "master_link_down_since_seconds", (now - link.statistics().downSinceMillis()) / 1000);
         }
         fields.add("total_disconnect_time_sec", link.downMillis() / 1000);
-        fields.add("slave_priority", configuration.number(Directives.REPLICA_PRIORITY));
+        fields.add("slave_priority", quorum.priority(configuration.number(Directives.REPLICA_PRIORITY)));
         fields.add("slave_read_only", 1);
         fields.add("replica_announced", configuration.isYes(Directives.REPLICA_ANNOUNCED) ? 1 : 0);
         fields.add("link_partial_resyncs", link.statistics().partialResyncs());
@@ -135,6 +138,7 @@ final class ReplicationInfo {
         fields.add("link_full_requested", link.statistics().fullResyncsStarted(true));
         fields.add("link_full_refused", link.statistics().fullResyncsStarted(false));
         addIfAny(fields, "link_last_refused", link.statistics().lastRefused());
+        addIfAny(fields, "link_refused_reason", link.refusal());
         if (link.neededBytes() > 0) {
             fields.add("link_waits_for_disk_bytes", link.neededBytes());
         }
@@ -165,14 +169,16 @@ final class ReplicationInfo {
             ReplicaFeed feed = feeds.get(i);
             fields.add(
                     "slave" + i,
-                    new InfoValues()
-                            .add("ip", feed.host())
-                            .add("port", feed.hello().listeningPort())
-                            .add("state", feed.state().infoName())
-                            .add("offset", feed.acknowledged())
-                            .add("lag", (now - feed.lastReceivedMillis()) / 1000)
-                            .add("lag_bytes", Math.max(0, engine.offset() - feed.acknowledged()))
-                            .add("lag_millis", ageMillis(feed.acknowledged())));
+                    quorum.replica(
+                            feed,
+                            new InfoValues()
+                                    .add("ip", feed.host())
+                                    .add("port", feed.hello().listeningPort())
+                                    .add("state", feed.state().infoName())
+                                    .add("offset", feed.acknowledged())
+                                    .add("lag", (now - feed.lastReceivedMillis()) / 1000)
+                                    .add("lag_bytes", Math.max(0, engine.offset() - feed.acknowledged()))
+                                    .add("lag_millis", ageMillis(feed.acknowledged()))));
         }
         if (configuration.number(Directives.MIN_REPLICAS) > 0 && replication.link() == null) {
             fields.add(

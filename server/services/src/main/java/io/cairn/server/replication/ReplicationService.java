@@ -4,9 +4,11 @@ import io.cairn.engine.Engine;
 import io.cairn.engine.keyspace.CommandBatch;
 import io.cairn.engine.replay.CommandExecutor;
 import io.cairn.replication.Failover;
+import io.cairn.replication.QuorumSettings;
 import io.cairn.replication.Replication;
 import io.cairn.replication.peer.ReplicationSettings;
 import io.cairn.replication.primary.ReplicaFeeds;
+import io.cairn.replication.quorum.Eligibility;
 import io.cairn.replication.replica.LinkContext;
 import io.cairn.replication.replica.ReplicaLink;
 import io.cairn.server.blocking.Waiters;
@@ -23,6 +25,7 @@ import io.cairn.server.persistence.DumpFile;
 import io.cairn.server.session.Sessions;
 import io.cairn.server.stats.Counters;
 import io.cairn.server.tls.Tls;
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Executor;
@@ -98,7 +101,10 @@ public final class ReplicationService implements AutoCloseable {
                         this::settings,
                         System::currentTimeMillis,
                         () -> ThreadLocalRandom.current().nextLong()),
+                this::quorumSettings,
                 this::primaryChanged);
+        configuration.follow(
+                Directives.MIN_REPLICAS_TO_ACK, value -> replication.leader().require(Integer.parseInt(value)));
         threads = snapshots;
         failover = new Failover(engine, replication, on -> hold(pause, on), snapshots, System::currentTimeMillis);
         rules = new RoleRules(engine, replication, configuration);
@@ -126,8 +132,9 @@ public final class ReplicationService implements AutoCloseable {
     }
 
     /** Starts replicating from the configured primary. If there is none, a former replica is promoted. */
-    public void start() {
-        if (!withPrimary(replication::resume) && engine.isReplica()) {
+    public void start() throws IOException {
+        replication.open();
+        if (!withPrimary(replication::resume)) {
             replication.promote();
         }
         network.repeat(
@@ -164,6 +171,26 @@ public final class ReplicationService implements AutoCloseable {
                 (int) configuration.number(Directives.DATABASES),
                 nodeId.get(),
                 configuration.isYes(BackupDirectives.BACKUP_FOLLOWER));
+    }
+
+    private QuorumSettings quorumSettings() {
+        long timeoutMillis = configuration.number(Directives.REPL_TIMEOUT) * 1000;
+        long lagMillis = configuration.number(Directives.MIN_REPLICAS_LAG) * 1000;
+        // An idle replica is heard once per second, and Redis too allows for the rest of the last second.
+        return new QuorumSettings(
+                nodeId.get(), eligibility(), lagMillis == 0 ? timeoutMillis : lagMillis + 999, timeoutMillis);
+    }
+
+    private Eligibility eligibility() {
+        if (configuration.isYes(BackupDirectives.BACKUP_FOLLOWER)) {
+            return Eligibility.BACKUP_FOLLOWER;
+        }
+        if (configuration.number(Directives.REPLICA_PRIORITY) == 0) {
+            return Eligibility.PRIORITY_0;
+        }
+        return configuration.isYes(ClusterDirectives.ENABLED) && configuration.isYes(ClusterDirectives.NO_FAILOVER)
+                ? Eligibility.NO_FAILOVER
+                : Eligibility.ELIGIBLE;
     }
 
     /** Sets the source of this node's cluster node ID. */

@@ -17,6 +17,7 @@ public final class RoleRules {
     private static final String NOREPLICAS = "NOREPLICAS Not enough good replicas to write.";
     private static final String MASTERDOWN =
             "MASTERDOWN Link with MASTER is down and replica-serve-stale-data is set to 'no'.";
+    private static final String FETCHING = "LOADING Cairn is fetching acknowledged writes from a replica";
 
     private final Engine engine;
     private final Replication replication;
@@ -35,7 +36,7 @@ public final class RoleRules {
     /** Returns the error reply for a write, or null if writes are allowed. */
     public @Nullable String refusesWrite() {
         if (engine.isReplica()) {
-            return READONLY;
+            return replication.isFetching() ? NOREPLICAS : READONLY;
         }
         int wanted = minReplicas;
         boolean tooFew = wanted > 0
@@ -52,6 +53,9 @@ public final class RoleRules {
 
     /** Returns the error reply for a read of stale data, or null if reads are allowed. */
     public @Nullable String refusesStale() {
+        if (replication.isFetching()) {
+            return FETCHING;
+        }
         return !servesStale && engine.isReplica() && replication.isLinkDown() ? MASTERDOWN : null;
     }
 }

@@ -151,6 +151,11 @@ final class SocketPeer implements PeerChannel {
 
     @Override
     public String remoteHost() {
+        return remoteHost(channel);
+    }
+
+    /** The address of a channel's peer, without the port. */
+    static String remoteHost(Channel channel) {
         return channel.remoteAddress() instanceof InetSocketAddress address
                 ? address.getAddress().getHostAddress()
                 : "";

@@ -1,0 +1,163 @@
+package io.cairn.replication;
+
+import io.cairn.engine.Engine;
+import io.cairn.replication.quorum.Eligibility;
+import io.cairn.replication.quorum.LocalNode;
+import io.cairn.replication.quorum.Membership;
+import io.cairn.replication.quorum.VoterState;
+import io.cairn.wal.RecoveryReport;
+import io.cairn.wal.SyncPolicy;
+import io.cairn.wal.Wal;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Path;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Connects the failover protocol to an engine. It keeps the protocol's state in the {@link QuorumFile}, and determines
+ * at startup whether the WAL may have lost its tail.
+ *
+ * <p>Unsynced bytes are acknowledged only while the file names the running kernel, so a restart of the machine is
+ * detected even if the first start after it fails. A node without a WAL stores nothing.
+ *
+ * <p><i>Thread-safe.</i>
+ */
+public final class EngineNode implements LocalNode {
+    private static final Logger LOG = LoggerFactory.getLogger(EngineNode.class);
+
+    private final Engine engine;
+    private final Supplier<QuorumSettings> settings;
+    private final Path directory;
+    private volatile String id;
+    private volatile boolean recordsBoot; // whether the file names the running kernel
+    private VoterState state = VoterState.NONE; // guarded by this
+    private boolean isClosed; // guarded by this
+
+    /** Creates the node with a new ID. It reads nothing yet. */
+    public EngineNode(Engine engine, Supplier<QuorumSettings> settings) {
+        this.engine = engine;
+        this.settings = settings;
+        this.directory = engine.options().directory();
+        this.id = engine.options().newId().get();
+    }
+
+    /** Reads the stored state. The engine must have been recovered and put into its role. */
+    synchronized VoterState load() throws IOException {
+        Wal wal = engine.wal();
+        QuorumFile file = wal == null ? null : QuorumFile.read(directory);
+        if (wal == null || file == null) {
+            return state;
+        }
+        state = file.state();
+        boolean isOriginal = file.isOriginal(directory);
+        Membership membership = state.membership();
+        boolean isCopyOfPrimary = !isOriginal
+                && engine.isReplica()
+                && membership != null
+                && membership.epoch().node().equals(file.node());
+        id = isCopyOfPrimary ? id : file.node();
+        String loss = isOriginal ? lossOf(file, wal.recovery()) : "the data directory was copied or restored";
+        if (loss != null && state.group() != null) {
+            LOG.warn("this node may lack writes that it has acknowledged reason=\"{}\" offset={}", loss, offset());
+            state = wal.recovery().created() ? state.withoutProgress() : state.withLostTail();
+        }
+        return state;
+    }
+
+    private @Nullable String lossOf(QuorumFile file, RecoveryReport recovery) {
+        if (recovery.created() || recovery.end() < file.offset()) {
+            return "the WAL is shorter than it was";
+        }
+        String bootId = file.bootId();
+        boolean trustsPageCache = bootId().equals(bootId) && (recovery.sameBoot() || recovery.closedCleanly());
+        return bootId == null || trustsPageCache ? null : "the machine restarted or a sync failed";
+    }
+
+    private String bootId() {
+        return engine.options().wal().bootId().get();
+    }
+
+    @Override
+    public String id() {
+        String inCluster = settings.get().clusterNodeId();
+        return inCluster == null ? id : inCluster;
+    }
+
+    @Override
+    public long offset() {
+        return engine.offset();
+    }
+
+    @Override
+    public long logged() {
+        Wal wal = engine.wal();
+        if (wal == null) {
+            return -1;
+        }
+        long replicable = wal.replicable();
+        return recordsBoot ? replicable : wal.durable();
+    }
+
+    @Override
+    public Eligibility eligibility() {
+        if (engine.wal() == null) {
+            return Eligibility.NO_WAL;
+        }
+        if (engine.applier().stopped() != null) {
+            return Eligibility.STOPPED;
+        }
+        return engine.keyspace().divergence().first() != null
+                ? Eligibility.DIVERGED
+                : settings.get().eligibility();
+    }
+
+    @Override
+    public synchronized void save(VoterState next) {
+        Wal wal = engine.wal();
+        if (wal != null) {
+            boolean needsBoot = needsBoot(wal);
+            recordsBoot &= needsBoot; // before the sync, so that the sync covers every acknowledgement
+            try {
+                wal.sync();
+                String stamp = QuorumFile.stampOf(directory);
+                new QuorumFile(id, stamp, needsBoot ? bootId() : null, isClosed ? wal.durable() : 0, next)
+                        .write(directory);
+            } catch (IOException e) {
+                throw new UncheckedIOException("cannot write the file quorum: " + e.getMessage(), e);
+            }
+            recordsBoot = needsBoot;
+        }
+        state = next;
+    }
+
+    private boolean needsBoot(Wal wal) {
+        return !isClosed && wal.policy() != SyncPolicy.ALWAYS;
+    }
+
+    /** Rewrites the file after a start or a change of {@code appendfsync}. Until then, only synced bytes count. */
+    synchronized void refresh() {
+        Wal wal = engine.wal();
+        if (wal != null && state.group() != null && recordsBoot != needsBoot(wal)) {
+            try {
+                save(state);
+            } catch (UncheckedIOException e) {
+                LOG.debug("cannot update the quorum state, retrying", e);
+            }
+        }
+    }
+
+    /** Records a clean shutdown. */
+    synchronized void close() {
+        isClosed = true;
+        if (state.group() != null) {
+            try {
+                save(state);
+            } catch (UncheckedIOException e) {
+                LOG.warn("cannot record the shutdown in the quorum state reason=\"{}\"", e.getMessage());
+            }
+        }
+    }
+}

@@ -1,0 +1,80 @@
+package io.cairn.replication;
+
+import io.cairn.engine.Engine;
+import io.cairn.engine.keyspace.CommittedOffset;
+import io.cairn.replication.primary.ReplicaFeeds;
+import io.cairn.replication.quorum.Address;
+import io.cairn.replication.quorum.Leader;
+import io.cairn.replication.quorum.Report;
+import java.util.function.BiConsumer;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+
+/**
+ * Connects a {@link Leader} to the engine's committed offset and to the replicas' connections.
+ *
+ * <p><i>Immutable.</i>
+ *
+ * @param fetcher starts a {@link TailFetch} on another thread
+ */
+record LeaderHost(
+        Engine engine,
+        ReplicaFeeds feeds,
+        Supplier<QuorumSettings> settings,
+        LongSupplier wallMillis,
+        BiConsumer<Report, Address> fetcher)
+        implements Leader.Host {
+    private CommittedOffset offset() {
+        return engine.context().committed();
+    }
+
+    @Override
+    public long millis() {
+        return wallMillis.getAsLong();
+    }
+
+    @Override
+    public String newId() {
+        return engine.options().newId().get();
+    }
+
+    @Override
+    public long silenceMillis() {
+        return settings.get().silenceMillis();
+    }
+
+    @Override
+    public long absenceMillis() {
+        return settings.get().absenceMillis();
+    }
+
+    @Override
+    public void committed(long upTo) {
+        offset().advance(upTo);
+    }
+
+    @Override
+    public void available(boolean enough) {
+        offset().available(enough);
+    }
+
+    @Override
+    public void holdReads() {
+        offset().holdAll();
+    }
+
+    @Override
+    public void announce() {
+        feeds.wakeAll();
+    }
+
+    @Override
+    public void disconnectReplicas(String reason) {
+        feeds.dropAll(reason);
+    }
+
+    @Override
+    public void fetch(Report donor, Address address) {
+        fetcher.accept(donor, address);
+    }
+}

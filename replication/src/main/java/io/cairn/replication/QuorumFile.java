@@ -1,0 +1,129 @@
+package io.cairn.replication;
+
+import io.cairn.engine.directory.DataDirectory;
+import io.cairn.replication.quorum.VoterState;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
+import java.util.List;
+import java.util.zip.CRC32C;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The file {@code quorum} in the data directory, which holds the node's state in the failover protocol. It is replaced
+ * atomically, and has one field per line:
+ *
+ * <pre>
+ *   cairn-quorum 1
+ *   node ID
+ *   stamp
+ *   boot ID, or "-"
+ *   offset
+ *   state, see {@link VoterState#encode}
+ *   CRC-32C of the preceding lines, in hexadecimal
+ * </pre>
+ *
+ * <p><i>Immutable.</i>
+ *
+ * @param node the node's ID outside a cluster
+ * @param stamp the inode and change time of the empty file {@code quorum.id}, which a copy of the directory does not
+ *     preserve
+ * @param bootId the kernel whose page cache may be the only place that holds acknowledged bytes, or null if they are
+ *     all synced
+ * @param offset the end of the WAL at a clean shutdown, and otherwise 0
+ */
+record QuorumFile(String node, String stamp, @Nullable String bootId, long offset, VoterState state) {
+    private static final String NAME = "quorum";
+    private static final String MARKER = "quorum.id";
+    private static final String FORMAT = "cairn-quorum ";
+    private static final String VERSION = "1";
+    private static final String SYNCED = "-";
+
+    /** Reads the file, or returns null if there is none. */
+    static @Nullable QuorumFile read(Path directory) throws IOException {
+        Path file = directory.resolve(NAME);
+        if (!Files.exists(file)) {
+            return null;
+        }
+        String text = Files.readString(file, StandardCharsets.ISO_8859_1);
+        String header = text.lines().findFirst().orElse("");
+        if (header.matches(FORMAT + "[0-9]+") && !header.equals(FORMAT + VERSION)) {
+            throw new IOException("file " + file + " has format " + header.substring(FORMAT.length())
+                    + ", this version reads " + VERSION + ": use the version of Cairn that wrote it");
+        }
+        try {
+            return parse(text);
+        } catch (IllegalArgumentException e) {
+            throw new IOException(
+                    "file " + file + " is corrupt: delete it, and the node will rejoin its primary or its replicas", e);
+        }
+    }
+
+    private static QuorumFile parse(String text) {
+        List<String> lines = text.lines().toList();
+        if (lines.size() != 7) {
+            throw new IllegalArgumentException("expected 7 lines, found " + lines.size());
+        }
+        QuorumFile parsed = new QuorumFile(
+                lines.get(1),
+                lines.get(2),
+                lines.get(3).equals(SYNCED) ? null : lines.get(3),
+                Long.parseLong(lines.get(4)),
+                VoterState.parse(lines.get(5)));
+        if (!parsed.encode().equals(text)) {
+            throw new IllegalArgumentException("checksum mismatch");
+        }
+        return parsed;
+    }
+
+    String encode() {
+        String fields = String.join(
+                "\n",
+                FORMAT + VERSION,
+                node,
+                stamp,
+                bootId == null ? SYNCED : bootId,
+                Long.toString(offset),
+                state.encode(),
+                "");
+        CRC32C crc = new CRC32C();
+        crc.update(fields.getBytes(StandardCharsets.ISO_8859_1));
+        return fields + Long.toHexString(crc.getValue()) + "\n";
+    }
+
+    /** Replaces the file atomically and durably. */
+    void write(Path directory) throws IOException {
+        Path temporary = directory.resolve(NAME + ".tmp");
+        try (FileChannel channel = FileChannel.open(
+                temporary, StandardOpenOption.CREATE, StandardOpenOption.WRITE, StandardOpenOption.TRUNCATE_EXISTING)) {
+            ByteBuffer bytes = StandardCharsets.ISO_8859_1.encode(encode());
+            while (bytes.hasRemaining()) {
+                channel.write(bytes);
+            }
+            channel.force(true);
+        }
+        Files.move(temporary, directory.resolve(NAME), StandardCopyOption.ATOMIC_MOVE);
+        DataDirectory.syncDirectory(directory);
+    }
+
+    /** Whether the directory is the one that this file was written in, rather than a copy. */
+    boolean isOriginal(Path directory) throws IOException {
+        return Files.exists(directory.resolve(MARKER)) && stamp.equals(stampOf(directory));
+    }
+
+    /** Returns the stamp of a directory, and creates the marker if it is missing. */
+    static String stampOf(Path directory) throws IOException {
+        Path marker = directory.resolve(MARKER);
+        if (!Files.exists(marker)) {
+            try (FileChannel channel = FileChannel.open(marker, StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
+                channel.force(true);
+            }
+        }
+        return Files.getAttribute(marker, "unix:ino") + "@" + Files.getAttribute(marker, "unix:ctime");
+    }
+}

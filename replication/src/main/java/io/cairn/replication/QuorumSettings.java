@@ -1,0 +1,20 @@
+package io.cairn.replication;
+
+import io.cairn.replication.quorum.Eligibility;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The settings that the failover protocol depends on, apart from N.
+ *
+ * <p><i>Immutable.</i>
+ *
+ * @param clusterNodeId this node's ID in a cluster, or null
+ * @param eligibility whether the configuration allows this node to be promoted
+ * @param silenceMillis the time after which a replica that sends nothing no longer makes the primary accept writes
+ * @param absenceMillis the time after which an absent replica leaves the membership, outside a cluster
+ */
+public record QuorumSettings(
+        @Nullable String clusterNodeId, Eligibility eligibility, long silenceMillis, long absenceMillis) {
+    /** The defaults outside a cluster. */
+    public static final QuorumSettings DEFAULTS = new QuorumSettings(null, Eligibility.ELIGIBLE, 10_000, 60_000);
+}

@@ -1,0 +1,162 @@
+package io.cairn.replication.replica;
+
+import io.cairn.engine.Engine;
+import io.cairn.engine.resp.ProtocolException;
+import io.cairn.replication.peer.PeerChannel;
+import io.cairn.replication.quorum.Epoch;
+import io.cairn.replication.quorum.Greeting;
+import io.cairn.replication.quorum.Report;
+import io.cairn.replication.quorum.Voter;
+import io.cairn.wal.Subscription;
+import io.cairn.wal.SyncPolicy;
+import io.cairn.wal.Wal;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The failover protocol on a replica's link. It asks the {@link Voter} whether to follow the other node, adopts that
+ * node's announcements, and confirms bytes as soon as they are logged.
+ *
+ * <p><i>Confined to the link thread</i>, except for {@link #source} and {@link #refusal}.
+ */
+final class LinkQuorum {
+    private final Engine engine;
+    private final Voter voter;
+    private final String address;
+    private final @Nullable Report donor;
+    private volatile @Nullable Report source;
+    private volatile @Nullable String refusal;
+
+    private @Nullable PeerChannel channel; // while the stream of a node that supports the protocol is received
+    private @Nullable Subscription syncs;
+    private @Nullable Epoch epoch; // adopted on this connection
+    private @Nullable Report reported;
+    private long confirmed;
+
+    /** @param donor if this node is a candidate that fetches a WAL, the report of the node that has it */
+    LinkQuorum(Engine engine, Voter voter, String host, int port, @Nullable Report donor) {
+        this.engine = engine;
+        this.voter = voter;
+        this.address = host.replaceAll("[^!-~]", "?") + ":" + port;
+        this.donor = donor;
+    }
+
+    /** The report of the node that the last handshake decided to follow, or null if it sent none. */
+    @Nullable
+    Report source() {
+        return source;
+    }
+
+    /** Why the last handshake ended in a refusal, or null if it did not. */
+    @Nullable
+    String refusal() {
+        return refusal;
+    }
+
+    boolean isInGroup() {
+        return voter.state().group() != null;
+    }
+
+    Greeting greeting() {
+        Greeting greeting =
+                donor == null ? voter.greeting(address) : new Greeting(Greeting.Role.FETCHING, voter.report());
+        reported = greeting.report();
+        source = null;
+        return greeting;
+    }
+
+    /** Decides what to do after the handshake. */
+    Voter.Decision meet(@Nullable Greeting reply, Voter.Relation relation) {
+        Report other = reply == null ? null : reply.report();
+        Voter.Decision decision;
+        if (donor == null) {
+            decision = voter.meet(address, reply, relation);
+        } else {
+            boolean hasTail = other != null && Objects.equals(other.group(), donor.group()) && !donor.isAheadOf(other);
+            decision = hasTail ? Voter.Decision.FOLLOW : Voter.Decision.WAIT;
+        }
+        source = decision == Voter.Decision.FOLLOW ? other : null;
+        refusal = decision == Voter.Decision.REFUSE ? refusal(other) : null;
+        return decision;
+    }
+
+    private String refusal(@Nullable Report other) {
+        Report own = voter.report();
+        String theirs = other == null || !Objects.equals(other.group(), own.group())
+                ? "it has the data of another group"
+                : "it is in epoch " + other.adopted().number() + " at offset " + other.offset();
+        return "following the primary could discard acknowledged writes: " + theirs + ", and this node is in epoch "
+                + own.adopted().number() + " at offset " + own.offset();
+    }
+
+    /** Must be called before a snapshot at the given offset replaces the data. */
+    void beforeInstall(long snapshotOffset) {
+        if (snapshotOffset < engine.offset()) {
+            voter.forgetProgress();
+        }
+    }
+
+    /** Called when the stream begins. Returns whether it may contain announcements. */
+    boolean online(@Nullable PeerChannel opened) {
+        channel = source == null || donor != null ? null : opened;
+        return channel != null;
+    }
+
+    void disconnected() {
+        channel = null;
+        epoch = null;
+        if (syncs != null) {
+            syncs.close();
+            syncs = null;
+        }
+    }
+
+    /** Handles an announcement. Everything before it in the stream must be in the WAL. */
+    void announced(String text) {
+        Report primary;
+        try {
+            primary = Report.parse(text);
+        } catch (IllegalArgumentException e) {
+            throw new ProtocolException("invalid announcement: " + e.getMessage());
+        }
+        epoch = voter.adopt(address, primary) ? primary.adopted() : null;
+        confirmed = -1;
+        PeerChannel open = channel;
+        Wal wal = engine.wal();
+        if (syncs == null && epoch != null && open != null && wal != null) {
+            syncs = wal.onDurable(position -> {
+                if (wal.policy() == SyncPolicy.ALWAYS) {
+                    open.execute(this::confirm);
+                }
+            });
+        }
+        tick();
+    }
+
+    /** Sends a report if anything but the offset has changed, and confirms what has been logged. */
+    void tick() {
+        PeerChannel open = channel;
+        if (open == null) {
+            return;
+        }
+        Report now = voter.report();
+        if (reported == null || !now.hasSameStateAs(reported)) {
+            reported = now;
+            open.send(Handshake.command("REPLCONF", "REPORT", now.encode()));
+        }
+        confirm();
+    }
+
+    /** Confirms the bytes that were logged since the last call. */
+    void confirm() {
+        PeerChannel open = channel;
+        if (epoch == null || open == null) {
+            return;
+        }
+        long offset = voter.acknowledgeable(epoch);
+        if (offset > confirmed) {
+            confirmed = offset;
+            open.send(Handshake.command("REPLCONF", "LOGGED", Long.toString(offset)));
+        }
+    }
+}

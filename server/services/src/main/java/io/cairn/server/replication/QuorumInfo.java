@@ -1,0 +1,91 @@
+package io.cairn.server.replication;
+
+import io.cairn.engine.Engine;
+import io.cairn.engine.keyspace.CommittedOffset;
+import io.cairn.replication.Replication;
+import io.cairn.replication.primary.FeedQuorum;
+import io.cairn.replication.primary.ReplicaFeed;
+import io.cairn.replication.quorum.Eligibility;
+import io.cairn.replication.quorum.Leader;
+import io.cairn.replication.quorum.Membership;
+import io.cairn.replication.quorum.Report;
+import io.cairn.server.info.InfoSection;
+import io.cairn.server.info.InfoValues;
+
+/**
+ * The fields of INFO replication about {@code min-replicas-to-ack}. They appear only while it is in use.
+ *
+ * <p><i>Thread-safe.</i>
+ */
+final class QuorumInfo {
+    private final Engine engine;
+    private final Replication replication;
+    private final CommittedOffset committed;
+
+    QuorumInfo(Engine engine, Replication replication) {
+        this.engine = engine;
+        this.replication = replication;
+        this.committed = engine.context().committed();
+    }
+
+    /** The priority that a replica reports to Sentinel. */
+    long priority(long configured) {
+        return replication.voter().mayLackCommittedWrites(committed.required()) ? 0 : configured;
+    }
+
+    /** Adds to the line of a replica whether it counts. */
+    InfoValues replica(ReplicaFeed feed, InfoValues line) {
+        if (!committed.isActive()) {
+            return line;
+        }
+        Eligibility eligibility = feed.eligibility();
+        line.add("counts", eligibility == Eligibility.ELIGIBLE ? "yes" : "no");
+        if (eligibility != Eligibility.ELIGIBLE) {
+            line.add("reason", eligibility.code());
+        }
+        FeedQuorum quorum = feed.quorum();
+        return line.add("logged", quorum == null ? 0 : Math.max(0, quorum.logged()));
+    }
+
+    void fields(InfoSection.Fields fields) {
+        Report own = replication.voter().report();
+        if (!own.isSynchronous() && !committed.isActive()) {
+            return;
+        }
+        Membership membership = own.membership();
+        fields.add("repl_node_id", own.node());
+        fields.add("repl_epoch", own.adopted().number());
+        fields.add("repl_may_have_lost_tail", own.mayHaveLostTail() ? 1 : 0);
+        fields.add(
+                "quorum_acks",
+                membership == null ? committed.required() : membership.current().acks());
+        fields.add(
+                "quorum_members",
+                membership == null ? 0 : membership.current().members().size());
+        Leader.Status status = replication.leader().status();
+        if (status.phase() == Leader.Phase.STOPPED) {
+            return;
+        }
+        long offset = committed.offset();
+        fields.add("quorum_state", state(status));
+        fields.add("quorum_changing", membership != null && membership.previous() != null ? 1 : 0);
+        fields.add("committed_repl_offset", offset);
+        fields.add("uncommitted_bytes", Math.max(0, engine.offset() - offset));
+        fields.add(
+                "counting_replicas",
+                replication.feeds().all().stream()
+                        .filter(feed -> feed.eligibility() == Eligibility.ELIGIBLE)
+                        .count());
+        if (!status.awaited().isEmpty()) {
+            fields.add("quorum_waits_for", String.join(",", status.awaited()));
+        }
+    }
+
+    private static String state(Leader.Status status) {
+        return switch (status.phase()) {
+            case STOPPED, ELECTING -> "electing";
+            case FETCHING -> "fetching";
+            case LEADING -> status.isAvailable() ? "ok" : "no_replicas";
+        };
+    }
+}
