@@ -2,11 +2,12 @@ package io.cairn.snapshot.digest;
 
 import io.cairn.engine.entry.EntrySink;
 import io.cairn.engine.entry.ValueType;
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Compares two keyspaces and lists the keys that differ.
@@ -61,32 +62,45 @@ public final class DumpDiff {
         return right;
     }
 
-    /** One line for each of the first {@code limit} keys that differ; empty if the sides are equal. */
-    public List<String> differences(int limit) {
-        List<String> lines = new ArrayList<>();
-        for (Map.Entry<Name, State> entry : left.keys.entrySet()) {
-            if (lines.size() == limit) {
-                return lines;
-            }
-            State other = right.keys.get(entry.getKey());
-            if (other == null) {
-                lines.add(entry.getKey() + " only on the left");
-            } else if (!other.equals(entry.getValue())) {
-                lines.add(entry.getKey() + " " + difference(entry.getValue(), other));
-            }
+    /**
+     * A key that differs.
+     *
+     * <p><i>Immutable.</i>
+     *
+     * @param key the key in printable form
+     */
+    public record Difference(int db, String key, String description) {
+        private Difference(Name name, String description) {
+            this(name.db, KeyText.of(name.key), description);
         }
-        for (Name name : right.keys.keySet()) {
-            if (lines.size() == limit) {
-                return lines;
-            }
-            if (!left.keys.containsKey(name)) {
-                lines.add(name + " only on the right");
-            }
+
+        @Override
+        public String toString() {
+            return "db=" + db + " key=" + key + " " + description;
         }
-        return lines;
     }
 
-    private static String difference(State a, State b) {
+    /** One line for each of the first {@code limit} keys that differ; empty if the sides are equal. */
+    public List<String> differences(int limit) {
+        return differences().limit(limit).map(Difference::toString).toList();
+    }
+
+    /** All keys that differ. Those that are only on the right come last. */
+    public Stream<Difference> differences() {
+        Stream<Difference> fromLeft = left.keys.entrySet().stream()
+                .filter(entry -> !entry.getValue().equals(right.keys.get(entry.getKey())))
+                .map(entry ->
+                        new Difference(entry.getKey(), difference(entry.getValue(), right.keys.get(entry.getKey()))));
+        Stream<Difference> onlyRight = right.keys.keySet().stream()
+                .filter(name -> !left.keys.containsKey(name))
+                .map(name -> new Difference(name, "only on the right"));
+        return Stream.concat(fromLeft, onlyRight);
+    }
+
+    private static String difference(State a, @Nullable State b) {
+        if (b == null) {
+            return "only on the left";
+        }
         if (a.type != b.type) {
             return "type left=" + a.type.typeName() + " right=" + b.type.typeName();
         }

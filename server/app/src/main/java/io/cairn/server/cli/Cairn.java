@@ -1,9 +1,16 @@
 package io.cairn.server.cli;
 
 import io.cairn.server.backup.tool.BackupTool;
+import io.cairn.server.load.LoadTool;
+import io.cairn.server.rdb.RdbCommand;
+import io.cairn.server.rebalance.RebalanceTool;
+import io.cairn.server.status.StatusCommand;
 import io.cairn.server.tool.CommandLines;
 import io.cairn.server.tool.Console;
 import io.cairn.server.tool.Examples;
+import io.cairn.server.trial.ClusterCommand;
+import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -17,7 +24,7 @@ import picocli.CommandLine.Command;
 @Command(
         name = "cairn",
         description = "Runs and operates Cairn, a Redis-compatible server that keeps its data on disk.")
-@Examples({"cairn backup take /backups/cairn", "cairn backup restore --help"})
+@Examples({"cairn server --port 6379 --dir /var/tmp/cairn", "cairn status", "cairn backup restore --help"})
 public final class Cairn {
     private Cairn() {}
 
@@ -27,18 +34,42 @@ public final class Cairn {
         if (!isServer) {
             CommandLines.discardServerLog();
         }
-        System.exit(run(Console.standard("cairn"), args));
+        System.exit(run(Console.standard(System.getProperty("cairn.alias", "cairn")), args));
     }
 
-    /** Runs a subcommand and returns its exit status. */
+    /**
+     * Runs a subcommand and returns its exit status. If the console is named after an alias such as {@code cairn-load},
+     * the subcommand, which is still the first argument, presents itself as a program of that name.
+     */
     public static int run(Console console, String... args) {
-        return commands(console).execute(args);
+        if (console.tool().equals("cairn")) {
+            return commands(console).execute(args);
+        }
+        CommandLine alias = subcommands(console).stream()
+                .filter(command -> command.getCommandName().equals(args[0]))
+                .findFirst()
+                .orElseThrow();
+        return CommandLines.configure(alias, console)
+                .setExpandAtFiles(true) // as in the first release
+                .execute(Arrays.copyOfRange(args, 1, args.length));
     }
 
-    /** All commands, in the order of the help. */
+    /** The root command with all subcommands. */
     static CommandLine commands(Console console) {
         CommandLine root = new CommandLine(new Cairn());
-        root.addSubcommand(BackupTool.commands(console));
+        subcommands(console).forEach(root::addSubcommand);
         return CommandLines.configure(root, console);
+    }
+
+    /** The subcommands, in the order of the help. */
+    private static List<CommandLine> subcommands(Console console) {
+        List<CommandLine> all = new ArrayList<>();
+        all.add(new CommandLine(new StatusCommand(console)));
+        all.add(BackupTool.commands(console));
+        all.add(new CommandLine(new LoadTool(console)));
+        all.add(RdbCommand.commands(console));
+        all.add(ClusterCommand.command(console));
+        all.add(new CommandLine(new RebalanceTool(console)));
+        return all;
     }
 }

@@ -2,6 +2,7 @@ package io.cairn.server.load;
 
 import io.cairn.engine.offline.DirectoryLoad;
 import io.cairn.server.persistence.Loading;
+import io.cairn.server.tool.Console;
 import io.cairn.server.tool.ProgressLine;
 import java.util.Locale;
 import java.util.concurrent.TimeUnit;
@@ -41,20 +42,9 @@ final class LoadProgress {
                 "%s  %s  %s of %s  %,d keys  %,.0f/s",
                 ProgressLine.share(Math.min(1, bytes / (double) total)),
                 left,
-                size(bytes),
-                size(total),
+                Console.scaledSize(bytes),
+                Console.scaledSize(total),
                 keys,
                 Math.max(0, keys - startedKeys) / seconds);
-    }
-
-    private static String size(long bytes) {
-        String[] units = {"B", "KB", "MB", "GB", "TB"};
-        double size = bytes;
-        int unit = 0;
-        while (size >= 1000 && unit < units.length - 1) {
-            size /= 1000;
-            unit++;
-        }
-        return String.format(Locale.ROOT, unit == 0 ? "%.0f %s" : "%.1f %s", size, units[unit]);
     }
 }

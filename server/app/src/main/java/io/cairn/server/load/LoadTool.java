@@ -2,15 +2,13 @@ package io.cairn.server.load;
 
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
-import ch.qos.logback.classic.LoggerContext;
 import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.Appender;
 import ch.qos.logback.core.AppenderBase;
 import io.cairn.engine.directory.EngineOptions;
 import io.cairn.engine.offline.DirectoryInUseException;
 import io.cairn.engine.offline.DirectoryLoad;
 import io.cairn.engine.rows.StorageException;
-import io.cairn.server.Main;
-import io.cairn.server.config.ConfigException;
 import io.cairn.server.config.ConfigFile;
 import io.cairn.server.config.Configuration;
 import io.cairn.server.config.Directives;
@@ -21,11 +19,15 @@ import io.cairn.server.persistence.DumpFile;
 import io.cairn.server.persistence.FileLoad;
 import io.cairn.server.persistence.Loading;
 import io.cairn.server.replay.FileCommands;
+import io.cairn.server.tool.CommandLines;
+import io.cairn.server.tool.Console;
+import io.cairn.server.tool.Examples;
+import io.cairn.server.tool.ExitStatus;
+import io.cairn.server.tool.Interruption;
+import io.cairn.server.tool.JsonOption;
 import io.cairn.server.tool.ProgressLine;
+import io.cairn.server.tool.ToolException;
 import java.io.IOException;
-import java.io.PrintStream;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -38,23 +40,21 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /**
- * {@code bin/cairn-load}: bulk-loads files into a data directory before a server is started on it.
- *
- * <p>The exit status is 0 on success, 1 on failure and 2 for a usage error.
+ * {@code cairn load}: bulk-loads files into a data directory before a server is started on it.
  *
  * <p><i>Confined to the main thread.</i>
  */
 @Command(
-        name = "cairn-load",
-        mixinStandardHelpOptions = true,
-        versionProvider = LoadTool.Version.class,
-        sortOptions = false,
-        description = "Bulk-loads files into a data directory, much faster than over a connection. The server must"
-                + " not be running.",
+        name = "load",
+        description = {
+            "Bulk-loads dump, append-only and command files into a data directory.",
+            "This is much faster than loading over a connection. The server must not be running."
+        },
         footer = {
             "",
             "FILE is a dump file (RDB), an append-only file, a directory of append-only files or its manifest, or a"
@@ -62,15 +62,18 @@ import picocli.CommandLine.Parameters;
                     + " detected automatically. Files are loaded in order; only the first may be a dump file.",
             "",
             "Run the same command again to resume after an interruption. A server does not start on the directory"
-                    + " until the load is complete.",
-            "",
-            "Exit status: 0 success, 1 failure, 2 usage error."
+                    + " until the load is complete."
         })
+@Examples({
+    "cairn load --dir /var/lib/cairn /var/lib/redis/dump.rdb",
+    "# Replace the data of a configured server with a directory of append-only files",
+    "cairn load --config /etc/cairn/cairn.conf --replace appendonlydir"
+})
 public final class LoadTool implements Callable<Integer> {
     @Option(
             names = "--dir",
             paramLabel = "DIR",
-            description = "The data directory. Default: the same as for cairn-server")
+            description = "The data directory. Default: the same as for cairn server")
     private @Nullable Path directory;
 
     @Option(
@@ -100,57 +103,50 @@ public final class LoadTool implements Callable<Integer> {
     @Parameters(paramLabel = "FILE", arity = "1..*", description = "The files to load")
     private List<Path> files = List.of();
 
-    private final PrintStream out;
+    @Mixin
+    private JsonOption json = new JsonOption();
+
+    private final Console console;
     private volatile @Nullable ProgressLine progress;
 
-    private LoadTool(PrintStream out) {
-        this.out = out;
+    /** Creates the command. */
+    public LoadTool(Console console) {
+        this.console = console;
     }
 
     /** Runs the tool and exits. */
     public static void main(String[] args) {
-        LoadTool command = new LoadTool(new PrintStream(System.err, true, StandardCharsets.UTF_8));
-        command.logHere();
-        Runtime.getRuntime().addShutdownHook(new Thread(command::interrupted, "interrupted"));
-        System.exit(command.run(args));
+        CommandLines.discardServerLog();
+        Console console = Console.standard("cairn-load");
+        System.exit(CommandLines.configure(new CommandLine(new LoadTool(console)), console)
+                .execute(args));
     }
 
-    /** Runs the tool with its messages sent to a stream, and returns the exit status. */
-    static int run(PrintStream out, String... args) {
-        return new LoadTool(out).run(args);
-    }
-
-    private void interrupted() {
-        if (progress != null) {
-            say("interrupted; run the same command to resume");
-        }
-    }
-
-    private int run(String... args) {
-        return new CommandLine(this).setUsageHelpAutoWidth(true).execute(args);
-    }
-
-    /** Runs the load and reports any error in one line. */
     @Override
-    public Integer call() {
+    public Integer call() throws IOException {
+        Logger log = (Logger) LoggerFactory.getLogger(org.slf4j.Logger.ROOT_LOGGER_NAME);
+        Appender<ILoggingEvent> warnings = warnings(log);
+        log.addAppender(warnings);
         try {
             load(configuration());
-            return 0;
+            return ExitStatus.SUCCESS;
         } catch (DirectoryInUseException e) {
-            say(e.getMessage() + "; choose another --dir, or use --replace to discard the existing data");
+            throw new ToolException(
+                    String.valueOf(e.getMessage()),
+                    "choose another --dir, or use --replace to discard the existing data",
+                    e);
         } catch (StorageException e) {
-            say(e.getMessage() + "; then run the same command to resume");
-        } catch (IOException | ConfigException | InvalidPathException e) {
-            say(Main.reason(e));
+            throw new ToolException(String.valueOf(e.getMessage()), "then run the same command to resume", e);
+        } finally {
+            log.detachAppender(warnings);
         }
-        return 1;
     }
 
     private void say(@Nullable String text) {
         ProgressLine line = progress;
-        String message = "cairn-load: " + text;
+        String message = console.tool() + ": " + text;
         if (line == null) {
-            out.println(message);
+            console.messages().println(message);
         } else {
             line.line(message);
         }
@@ -194,7 +190,9 @@ public final class LoadTool implements Callable<Integer> {
                     loading,
                     into);
             LoadProgress far = new LoadProgress(into, loading);
-            try (ProgressLine line = new ProgressLine(out, far::text)) {
+            Interruption interruption = Interruption.runs(() -> say("interrupted; run the same command to resume"));
+            try (interruption;
+                    ProgressLine line = new ProgressLine(console.messages(), far::text)) {
                 progress = line;
                 if (into.isResumed()) {
                     say(String.format(Locale.ROOT, "resuming with %,d keys already loaded", into.keys()));
@@ -212,8 +210,13 @@ public final class LoadTool implements Callable<Integer> {
                 say(String.format(Locale.ROOT, "%,d commands failed and were skipped", load.errors()));
             }
             say(String.format(Locale.ROOT, "%,d keys in %s, after %.1f s", into.keys(), options.directory(), seconds));
+            if (json.isSet()) {
+                console.json(new Result(options.directory(), into.keys(), load.expired(), load.errors(), seconds));
+            }
         }
     }
+
+    private record Result(Path directory, long keys, long expiredKeys, long failedCommands, double seconds) {}
 
     private interface Work {
         void run() throws IOException;
@@ -243,11 +246,8 @@ public final class LoadTool implements Callable<Integer> {
         }
     }
 
-    /** Replaces the server's log output, so that only warnings and errors are shown to the user. */
-    private void logHere() {
-        if (!(LoggerFactory.getILoggerFactory() instanceof LoggerContext context)) {
-            return;
-        }
+    /** Creates an appender that shows the warnings and errors of the server log to the user. */
+    private Appender<ILoggingEvent> warnings(Logger log) {
         AppenderBase<ILoggingEvent> here = new AppenderBase<>() {
             @Override
             protected void append(ILoggingEvent event) {
@@ -256,18 +256,8 @@ public final class LoadTool implements Callable<Integer> {
                 }
             }
         };
-        here.setContext(context);
+        here.setContext(log.getLoggerContext());
         here.start();
-        Logger root = context.getLogger(org.slf4j.Logger.ROOT_LOGGER_NAME);
-        root.detachAndStopAllAppenders();
-        root.addAppender(here);
-    }
-
-    /** Supplies the version for {@code --version}. */
-    static final class Version implements CommandLine.IVersionProvider {
-        @Override
-        public String[] getVersion() {
-            return new String[] {"cairn-load " + io.cairn.server.Version.text()};
-        }
+        return here;
     }
 }

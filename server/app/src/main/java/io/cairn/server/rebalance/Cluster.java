@@ -1,6 +1,7 @@
 package io.cairn.server.rebalance;
 
 import io.cairn.engine.entry.SlotRanges;
+import io.cairn.server.tool.ClusterNode;
 import io.cairn.server.tool.ServerAddress;
 import io.cairn.server.tool.ServerSession;
 import java.io.Closeable;
@@ -31,7 +32,7 @@ final class Cluster implements Closeable {
         }
     }
 
-    private final Map<String, Primary> primaries = new LinkedHashMap<>();
+    private final Map<String, ClusterNode> primaries = new LinkedHashMap<>();
     private final Map<String, ServerSession> connections = new LinkedHashMap<>();
 
     private Cluster() {}
@@ -57,12 +58,12 @@ final class Cluster implements Closeable {
     private static Cluster ask(ServerAddress server) throws IOException {
         Cluster cluster = new Cluster();
         try {
-            List<Primary> known;
+            List<ClusterNode> known;
             try (ServerSession first = server.connect()) {
                 first.timeout(TIMEOUT_MILLIS);
-                known = Primary.of(first.call("CLUSTER", "NODES"), server.host());
+                known = ClusterNode.primaries(first.call("CLUSTER", "NODES"), server.host());
             }
-            for (Primary each : known) {
+            for (ClusterNode each : known) {
                 cluster.add(each, server);
             }
             cluster.check();
@@ -73,7 +74,7 @@ final class Cluster implements Closeable {
         }
     }
 
-    private void add(Primary known, ServerAddress server) throws IOException {
+    private void add(ClusterNode known, ServerAddress server) throws IOException {
         if (known.isFailed()) {
             if (known.slots().isEmpty()) {
                 return;
@@ -83,8 +84,8 @@ final class Cluster implements Closeable {
         ServerSession connection = server.connect(known.host(), known.port());
         connections.put(known.id(), connection);
         connection.timeout(TIMEOUT_MILLIS);
-        List<Primary> own = Primary.of(connection.call("CLUSTER", "NODES"), known.host());
-        Primary itself = own.stream()
+        List<ClusterNode> own = ClusterNode.primaries(connection.call("CLUSTER", "NODES"), known.host());
+        ClusterNode itself = own.stream()
                 .filter(each -> each.isMyself() && each.id().equals(known.id()))
                 .findFirst()
                 .orElseThrow(() -> new UnsettledException(known.address() + " is no longer a primary: try again"));
@@ -93,7 +94,7 @@ final class Cluster implements Closeable {
 
     private void check() throws IOException {
         BitSet all = new BitSet(SlotRanges.SLOTS);
-        for (Primary each : primaries.values()) {
+        for (ClusterNode each : primaries.values()) {
             if (each.openSlot() != null) {
                 throw new IOException(
                         "slot " + each.openSlot() + " is being migrated with SETSLOT, according to " + each.address()
@@ -111,11 +112,11 @@ final class Cluster implements Closeable {
         }
     }
 
-    List<Primary> primaries() {
+    List<ClusterNode> primaries() {
         return List.copyOf(primaries.values());
     }
 
-    Primary primary(String id) {
+    ClusterNode primary(String id) {
         return Objects.requireNonNull(primaries.get(id));
     }
 
@@ -124,8 +125,8 @@ final class Cluster implements Closeable {
     }
 
     /** Finds a primary by its node ID, a prefix of the ID, or its address. */
-    Primary named(String name) {
-        List<Primary> found = primaries.values().stream()
+    ClusterNode named(String name) {
+        List<ClusterNode> found = primaries.values().stream()
                 .filter(each -> !name.isEmpty() && each.id().startsWith(name)
                         || each.address().equals(name))
                 .toList();

@@ -4,11 +4,16 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.cairn.engine.entry.SlotRanges;
 import io.cairn.engine.keyspace.KeySlot;
+import io.cairn.server.tool.ClusterNode;
+import io.cairn.server.tool.Console;
+import io.cairn.server.tool.ProgressLine;
 import io.cairn.server.tool.RefusedException;
 import io.cairn.server.tool.ServerSession;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * Measures the load of each slot.
@@ -29,7 +34,7 @@ final class SlotLoads {
     /** Returns the number of keys in each slot. */
     static long[] keys(Cluster cluster) throws IOException {
         long[] keys = new long[SlotRanges.SLOTS];
-        for (Primary each : cluster.primaries()) {
+        for (ClusterNode each : cluster.primaries()) {
             ServerSession connection = cluster.connection(each.id());
             int[] slots = each.slots().stream().toArray();
             for (int slot : slots) {
@@ -43,18 +48,25 @@ final class SlotLoads {
     }
 
     /** Estimates the bytes in each slot with MEMORY USAGE. */
-    static long[] bytes(Cluster cluster, long[] keys) throws IOException {
+    static long[] bytes(Cluster cluster, long[] keys, Console console) throws IOException {
         long[] bytes = new long[SlotRanges.SLOTS];
-        for (Primary each : cluster.primaries()) {
-            long all = each.slots().stream().mapToLong(slot -> keys[slot]).sum();
-            measure(cluster.connection(each.id()), 1 + all / MAX_MEASURED, bytes);
+        double total = (double) Math.max(1, Arrays.stream(keys).sum());
+        AtomicLong scanned = new AtomicLong();
+        ProgressLine progress = new ProgressLine(
+                console.messages(),
+                () -> ProgressLine.share(Math.min(1, scanned.get() / total)) + "  measuring the keys");
+        try (progress) {
+            for (ClusterNode each : cluster.primaries()) {
+                long all = each.slots().stream().mapToLong(slot -> keys[slot]).sum();
+                measure(cluster.connection(each.id()), 1 + all / MAX_MEASURED, bytes, scanned);
+            }
         }
         return bytes;
     }
 
     /** Scans all keys and measures one in {@code oneIn}. */
-    private static void measure(ServerSession connection, long oneIn, long[] bytes) throws IOException {
-        long seen = 0;
+    private static void measure(ServerSession connection, long oneIn, long[] bytes, AtomicLong scanned)
+            throws IOException {
         String cursor = "0";
         do {
             connection.send("SCAN", cursor, "COUNT", Integer.toString(KEYS_PER_SCAN));
@@ -62,7 +74,7 @@ final class SlotLoads {
             cursor = new String((byte[]) reply.get(0), UTF_8);
             List<byte[]> some = new ArrayList<>();
             for (Object key : (List<?>) reply.get(1)) {
-                if (seen++ % oneIn == 0) {
+                if (scanned.getAndIncrement() % oneIn == 0) {
                     some.add((byte[]) key);
                 }
             }

@@ -4,6 +4,7 @@ import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.LoggerContext;
 import io.cairn.server.Main;
 import io.cairn.server.Version;
+import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
@@ -14,6 +15,7 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 import org.slf4j.LoggerFactory;
 import picocli.CommandLine;
+import picocli.CommandLine.MissingParameterException;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Model.UsageMessageSpec;
@@ -28,11 +30,6 @@ import picocli.CommandLine.UnmatchedArgumentException;
  */
 public final class CommandLines {
     private static final String EXAMPLES_SECTION = "examples";
-
-    private static final Map<String, String> EXIT_STATUSES = Map.of(
-            String.valueOf(ExitStatus.SUCCESS), "Success",
-            String.valueOf(ExitStatus.FAILURE), "Failure; the message names the cause",
-            String.valueOf(ExitStatus.USAGE), "Usage error");
 
     private CommandLines() {}
 
@@ -54,7 +51,7 @@ public final class CommandLines {
         line.setExpandAtFiles(false); // a password or a key pattern may start with @
         line.setParameterExceptionHandler((e, args) -> usageError(e, console));
         line.setExecutionExceptionHandler((e, command, parsed) -> {
-            console.say(Main.reason(e instanceof UncheckedIOException unchecked ? unchecked.getCause() : e));
+            console.say(reason(e));
             return command.getCommandSpec().exitCodeOnExecutionException();
         });
         return line;
@@ -73,6 +70,13 @@ public final class CommandLines {
         }
     }
 
+    private static String reason(Exception e) {
+        if (e instanceof UncheckedIOException && e.getCause() instanceof IOException cause) {
+            return reason(cause);
+        }
+        return e.getMessage() == null ? e.toString() : Main.reason(e);
+    }
+
     private static void declare(CommandLine line) {
         CommandSpec command = line.getCommandSpec();
         // As in redis-cli, -h is the host wherever a command connects to a server.
@@ -80,7 +84,11 @@ public final class CommandLines {
         addOption(command, OptionSpec.builder(help).usageHelp(true), "Show this help");
 
         UsageMessageSpec usage = command.usageMessage();
-        Map<String, String> statuses = new TreeMap<>(EXIT_STATUSES);
+        Map<String, String> statuses = new TreeMap<>();
+        statuses.put(String.valueOf(ExitStatus.SUCCESS), "Success");
+        statuses.put(String.valueOf(command.exitCodeOnExecutionException()), "Failure; the message names the cause");
+        statuses.merge(
+                String.valueOf(command.exitCodeOnInvalidInput()), "Usage error", (a, b) -> "Failure or usage error");
         statuses.putAll(usage.exitCodeList());
         usage.exitCodeList(statuses)
                 .exitCodeListHeading("%nExit status:%n")
@@ -111,9 +119,28 @@ public final class CommandLines {
 
     private static int usageError(ParameterException e, Console console) {
         CommandSpec command = e.getCommandLine().getCommandSpec();
-        List<String> similar = e instanceof UnmatchedArgumentException unknown ? unknown.getSuggestions() : List.of();
-        console.say(e.getMessage() + (similar.isEmpty() ? "" : " (did you mean " + similar.get(0) + "?)") + "; see "
-                + command.qualifiedName() + " --help");
-        return ExitStatus.USAGE;
+        if (String.valueOf(e.getMessage()).startsWith("Missing required subcommand")) {
+            e.getCommandLine().usage(e.getCommandLine().getErr());
+        } else {
+            console.say(problem(e) + "; see " + command.qualifiedName() + " --help");
+        }
+        return command.exitCodeOnInvalidInput();
+    }
+
+    private static String problem(ParameterException e) {
+        if (e instanceof UnmatchedArgumentException unknown
+                && !unknown.getUnmatched().isEmpty()) {
+            // Only the name is quoted, because the value of a misspelled option may be a password.
+            String name = unknown.getUnmatched().get(0).replaceFirst("^(-.*?)=.*", "$1");
+            List<String> similar = unknown.getSuggestions();
+            return "unknown argument " + name + (similar.isEmpty() ? "" : " (did you mean " + similar.get(0) + "?)");
+        }
+        String message = String.valueOf(e.getMessage());
+        if (e instanceof MissingParameterException missing
+                && message.contains("parameter for option")
+                && missing.getMissing().get(0) instanceof OptionSpec option) {
+            return option.longestName() + " needs a value";
+        }
+        return message.replaceFirst("^Error: ", "");
     }
 }

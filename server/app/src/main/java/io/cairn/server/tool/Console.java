@@ -43,8 +43,20 @@ public record Console(String tool, PrintStream out, PrintStream messages) {
         messages.println(tool + ": " + text);
     }
 
-    /** Formats a size. */
+    /** Formats a size in MB, for a column of sizes. */
     public static String size(long bytes) {
         return bytes < 10_000 ? bytes + " B" : String.format(Locale.ROOT, "%,.1f MB", (double) bytes / 1e6);
+    }
+
+    /** Formats a size in the largest unit that fits. */
+    public static String scaledSize(long bytes) {
+        String[] units = {"B", "KB", "MB", "GB", "TB"};
+        double size = bytes;
+        int unit = 0;
+        while (size >= 1000 && unit < units.length - 1) {
+            size /= 1000;
+            unit++;
+        }
+        return String.format(Locale.ROOT, unit == 0 ? "%.0f %s" : "%.1f %s", size, units[unit]);
     }
 }

@@ -13,9 +13,24 @@ public final class RefusedException extends IOException {
     private final String error;
 
     RefusedException(String error) {
-        super("the server replied: " + error
-                + (error.startsWith("NOAUTH") ? " Give the password with --pass or REDISCLI_AUTH." : ""));
+        super("the server replied: " + error + remedy(error));
         this.error = error;
+    }
+
+    private static String remedy(String error) {
+        if (error.startsWith("NOAUTH")) {
+            return " Give the password with --pass, --askpass or REDISCLI_AUTH.";
+        }
+        if (error.startsWith("NOPERM")) {
+            return "; grant the permission with ACL SETUSER, or choose another --user";
+        }
+        if (error.contains("without any password configured")) {
+            return " Omit --pass and unset REDISCLI_AUTH.";
+        }
+        if (error.contains("requires TLS")) {
+            return "; add --tls";
+        }
+        return error.contains("cluster support disabled") ? "; connect to a node of a cluster" : "";
     }
 
     /** The error reply without its leading dash. */

@@ -1,32 +1,32 @@
 package io.cairn.server.tool;
 
-import io.cairn.server.tls.ClientTls;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
-import javax.net.ssl.SSLContext;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /**
- * The connection options of the tools, named as in redis-cli.
+ * The connection options of redis-cli. Once they are parsed, any thread may connect.
  *
- * <p><i>Confined to the main thread.</i>
+ * <p><i>Thread-safe.</i>
  */
 public final class ServerAddress {
+    private static final int MAX_PORT = 65_535;
+
     @Option(
             names = {"-h", "--host"},
             paramLabel = "HOST",
-            defaultValue = "127.0.0.1",
-            description = "The server. Default: ${DEFAULT-VALUE}")
-    private String host = "";
+            description = "The server. Default: 127.0.0.1")
+    private String host = "127.0.0.1";
 
     @Option(
             names = {"-p", "--port"},
             paramLabel = "PORT",
-            defaultValue = "6379",
-            description = "Its port. Default: ${DEFAULT-VALUE}")
-    private int port;
+            description = "Its port. Default: 6379")
+    private int port = 6379;
 
     @Option(
             names = {"-s", "--socket"},
@@ -40,53 +40,70 @@ public final class ServerAddress {
     @Option(
             names = {"-a", "--pass"},
             paramLabel = "PASSWORD",
-            description = "The password. Default: the variable REDISCLI_AUTH, which other users cannot see")
+            description = "The password. Default: the variable REDISCLI_AUTH")
     private @Nullable String password;
 
-    @Option(names = "--tls", description = "Connect with TLS")
-    private boolean isSecure;
+    @Option(names = "--askpass", description = "Read the password from standard input")
+    private boolean asksForPassword;
 
+    @Mixin
+    private TlsOptions tls = new TlsOptions();
+
+    private long timeoutMillis = Long.MAX_VALUE;
+
+    /** As in redis-cli, the parts of the URI override earlier options and are overridden by later ones. */
     @Option(
-            names = "--cacert",
-            paramLabel = "FILE",
-            description = "CA certificates to verify the server with. Default: Java's trust store")
-    private String caFile = "";
-
-    @Option(names = "--cert", paramLabel = "FILE", description = "The client certificate")
-    private String certificate = "";
-
-    @Option(names = "--key", paramLabel = "FILE", description = "Its private key")
-    private String key = "";
-
-    private @Nullable SSLContext tls;
+            names = {"-u", "--uri"},
+            paramLabel = "URI",
+            converter = ServerUri.Converter.class,
+            description = "The server as redis://[[USER:]PASSWORD@]HOST[:PORT], or rediss://... for TLS")
+    void uri(ServerUri uri) {
+        host = Objects.requireNonNullElse(uri.host(), host);
+        port = Objects.requireNonNullElse(uri.port(), port);
+        user = uri.user() == null ? user : uri.user();
+        password = uri.password() == null ? password : uri.password();
+        if (uri.isSecure()) {
+            tls.enable();
+        }
+    }
 
     /** The value of {@code --host}. */
     public String host() {
         return host;
     }
 
+    /** The selected server: its socket, or its host and port. */
+    public String name() {
+        return socket == null ? host + ":" + port : socket.toString();
+    }
+
+    /** Limits the wait for each reply on new connections, including the login. By default there is no limit. */
+    public void timeout(long millis) {
+        timeoutMillis = millis;
+    }
+
     /** Connects to the selected server. */
     public ServerSession connect() throws IOException {
-        return socket == null ? connect(host, port) : ServerSession.open(socket, login());
+        return socket == null ? connect(host, port) : ServerSession.open(socket, login(), timeoutMillis);
     }
 
     /** Connects to another server with the same credentials and certificate. */
     public ServerSession connect(String otherHost, int otherPort) throws IOException {
-        List<String> login = login();
-        if (!isSecure && !(caFile + certificate + key).isEmpty()) {
-            throw new IllegalArgumentException("--cacert, --cert and --key go with --tls");
+        if (otherPort < 1 || otherPort > MAX_PORT) {
+            throw new ToolException("invalid port " + otherPort, "give a port from 1 to " + MAX_PORT);
         }
-        if (isSecure && tls == null) {
-            tls = ClientTls.context(caFile, certificate, key);
-        }
-        return ServerSession.open(otherHost, otherPort, tls, login);
+        return ServerSession.open(otherHost, otherPort, tls, login(), timeoutMillis);
     }
 
     /** The arguments of AUTH. */
-    private List<String> login() {
+    private synchronized List<String> login() throws IOException {
+        if (asksForPassword) {
+            password = PasswordPrompt.read();
+            asksForPassword = false;
+        }
         String known = password == null ? System.getenv("REDISCLI_AUTH") : password;
         if (user != null && known == null) {
-            throw new IllegalArgumentException("--user needs a password: --pass, or REDISCLI_AUTH");
+            throw new ToolException("--user needs a password", "give it with --pass, --askpass or REDISCLI_AUTH");
         }
         return known == null || known.isEmpty() ? List.of() : user == null ? List.of(known) : List.of(user, known);
     }

@@ -4,14 +4,14 @@ import io.cairn.server.peers.PeerConnection;
 import java.io.Closeable;
 import java.io.EOFException;
 import java.io.IOException;
+import java.net.SocketTimeoutException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.security.cert.CertificateException;
 import java.util.ArrayList;
 import java.util.List;
-import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLException;
-import org.jspecify.annotations.Nullable;
 
 /**
  * A command-line tool's session with a server. It adds the login, pipelining and the tools' error messages to
@@ -21,58 +21,79 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ServerSession implements Closeable {
     private static final int CONNECT_MILLIS = 10_000;
+    private static final String SEE_LOG = "see the server log";
 
     /** The pipeline depth of {@link #sendOneOfMany}. */
     private static final int MAX_UNANSWERED = 100;
 
     private final PeerConnection connection;
+    private final String address;
+    private final String remedyIfDropped;
+    private boolean hasReplied;
     private int unanswered;
 
-    private ServerSession(PeerConnection connection) {
+    private ServerSession(PeerConnection connection, String address, String remedyIfDropped) {
         this.connection = connection;
+        this.address = address;
+        this.remedyIfDropped = remedyIfDropped;
+    }
+
+    /** Connects over TCP, without TLS and without a login. */
+    public static ServerSession open(String host, int port, long timeoutMillis) throws IOException {
+        return open(host, port, new TlsOptions(), List.of(), timeoutMillis);
     }
 
     /**
      * Connects over TCP.
      *
-     * @param tls null for a connection without TLS
      * @param login the arguments of AUTH; empty for no authentication
      */
-    static ServerSession open(String host, int port, @Nullable SSLContext tls, List<String> login) throws IOException {
+    static ServerSession open(String host, int port, TlsOptions tls, List<String> login, long timeoutMillis)
+            throws IOException {
         String address = host + ":" + port;
+        SSLEngine engine = tls.engine(host, port);
         PeerConnection connection;
         try {
-            connection = PeerConnection.connect(host, port, CONNECT_MILLIS);
+            connection = PeerConnection.connect(
+                    host, port, timeoutMillis == Long.MAX_VALUE ? CONNECT_MILLIS : timeoutMillis);
         } catch (IOException e) {
-            throw new IOException("no server at " + address + ": " + e.getMessage(), e);
+            throw new ToolException(
+                    "no server at " + address + ": " + e.getMessage(),
+                    "check the address and that the server is running",
+                    e);
         }
         try {
-            if (tls != null) {
-                SSLEngine engine = tls.createSSLEngine(host, port);
-                engine.setUseClientMode(true);
+            if (engine != null) {
                 connection.startTls(engine);
             }
         } catch (IOException e) {
             connection.close();
             Throwable reason = e.getCause() instanceof SSLException cause ? cause : e;
-            throw new IOException("TLS handshake failed with " + address + ": " + reason.getMessage(), e);
+            String remedy = reason.getCause() instanceof CertificateException
+                    ? "give the CA of the server's certificate with --cacert"
+                    : "check that this is its tls-port; " + tls.remedyIfDropped();
+            throw new ToolException("TLS handshake failed with " + address + ": " + reason.getMessage(), remedy, e);
         }
-        connection.timeout(Long.MAX_VALUE);
-        return new ServerSession(connection).authenticate(address, login);
+        connection.timeout(timeoutMillis);
+        return new ServerSession(connection, address, tls.remedyIfDropped()).authenticate(login);
     }
 
     /** Connects to a Unix socket. */
-    static ServerSession open(Path socket, List<String> login) throws IOException {
+    static ServerSession open(Path socket, List<String> login, long timeoutMillis) throws IOException {
         PeerConnection connection;
         try {
             connection = PeerConnection.connect(socket);
         } catch (IOException e) {
-            throw new IOException("cannot connect to " + socket + ": " + e.getMessage(), e);
+            throw new ToolException(
+                    "cannot connect to " + socket + ": " + e.getMessage(),
+                    "check that the server is running, and its unixsocket and unixsocketperm",
+                    e);
         }
-        return new ServerSession(connection).authenticate(socket.toString(), login);
+        connection.timeout(timeoutMillis);
+        return new ServerSession(connection, socket.toString(), SEE_LOG).authenticate(login);
     }
 
-    private ServerSession authenticate(String address, List<String> login) throws IOException {
+    private ServerSession authenticate(List<String> login) throws IOException {
         try {
             if (!login.isEmpty()) {
                 List<String> command = new ArrayList<>(List.of("AUTH"));
@@ -82,13 +103,14 @@ public final class ServerSession implements Closeable {
             return this;
         } catch (RefusedException e) {
             close();
-            String cause = e.error().startsWith("WRONGPASS")
-                    ? "wrong password or user name for "
-                    : "authentication failed at ";
-            throw new IOException(cause + address + ": " + e.error(), e);
+            if (e.error().startsWith("WRONGPASS")) {
+                throw new ToolException(
+                        "wrong password or user name for " + address, "check --user and --pass, or REDISCLI_AUTH", e);
+            }
+            throw new IOException("authentication failed at " + address + ": " + e.getMessage(), e);
         } catch (IOException e) {
             close();
-            throw new IOException("the connection to " + address + " failed during AUTH: " + e.getMessage(), e);
+            throw e;
         }
     }
 
@@ -156,10 +178,19 @@ public final class ServerSession implements Closeable {
     }
 
     private Object reply() throws IOException {
+        boolean isFirst = !hasReplied;
+        hasReplied = true;
         try {
             return connection.reply(RefusedException::new);
-        } catch (EOFException e) {
-            throw new IOException("the server closed the connection", e);
+        } catch (RefusedException e) {
+            throw e;
+        } catch (SocketTimeoutException e) {
+            throw new ToolException(address + " did not reply in time", "check the server's load and its log", e);
+        } catch (IOException e) {
+            String problem = e instanceof EOFException
+                    ? "the server at " + address + " closed the connection"
+                    : "the connection to " + address + " failed: " + e.getMessage();
+            throw new ToolException(problem, isFirst ? remedyIfDropped : SEE_LOG, e);
         }
     }
 

@@ -5,7 +5,11 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.google.gson.JsonObject;
+import io.cairn.server.cli.Cairn;
+import io.cairn.server.support.CommandRun;
 import io.cairn.server.support.RunningServer;
+import io.cairn.server.tool.Console;
 import io.cairn.snapshot.RdbFile;
 import io.cairn.snapshot.digest.DumpDiff;
 import io.cairn.snapshot.peer.Await;
@@ -17,7 +21,6 @@ import io.cairn.snapshot.rdb.RdbEvents;
 import io.cairn.snapshot.rdb.RdbReadOptions;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
-import java.io.PrintStream;
 import java.nio.charset.Charset;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -34,12 +37,12 @@ final class LoadIT {
     private Path directory;
 
     private int load(Object... args) {
-        List<String> all =
-                new ArrayList<>(List.of("--dir", directory.resolve("data").toString()));
+        List<String> all = new ArrayList<>(
+                List.of("load", "--dir", directory.resolve("data").toString()));
         for (Object arg : args) {
             all.add(arg.toString());
         }
-        return LoadTool.run(new PrintStream(told, true, UTF_8), all.toArray(String[]::new));
+        return Cairn.run(Console.of("cairn", told, told), all.toArray(String[]::new));
     }
 
     private String told() {
@@ -65,6 +68,17 @@ final class LoadIT {
 
     private static void read(Path file, DumpDiff diff, boolean isLeft) throws IOException {
         RdbFile.load(file, isLeft ? diff.left() : diff.right(), RdbEvents.NONE, RdbReadOptions.DEFAULT);
+    }
+
+    @Test
+    void reportsTheResultAsJson() throws IOException {
+        Path commands = Files.writeString(directory.resolve("commands"), "SET a x\r\nINCR a\r\nSET b 1\r\n");
+        JsonObject result = CommandRun.of(
+                        "load", "--dir", directory.resolve("data"), "--skip-errors", "--json", commands)
+                .exited(0)
+                .json();
+        assertEquals(2, result.get("keys").getAsInt());
+        assertEquals(1, result.get("failed_commands").getAsInt());
     }
 
     @Test

@@ -5,6 +5,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.google.gson.JsonElement;
+import com.google.gson.JsonObject;
+import io.cairn.server.cli.Cairn;
+import io.cairn.server.support.CommandRun;
 import io.cairn.server.support.RunningServer;
 import io.cairn.server.tool.Console;
 import io.cairn.snapshot.peer.FreePort;
@@ -45,13 +49,14 @@ class RebalanceIT {
     private record Run(int status, String out, String messages) {}
 
     private Run tool(Object... args) {
-        List<String> all = new ArrayList<>(List.of("-p", ports.get(0).toString()));
+        List<String> all =
+                new ArrayList<>(List.of("rebalance", "-p", ports.get(0).toString()));
         Arrays.stream(args).map(Object::toString).forEach(all::add);
         ByteArrayOutputStream out = new ByteArrayOutputStream();
         ByteArrayOutputStream messages = new ByteArrayOutputStream();
         Console console = new Console(
                 "cairn-rebalance", new PrintStream(out, true, UTF_8), new PrintStream(messages, true, UTF_8));
-        int status = RebalanceTool.run(console, all.toArray(String[]::new));
+        int status = Cairn.run(console, all.toArray(String[]::new));
         return new Run(status, out.toString(UTF_8), messages.toString(UTF_8));
     }
 
@@ -129,8 +134,21 @@ class RebalanceIT {
         try (RespClient client = new RespClient(ports.get(0))) {
             client.succeed("CONFIG", "SET", "cluster-slot-migration-log-max-len", 0);
         }
-        succeed();
+        JsonObject plan = CommandRun.of("rebalance", "-p", ports.get(0), "--json")
+                .exited(0)
+                .json();
+        assertEquals(1, plan.getAsJsonArray("moves").size());
+        for (JsonElement primary : plan.getAsJsonArray("primaries")) {
+            assertEquals(
+                    8192,
+                    primary.getAsJsonObject()
+                            .getAsJsonObject("after")
+                            .get("slots")
+                            .getAsDouble(),
+                    8192 * 0.02);
+        }
         assertTrue(succeed().contains("nothing to move"));
+        assertEquals("{\"cancelled_nodes\":0}\n", succeed("--cancel", "--json"));
     }
 
     @ParameterizedTest

@@ -9,6 +9,7 @@ import io.cairn.server.support.RunningServer;
 import io.cairn.server.tls.TestAuthority;
 import io.cairn.snapshot.peer.FreePort;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -62,9 +63,51 @@ class ServerAddressIT {
         }
     }
 
-    /** Java knows many authorities, and none of a test. */
     @Test
-    void refusesAServerThatNobodySpeaksFor() throws IOException {
+    void acceptsAUriACaDirectoryAServerNameAndInsecure() throws IOException {
+        Path authorities = Files.createDirectory(directory.resolve("authorities"));
+        Files.copy(directory.resolve("ca.crt"), authorities.resolve("ca.crt"));
+        try (RunningServer server = start()) {
+            assertTrue(server.port() > 0);
+            for (String trust : List.of("--cacertdir=" + authorities, "--insecure")) {
+                ServerAddress address = address(
+                        "--uri=rediss://keeper:secret@127.0.0.1:" + port,
+                        trust,
+                        "--sni=localhost",
+                        "--cert=" + file("client.crt"),
+                        "--key=" + file("client.key"));
+                try (ServerSession connection = address.connect()) {
+                    assertEquals("keeper", connection.call("ACL", "WHOAMI"));
+                }
+            }
+        }
+    }
+
+    @Test
+    void namesTheMissingTlsOption() throws IOException {
+        try (RunningServer server = start();
+                RunningServer plain = RunningServer.inMemory()) {
+            assertEquals(port, Integer.toString(server.port()));
+            assertRemedy("--cert and --key", "-p", port, "--tls", "--cacert", file("ca.crt"));
+            assertRemedy("--cert and --key", "-p", port, "--tls", "--cacert", file("ca.crt"), "-a", "secret");
+            assertRemedy("with --cacert", "-p", port, "--tls");
+            assertRemedy("add --tls", "-p", port);
+            assertRemedy("add --tls", "-p", port, "-a", "secret");
+            assertRemedy("its tls-port", "-p", Integer.toString(plain.port()), "--tls", "--insecure");
+        }
+    }
+
+    private static void assertRemedy(String remedy, String... words) {
+        IOException refused = assertThrows(IOException.class, () -> {
+            try (ServerSession connection = address(words).connect()) {
+                connection.call("PING");
+            }
+        });
+        assertTrue(String.valueOf(refused.getMessage()).contains(remedy), refused.getMessage());
+    }
+
+    @Test
+    void refusesAServerWhoseCaIsUnknown() throws IOException {
         try (RunningServer server = start()) {
             assertTrue(server.port() > 0);
             IOException refused = assertThrows(
@@ -92,6 +135,7 @@ class ServerAddressIT {
         ConfigException refused = assertThrows(
                 ConfigException.class,
                 () -> address("--tls", "--cacert", file("none.crt")).connect());
-        assertTrue(String.valueOf(refused.getMessage()).contains("none.crt"), refused.getMessage());
+        assertTrue(
+                String.valueOf(refused.getMessage()).startsWith("--cacert " + file("none.crt")), refused.getMessage());
     }
 }

@@ -7,6 +7,7 @@ import io.cairn.server.config.TlsDirectives;
 import io.netty.handler.ssl.JdkSslContext;
 import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslProvider;
+import io.netty.handler.ssl.util.InsecureTrustManagerFactory;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -24,23 +25,42 @@ public final class ClientTls {
     /**
      * Creates the context for TLS connections.
      *
-     * @param caFile the CA file; empty for the JDK's trust store
+     * @param caFile the CA file; if it and {@code caDirectory} are empty, the JDK's trust store is used
      * @param certificate the client certificate file; empty, like {@code key}, for none
-     * @throws ConfigException naming the file that cannot be used
+     * @param isInsecure whether to accept any server certificate
+     * @throws ConfigException naming the option and the file that cannot be used
      */
-    public static SSLContext context(String caFile, String certificate, String key) throws IOException {
+    public static SSLContext context(
+            String caFile, String caDirectory, String certificate, String key, boolean isInsecure) throws IOException {
+        try {
+            return create(caFile, caDirectory, certificate, key, isInsecure);
+        } catch (ConfigException e) {
+            // The files are read as if they were the server's, so the message names directives.
+            throw new ConfigException(String.valueOf(e.getMessage())
+                    .replace(TlsDirectives.CA_FILE.name() + " ", "--cacert ")
+                    .replace(TlsDirectives.CA_DIR.name() + " ", "--cacertdir ")
+                    .replace(TlsDirectives.CERT_FILE.name() + " ", "--cert ")
+                    .replace(TlsDirectives.KEY_FILE.name() + " ", "--key "));
+        }
+    }
+
+    private static SSLContext create(
+            String caFile, String caDirectory, String certificate, String key, boolean isInsecure) throws IOException {
         if (certificate.isEmpty() != key.isEmpty()) {
-            throw new ConfigException("a client certificate and its key must be given together");
+            throw new ConfigException("a client certificate and its key must be given together: use --cert and --key");
         }
         List<String> files = new ArrayList<>();
         name(files, TlsDirectives.CA_FILE.name(), caFile);
+        name(files, TlsDirectives.CA_DIR.name(), caDirectory);
         name(files, TlsDirectives.CERT_FILE.name(), certificate);
         name(files, TlsDirectives.KEY_FILE.name(), key);
         Configuration configuration = new Configuration();
         ConfigFile.load(configuration, files.toArray(String[]::new));
         SslContextBuilder client = SslContextBuilder.forClient().sslProvider(SslProvider.JDK);
         TrustStore trust = TrustStore.read(configuration);
-        if (!caFile.isEmpty()) {
+        if (isInsecure) {
+            client.trustManager(InsecureTrustManagerFactory.INSTANCE);
+        } else if (!caFile.isEmpty() || !caDirectory.isEmpty()) {
             // The tools have no option for the security level, so only the minimums of the JDK apply.
             client.trustManager(new PeerVerifier(trust, new SecurityLevel(0)));
         }

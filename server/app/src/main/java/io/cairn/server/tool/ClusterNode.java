@@ -1,4 +1,4 @@
-package io.cairn.server.rebalance;
+package io.cairn.server.tool;
 
 import io.cairn.engine.entry.SlotRanges;
 import java.io.IOException;
@@ -8,52 +8,53 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A primary as listed by CLUSTER NODES.
+ * A node as listed by CLUSTER NODES.
  *
  * <p><i>Immutable.</i>
  *
- * @param isMyself whether the node reported this itself, which makes {@code slots} authoritative
+ * @param primaryId the node that a replica follows; otherwise null
  * @param openSlot a slot that SETSLOT has marked as migrating or importing, or null; a node reports only its own
  */
-record Primary(
+public record ClusterNode(
         String id,
         String host,
         int port,
+        List<String> flags,
+        @Nullable String primaryId,
         BitSet slots,
-        boolean isMyself,
-        boolean isFailed,
         @Nullable String openSlot) {
     private static final int ID_AT = 0;
     private static final int ADDRESS_AT = 1;
     private static final int FLAGS_AT = 2;
+    private static final int PRIMARY_AT = 3;
     private static final int SLOTS_AT = 8;
 
     /**
-     * Parses the primaries in a CLUSTER NODES reply.
+     * Parses a CLUSTER NODES reply. Nodes in the handshake are left out, because they are not members yet.
      *
      * @param askedHost the host at which the replying node was reached, since it may not know its own address
      */
-    static List<Primary> of(String nodes, String askedHost) throws IOException {
+    public static List<ClusterNode> all(String nodes, String askedHost) throws IOException {
         try {
             return nodes.lines()
-                    .map(line -> line.split(" "))
-                    .filter(words -> isPrimary(words[FLAGS_AT]))
-                    .map(words -> of(words, askedHost))
+                    .map(line -> of(line.split(" "), askedHost))
+                    .filter(node -> !node.flags.contains("handshake"))
                     .toList();
         } catch (IllegalArgumentException | IndexOutOfBoundsException e) {
             throw new IOException("unexpected format of CLUSTER NODES: " + nodes, e);
         }
     }
 
-    private static boolean isPrimary(String flags) {
-        List<String> all = List.of(flags.split(","));
-        return all.contains("master") && !all.contains("handshake") && !all.contains("noaddr");
+    /** Like {@link #all}, but returns only the primaries that have an address. */
+    public static List<ClusterNode> primaries(String nodes, String askedHost) throws IOException {
+        return all(nodes, askedHost).stream()
+                .filter(node -> node.isPrimary() && node.hasAddress())
+                .toList();
     }
 
-    private static Primary of(String[] words, String askedHost) {
+    private static ClusterNode of(String[] words, String askedHost) {
         String address = words[ADDRESS_AT].replaceFirst("[@,].*", "");
         int colon = address.lastIndexOf(':');
-        List<String> flags = List.of(words[FLAGS_AT].split(","));
         BitSet slots = new BitSet(SlotRanges.SLOTS);
         String open = null;
         for (String word : Arrays.asList(words).subList(Math.min(SLOTS_AT, words.length), words.length)) {
@@ -63,18 +64,38 @@ record Primary(
                 slots.or(SlotRanges.of(word));
             }
         }
-        return new Primary(
+        return new ClusterNode(
                 words[ID_AT],
                 colon == 0 ? askedHost : address.substring(0, colon),
                 Integer.parseInt(address.substring(colon + 1)),
+                List.of(words[FLAGS_AT].split(",")),
+                words[PRIMARY_AT].equals("-") ? null : words[PRIMARY_AT],
                 slots,
-                flags.contains("myself"),
-                flags.contains("fail"),
                 open);
     }
 
+    /** Whether the node is a primary. */
+    public boolean isPrimary() {
+        return flags.contains("master");
+    }
+
+    /** Whether the node reported this itself, which makes {@code slots} authoritative. */
+    public boolean isMyself() {
+        return flags.contains("myself");
+    }
+
+    /** Whether a majority of the primaries considers the node failed. */
+    public boolean isFailed() {
+        return flags.contains("fail");
+    }
+
+    /** Whether {@code host} and {@code port} are known. */
+    public boolean hasAddress() {
+        return !flags.contains("noaddr");
+    }
+
     /** Returns {@code host:port}. */
-    String address() {
+    public String address() {
         return host + ":" + port;
     }
 }

@@ -1,0 +1,138 @@
+package io.cairn.server.status;
+
+import io.cairn.engine.entry.SlotRanges;
+import io.cairn.server.Main;
+import io.cairn.server.tool.ClusterNode;
+import io.cairn.server.tool.ServerAddress;
+import io.cairn.server.tool.ServerSession;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The status of all nodes of a cluster, with the topology that one of them reports. The names of the components are the
+ * members of the JSON output.
+ *
+ * @param health that of the worst node; a node that is down makes it critical
+ * @param nodes ordered by slots, each primary followed by its replicas
+ */
+record ClusterStatus(Health health, String clusterState, long slotsOk, List<Member> nodes) {
+    /** Nodes are queried concurrently, so that the timeouts of unresponsive ones do not add up. */
+    private static final int MAX_THREADS = 64;
+
+    /**
+     * A node of the cluster.
+     *
+     * @param status null if the node could not be queried
+     */
+    record Member(
+            String id,
+            String address,
+            String role,
+            @Nullable String primaryId,
+            String slots,
+            int slotCount,
+            Health health,
+            List<Problem> problems,
+            @Nullable NodeStatus status) {}
+
+    /** Queries the other nodes, given a session with the first one and its status. */
+    static ClusterStatus query(ServerAddress server, ServerSession first, NodeStatus own) throws IOException {
+        InfoFields info = InfoFields.parse(first.call("CLUSTER", "INFO"));
+        List<ClusterNode> nodes = ordered(ClusterNode.all(first.call("CLUSTER", "NODES"), server.host()));
+        ExecutorService threads = new ThreadPoolExecutor(
+                MAX_THREADS,
+                MAX_THREADS,
+                0,
+                TimeUnit.SECONDS,
+                new LinkedBlockingQueue<>(),
+                task -> new Thread(task, "status"));
+        try {
+            List<CompletableFuture<Member>> queries = nodes.stream()
+                    .map(node -> CompletableFuture.supplyAsync(
+                            () -> node.isMyself() ? member(node, own, own.problems()) : query(server, node), threads))
+                    .toList();
+            List<Member> members = queries.stream().map(CompletableFuture::join).toList();
+            Health worst = members.stream()
+                    .map(Member::health)
+                    .max(Comparator.naturalOrder())
+                    .orElse(Health.UNKNOWN);
+            String state = info.text("cluster_state");
+            return new ClusterStatus(
+                    worst == Health.DOWN || !state.equals("ok") ? Health.CRITICAL : worst,
+                    state,
+                    info.number("cluster_slots_ok"),
+                    members);
+        } finally {
+            threads.shutdownNow();
+        }
+    }
+
+    private static List<ClusterNode> ordered(List<ClusterNode> nodes) {
+        List<ClusterNode> rest = new ArrayList<>(nodes);
+        rest.sort(Comparator.comparingInt((ClusterNode node) ->
+                        node.slots().isEmpty() ? SlotRanges.SLOTS : node.slots().nextSetBit(0))
+                .thenComparing(ClusterNode::host)
+                .thenComparingInt(ClusterNode::port));
+        List<ClusterNode> ordered = new ArrayList<>();
+        for (ClusterNode primary : rest.stream().filter(ClusterNode::isPrimary).toList()) {
+            ordered.add(primary);
+            rest.stream()
+                    .filter(node -> !node.isPrimary() && Objects.equals(node.primaryId(), primary.id()))
+                    .forEach(ordered::add);
+        }
+        rest.removeAll(ordered);
+        ordered.addAll(rest); // replicas whose primary is unknown
+        return ordered;
+    }
+
+    private static Member query(ServerAddress server, ClusterNode node) {
+        String remedy = "If the node is gone for good, run CLUSTER FORGET " + node.id() + " on all other nodes.";
+        if (!node.hasAddress()) {
+            return down(node, "The cluster does not know the address of this node.", remedy);
+        }
+        try (ServerSession session = server.connect(node.host(), node.port())) {
+            NodeStatus status = NodeStatus.query(session, node.address());
+            List<Problem> problems = new ArrayList<>(status.problems());
+            if (node.isFailed()) {
+                problems.add(
+                        0,
+                        new Problem(
+                                Health.CRITICAL,
+                                "marked_failed",
+                                "The node replies to clients, but the cluster considers it failed.",
+                                "If it has just restarted, wait. Otherwise check that its cluster bus port is reachable."));
+            }
+            return member(node, status, problems);
+        } catch (IOException e) {
+            return down(node, "The node could not be queried: " + Main.reason(e) + ".", remedy);
+        }
+    }
+
+    private static Member down(ClusterNode node, String description, String remedy) {
+        return member(node, null, List.of(new Problem(Health.CRITICAL, "unreachable", description, remedy)));
+    }
+
+    private static Member member(ClusterNode node, @Nullable NodeStatus status, List<Problem> problems) {
+        return new Member(
+                node.id(),
+                node.address(),
+                node.isPrimary() ? "primary" : "replica",
+                node.primaryId(),
+                SlotRanges.text(node.slots()),
+                node.slots().cardinality(),
+                status == null
+                        ? Health.DOWN
+                        : problems.isEmpty() ? status.health() : problems.get(0).severity(),
+                problems,
+                status);
+    }
+}

@@ -1,0 +1,58 @@
+package io.cairn.server.status;
+
+import java.util.HashMap;
+import java.util.Map;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/** The fields of INFO or CLUSTER INFO, or the subfields of one field. Control characters are replaced. */
+record InfoFields(Map<String, String> values) {
+    private static final Pattern CONTROL = Pattern.compile("\\p{Cc}");
+
+    static InfoFields parse(String text) {
+        return split(text, "\r?\n", ':');
+    }
+
+    /** The {@code name=value} subfields of a field. */
+    InfoFields parts(String name) {
+        return split(text(name), ",", '=');
+    }
+
+    private static InfoFields split(String text, String separator, char assignment) {
+        Map<String, String> values = new HashMap<>();
+        for (String field : text.split(separator, -1)) {
+            int at = field.indexOf(assignment);
+            if (at > 0) {
+                values.put(
+                        field.substring(0, at),
+                        CONTROL.matcher(field.substring(at + 1)).replaceAll("?"));
+            }
+        }
+        return new InfoFields(values);
+    }
+
+    boolean has(String name) {
+        return values.containsKey(name);
+    }
+
+    /** A value, or an empty string if the field is missing. */
+    String text(String name) {
+        return values.getOrDefault(name, "");
+    }
+
+    /** A value, or 0 if the field is missing or not an integer. */
+    long number(String name) {
+        Long number = optionalNumber(name);
+        return number == null ? 0 : number;
+    }
+
+    /** A value, or null if the field is missing or not an integer. */
+    @Nullable
+    Long optionalNumber(String name) {
+        try {
+            return Long.valueOf(text(name));
+        } catch (NumberFormatException e) {
+            return null;
+        }
+    }
+}

@@ -1,0 +1,209 @@
+package io.cairn.server.status;
+
+import io.cairn.server.tool.ServerSession;
+import java.io.IOException;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The status of one server. The names of the components are the members of the JSON output, so they must not change.
+ * What does not apply to the server, or is not reported by it, is null.
+ *
+ * @param problems the most severe first
+ * @param primary the link of a replica to its primary
+ */
+record NodeStatus(
+        String address,
+        Health health,
+        List<Problem> problems,
+        String version,
+        long uptimeSeconds,
+        boolean clusterEnabled,
+        String role,
+        long offset,
+        long keys,
+        long clients,
+        long commandsPerSecond,
+        long memoryBytes,
+        @Nullable Long diskFreeBytes,
+        @Nullable Link primary,
+        List<Replica> replicas,
+        @Nullable Quorum quorum,
+        @Nullable Wal wal,
+        @Nullable Backups backups) {
+
+    /** The state is {@code up}, {@code down} or {@code full_resync}. */
+    record Link(
+            String address,
+            String state,
+            @Nullable Long applyLagBytes,
+            @Nullable Long applyLagMillis) {}
+
+    /**
+     * A connected replica.
+     *
+     * @param counts whether its acknowledgements count for synchronous replication
+     * @param reason why they do not
+     */
+    record Replica(
+            String address,
+            String state,
+            long offset,
+            long lagBytes,
+            @Nullable Long lagMillis,
+            @Nullable Boolean counts,
+            @Nullable String reason) {}
+
+    /** Synchronous replication as a primary sees it. */
+    record Quorum(
+            String state,
+            long requiredAcks,
+            long countingReplicas,
+            long committedOffset,
+            long uncommittedBytes,
+            List<String> waitsFor) {}
+
+    /**
+     * The retained WAL.
+     *
+     * @param replicaAbsenceSeconds the estimated time for which a replica can be disconnected without a full resync
+     */
+    record Wal(
+            long bytes,
+            long retentionBytes,
+            long oldestSeconds,
+            @Nullable Long replicaAbsenceSeconds) {}
+
+    /** Base backups and WAL archiving. */
+    record Backups(
+            @Nullable Instant lastTime,
+            @Nullable Long lastAgeSeconds,
+            boolean lastFailed,
+            boolean inProgress,
+            @Nullable Archive archive) {}
+
+    record Archive(long lagBytes, boolean failing, long gaps) {}
+
+    static NodeStatus query(ServerSession session, String address) throws IOException {
+        // Redis before 7.0 accepts only one section.
+        return of(address, InfoFields.parse(session.call("INFO") + "\n" + session.call("INFO", "health")));
+    }
+
+    static NodeStatus of(String address, InfoFields info) {
+        List<Problem> problems = problems(info);
+        boolean isReplica = info.text("role").equals("slave");
+        return new NodeStatus(
+                address,
+                problems.isEmpty()
+                        ? info.has("ready") ? Health.OK : Health.UNKNOWN
+                        : problems.get(0).severity(),
+                problems,
+                version(info),
+                info.number("uptime_in_seconds"),
+                info.number("cluster_enabled") == 1,
+                isReplica ? "replica" : "primary",
+                info.number(isReplica ? "slave_repl_offset" : "master_repl_offset"),
+                keys(info),
+                info.number("connected_clients"),
+                info.number("instantaneous_ops_per_sec"),
+                info.number("used_memory"),
+                info.optionalNumber("disk_free_bytes"),
+                isReplica ? link(info) : null,
+                replicas(info),
+                info.has("quorum_state") ? quorum(info) : null,
+                info.number("wal_enabled") == 1 ? wal(info) : null,
+                info.has("backup_last_time") ? backups(info) : null);
+    }
+
+    private static List<Problem> problems(InfoFields info) {
+        List<Problem> problems = new ArrayList<>();
+        for (String name = "problem0"; info.has(name); name = "problem" + problems.size()) {
+            InfoFields parts = info.parts(name);
+            problems.add(new Problem(
+                    parts.text("severity").equals("warning") ? Health.WARNING : Health.CRITICAL,
+                    parts.text("code"),
+                    info.text(name + "_description"),
+                    info.text(name + "_remedy")));
+        }
+        return problems;
+    }
+
+    private static String version(InfoFields info) {
+        if (info.has("cairn_version")) {
+            return "Cairn " + info.text("cairn_version");
+        }
+        return info.has("valkey_version")
+                ? "Valkey " + info.text("valkey_version")
+                : "Redis " + info.text("redis_version");
+    }
+
+    private static long keys(InfoFields info) {
+        return info.values().keySet().stream()
+                .filter(name -> name.matches("db[0-9]+"))
+                .mapToLong(name -> info.parts(name).number("keys"))
+                .sum();
+    }
+
+    private static Link link(InfoFields info) {
+        return new Link(
+                info.text("master_host") + ":" + info.text("master_port"),
+                info.number("master_sync_in_progress") == 1 ? "full_resync" : info.text("master_link_status"),
+                info.optionalNumber("apply_lag_bytes"),
+                info.optionalNumber("apply_lag_millis"));
+    }
+
+    private static List<Replica> replicas(InfoFields info) {
+        List<Replica> replicas = new ArrayList<>();
+        while (info.has("slave" + replicas.size())) {
+            InfoFields replica = info.parts("slave" + replicas.size());
+            replicas.add(new Replica(
+                    replica.text("ip") + ":" + replica.text("port"),
+                    replica.text("state"),
+                    replica.number("offset"),
+                    replica.has("lag_bytes")
+                            ? replica.number("lag_bytes")
+                            : Math.max(0, info.number("master_repl_offset") - replica.number("offset")),
+                    replica.optionalNumber("lag_millis"),
+                    replica.has("counts") ? replica.text("counts").equals("yes") : null,
+                    replica.values().get("reason")));
+        }
+        return replicas;
+    }
+
+    private static Quorum quorum(InfoFields info) {
+        String waitsFor = info.text("quorum_waits_for");
+        return new Quorum(
+                info.text("quorum_state"),
+                info.number("quorum_acks"),
+                info.number("counting_replicas"),
+                info.number("committed_repl_offset"),
+                info.number("uncommitted_bytes"),
+                waitsFor.isEmpty() ? List.of() : List.of(waitsFor.split(",", -1)));
+    }
+
+    private static Wal wal(InfoFields info) {
+        long absence = info.number("repl_absence_seconds");
+        return new Wal(
+                info.number("repl_backlog_histlen"),
+                info.number("repl_backlog_size"),
+                info.number("repl_backlog_seconds"),
+                absence < 0 ? null : absence);
+    }
+
+    private static Backups backups(InfoFields info) {
+        long lastSeconds = info.number("backup_last_time");
+        long nowSeconds = info.number("server_time_usec") / 1_000_000;
+        Archive archive = new Archive(
+                info.number("archive_lag_bytes"),
+                info.text("archive_last_status").equals("err"),
+                info.number("archive_gaps"));
+        return new Backups(
+                lastSeconds == 0 ? null : Instant.ofEpochSecond(lastSeconds),
+                lastSeconds == 0 ? null : Math.max(0, nowSeconds - lastSeconds),
+                info.text("backup_last_status").equals("err"),
+                info.number("backup_in_progress") == 1,
+                info.number("archive_enabled") == 1 ? archive : null);
+    }
+}

@@ -1,0 +1,8 @@
+package io.cairn.server.status;
+
+/**
+ * A problem of a node.
+ *
+ * @param code one of the codes in docs/monitoring.md, or {@code unreachable}
+ */
+record Problem(Health severity, String code, String description, String remedy) {}

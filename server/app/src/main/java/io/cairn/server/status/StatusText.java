@@ -1,0 +1,198 @@
+package io.cairn.server.status;
+
+import static io.cairn.server.tool.Console.scaledSize;
+
+import io.cairn.engine.entry.SlotRanges;
+import io.cairn.server.status.ClusterStatus.Member;
+import io.cairn.server.status.NodeStatus.Archive;
+import io.cairn.server.status.NodeStatus.Backups;
+import io.cairn.server.status.NodeStatus.Link;
+import io.cairn.server.status.NodeStatus.Quorum;
+import io.cairn.server.status.NodeStatus.Replica;
+import io.cairn.server.status.NodeStatus.Wal;
+import io.cairn.server.tool.Console;
+import java.util.List;
+import java.util.Locale;
+import org.jspecify.annotations.Nullable;
+
+/** Prints the status of a node or a cluster for a reader. */
+final class StatusText {
+    private static final int SHORT_ID_LENGTH = 8;
+    private static final String NONE = "-";
+
+    private StatusText() {}
+
+    static void print(NodeStatus node, Console console) {
+        Table table = new Table();
+        table.add("Server", node.address() + ", " + node.version() + ", up " + duration(node.uptimeSeconds()));
+        table.add(
+                "Health", node.health() + (node.health() == Health.UNKNOWN ? " (the server does not report it)" : ""));
+        table.add("Role", role(node));
+        table.add(
+                "Data",
+                count(node.keys(), "key") + ", " + scaledSize(node.memoryBytes()) + " of memory"
+                        + (node.diskFreeBytes() == null
+                                ? ""
+                                : ", " + scaledSize(node.diskFreeBytes()) + " free on disk"));
+        table.add(
+                "Load",
+                count(node.clients(), "client") + ", " + count(node.commandsPerSecond(), "command") + " per second");
+        if (node.replicas().isEmpty()) {
+            table.add("Replicas", "none");
+        }
+        for (int i = 0; i < node.replicas().size(); i++) {
+            table.add(i == 0 ? "Replicas" : "", replica(node.replicas().get(i)));
+        }
+        if (node.quorum() != null) {
+            table.add("Quorum", quorum(node.quorum()));
+        }
+        table.add("WAL", node.wal() == null ? "none" : wal(node.wal()));
+        if (node.backups() != null) {
+            table.add("Backups", lastBackup(node.backups()));
+            table.add("Archiving", archive(node.backups().archive()));
+        }
+        table.print(console);
+        print(node.problems(), "", console);
+    }
+
+    static void print(ClusterStatus cluster, Console console) {
+        console.line(
+                "Health %s, cluster state %s, %d of %d slots served, %s",
+                cluster.health(),
+                cluster.clusterState(),
+                cluster.slotsOk(),
+                SlotRanges.SLOTS,
+                count(cluster.nodes().size(), "node"));
+        console.line("");
+        Table table = new Table();
+        table.add("NODE", "ID", "ROLE", "HEALTH", "SLOTS", "KEYS", "LAG", "WAL", "LAST BACKUP");
+        for (Member member : cluster.nodes()) {
+            NodeStatus node = member.status();
+            Wal wal = node == null ? null : node.wal();
+            table.add(
+                    (member.primaryId() == null ? "" : "  ") + member.address(),
+                    member.id()
+                            .substring(0, Math.min(SHORT_ID_LENGTH, member.id().length())),
+                    member.role(),
+                    member.health().toString(),
+                    member.primaryId() == null ? Integer.toString(member.slotCount()) : NONE,
+                    node == null ? NONE : String.format(Locale.ROOT, "%,d", node.keys()),
+                    lag(member, cluster),
+                    wal == null ? NONE : scaledSize(wal.bytes()) + ", " + duration(wal.oldestSeconds()),
+                    node == null || node.backups() == null ? NONE : backupAge(node.backups()));
+        }
+        table.print(console);
+        cluster.nodes().forEach(member -> print(member.problems(), " on " + member.address(), console));
+    }
+
+    private static void print(List<Problem> problems, String where, Console console) {
+        for (Problem problem : problems) {
+            console.line("");
+            console.line("%s%s (%s): %s", problem.severity(), where, problem.code(), problem.description());
+            console.line("  %s", problem.remedy());
+        }
+    }
+
+    private static String role(NodeStatus node) {
+        Link link = node.primary();
+        if (link == null) {
+            return "primary, offset " + node.offset();
+        }
+        return "replica of " + link.address() + ", " + state(link) + ", offset " + node.offset()
+                + (link.applyLagBytes() == null
+                        ? ""
+                        : ", apply lag " + lag(link.applyLagBytes(), link.applyLagMillis()));
+    }
+
+    private static String state(Link link) {
+        return link.state().equals("full_resync") ? "full resync" : "link " + link.state();
+    }
+
+    private static String replica(Replica replica) {
+        String counts = replica.counts() == null
+                ? ""
+                : replica.counts()
+                        ? ", counts for the quorum"
+                        : ", does not count for the quorum (" + replica.reason() + ")";
+        return replica.address() + ", " + replica.state() + ", lag " + lag(replica.lagBytes(), replica.lagMillis())
+                + counts;
+    }
+
+    /** The lag of a replica according to its primary, which measures both offsets at the same time. */
+    private static String lag(Member member, ClusterStatus cluster) {
+        NodeStatus node = member.status();
+        if (node == null || node.primary() == null) {
+            return NONE;
+        }
+        if (!node.primary().state().equals("up")) {
+            return state(node.primary());
+        }
+        for (Member other : cluster.nodes()) {
+            NodeStatus primary = other.status();
+            if (primary != null && other.id().equals(member.primaryId())) {
+                return primary.replicas().stream()
+                        .filter(replica -> replica.address().equals(member.address()))
+                        .findFirst()
+                        .map(replica -> lag(replica.lagBytes(), replica.lagMillis()))
+                        .orElseGet(() -> scaledSize(Math.max(0, primary.offset() - node.offset())));
+            }
+        }
+        return NONE;
+    }
+
+    private static String lag(long bytes, @Nullable Long millis) {
+        if (millis == null || bytes == 0) {
+            return scaledSize(bytes);
+        }
+        return scaledSize(bytes) + ", " + (millis < 1000 ? millis + " ms" : duration(millis / 1000));
+    }
+
+    private static String quorum(Quorum quorum) {
+        return quorum.state() + ", " + quorum.requiredAcks() + " of "
+                + count(quorum.countingReplicas(), "counting replica")
+                + " must acknowledge, committed offset " + quorum.committedOffset() + ", "
+                + scaledSize(quorum.uncommittedBytes()) + " uncommitted"
+                + (quorum.waitsFor().isEmpty() ? "" : ", waiting for " + String.join(", ", quorum.waitsFor()));
+    }
+
+    private static String wal(Wal wal) {
+        Long absence = wal.replicaAbsenceSeconds();
+        return scaledSize(wal.bytes()) + " covering " + duration(wal.oldestSeconds()) + ", retention "
+                + scaledSize(wal.retentionBytes())
+                + (absence == null ? "" : " (about " + duration(absence) + " of writes)");
+    }
+
+    private static String backupAge(Backups backups) {
+        Long age = backups.lastAgeSeconds();
+        return age == null ? "none" : duration(age) + " ago";
+    }
+
+    private static String lastBackup(Backups backups) {
+        return (backups.lastTime() == null ? "none" : "last at " + backups.lastTime() + ", " + backupAge(backups))
+                + (backups.lastFailed() ? "; the last attempt failed" : "")
+                + (backups.inProgress() ? "; one is in progress" : "");
+    }
+
+    private static String archive(@Nullable Archive archive) {
+        if (archive == null) {
+            return "off";
+        }
+        return (archive.failing() ? "failing" : "on") + ", lag " + scaledSize(archive.lagBytes())
+                + (archive.gaps() == 0 ? "" : ", " + count(archive.gaps(), "gap"));
+    }
+
+    private static String count(long count, String noun) {
+        return String.format(Locale.ROOT, "%,d %s%s", count, noun, count == 1 ? "" : "s");
+    }
+
+    /** Rounds down to the largest unit that fits at least twice. */
+    private static String duration(long seconds) {
+        if (seconds < 120) {
+            return seconds + " s";
+        }
+        if (seconds < 7200) {
+            return seconds / 60 + " min";
+        }
+        return seconds < 172_800 ? seconds / 3600 + " h" : count(seconds / 86_400, "day");
+    }
+}

@@ -1,0 +1,83 @@
+package io.cairn.server.tool;
+
+import io.cairn.server.tls.ClientTls;
+import java.io.IOException;
+import java.util.List;
+import javax.net.ssl.SNIHostName;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLEngine;
+import javax.net.ssl.SSLParameters;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Option;
+
+/** The TLS options of redis-cli. As there, the server's certificate is verified but its host name is not. */
+final class TlsOptions {
+    @Option(names = "--tls", description = "Connect with TLS")
+    private boolean isEnabled;
+
+    @Option(
+            names = "--cacert",
+            paramLabel = "FILE",
+            description = "CA certificates to verify the server with. Default: Java's trust store")
+    private String caFile = "";
+
+    @Option(names = "--cacertdir", paramLabel = "DIR", description = "A directory of CA certificates")
+    private String caDirectory = "";
+
+    @Option(names = "--cert", paramLabel = "FILE", description = "The client certificate")
+    private String certificate = "";
+
+    @Option(names = "--key", paramLabel = "FILE", description = "Its private key")
+    private String key = "";
+
+    @Option(names = "--sni", paramLabel = "HOST", description = "The server name indication")
+    private String serverName = "";
+
+    @Option(names = "--insecure", description = "Do not verify the server's certificate")
+    private boolean isInsecure;
+
+    private @Nullable SSLContext context; // guarded by this
+
+    void enable() {
+        isEnabled = true;
+    }
+
+    /** Creates the client engine for a connection, or returns null without TLS. */
+    synchronized @Nullable SSLEngine engine(String host, int port) throws IOException {
+        if (!isEnabled) {
+            if (isInsecure || !(caFile + caDirectory + certificate + key + serverName).isEmpty()) {
+                throw new ToolException(
+                        "--cacert, --cacertdir, --cert, --key, --sni and --insecure go with --tls", "add --tls");
+            }
+            return null;
+        }
+        if (context == null) {
+            context = ClientTls.context(caFile, caDirectory, certificate, key, isInsecure);
+        }
+        SSLEngine engine = context.createSSLEngine(host, port);
+        engine.setUseClientMode(true);
+        if (!serverName.isEmpty()) {
+            SSLParameters parameters = engine.getSSLParameters();
+            try {
+                parameters.setServerNames(List.of(new SNIHostName(serverName)));
+            } catch (IllegalArgumentException e) {
+                throw new ToolException("--sni " + serverName + " is not a host name", "give a DNS name", e);
+            }
+            engine.setSSLParameters(parameters);
+        }
+        return engine;
+    }
+
+    /**
+     * The likely remedy if a server drops the connection before its first reply. In TLS 1.3 that is also how a client
+     * learns that its certificate was rejected, because its side of the handshake is complete by then.
+     */
+    String remedyIfDropped() {
+        if (!isEnabled) {
+            return "if the port uses TLS, add --tls";
+        }
+        return certificate.isEmpty()
+                ? "if the server requires a client certificate, give --cert and --key"
+                : "check that the server trusts the certificate in --cert; its log has the reason";
+    }
+}
