@@ -44,22 +44,23 @@ final class ExampleRunner implements AutoCloseable {
             "it runs the tests or the benchmarks",
             "archive-command",
             "it would upload to remote storage",
-            "bin/cairn-cluster",
+            "bin/cairn[- ]cluster",
             "ClusterLauncherIT runs it");
 
     /** These commands are skipped, and the rest of their block is executed. */
     private static final Map<String, String> EXCLUDED_COMMANDS = Map.of(
             "^apt-get ", "it installs what the tests already need",
             "^bin/cairn-test", "it runs the tests",
-            "-h SENTINEL", "it needs a Sentinel");
+            "-h SENTINEL", "it needs a Sentinel",
+            "^cairn status -p 7000$", "it needs a cluster with a failed node, and StatusIT covers it");
 
     /** Any other program fails the test, so that a new example is either executed or excluded deliberately. */
     private static final Pattern PROGRAMS = Pattern.compile(
-            "(until )?((bin/)?cairn-(server|backup|load|rebalance)|redis-(cli|server)|cp|chmod|mkdir|java) .*");
+            "(until )?((bin/)?cairn[- ](server|status|config|check|log|backup|load|rdb|rebalance)|redis-(cli|server)|cp|chmod|mkdir)( .*)?");
 
-    private static final Pattern SERVER = Pattern.compile("(bin/)?(cairn-server|redis-server|cairn-backup follow) .*");
+    private static final Pattern SERVER = Pattern.compile("(bin/)?(cairn[- ]server|redis-server|cairn[- ]backup follow) .*");
     private static final Pattern CONNECTING_TOOL = Pattern.compile(
-            "(bin/)?cairn-(rebalance|backup (?!list|show|verify|prune|restore|follow|export(?!.*--to-server))).*");
+            "(bin/)?cairn[- ](status|rebalance|backup (?!list|show|verify|prune|restore|follow|export(?!.*--to-server))).*");
     private static final Pattern HOST = Pattern.compile(
             "\\b\\d+(\\.\\d+){3}\\b|(?<=-h |follow |replicaof |replicaof \")(?!no one)[\\w.-]+|\\b[\\w.-]+\\.example\\b");
     private static final Pattern PORT = Pattern.compile("(?<=-p |\\bport |127\\.0\\.0\\.1[: ])[1-9]\\d+\\b(?!\\.)");
@@ -186,7 +187,7 @@ final class ExampleRunner implements AutoCloseable {
     }
 
     private String startServer(String line) throws IOException {
-        if (line.contains("cairn-backup follow")) { // it opens no port
+        if (line.contains("backup follow")) { // it opens no port
             return shell.startServer(localized(line)).output();
         }
         Matcher given = Pattern.compile("--port (\\d+)").matcher(line);

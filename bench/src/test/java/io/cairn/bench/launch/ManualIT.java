@@ -120,7 +120,7 @@ class ManualIT {
         examples.substitute("timeout 10000", "timeout " + Await.PATIENCE_MILLIS); // the machine may stall
         examples.before("failover to 127.0.0.1 7000", () -> awaitOnlineReplica(6379));
         examples.before("shutdown save", () -> removeCairn("replicated"));
-        examples.before("cairn-load", () -> removeCairn("copied"));
+        examples.before("cairn load", () -> removeCairn("copied"));
         examples.before("-p 6379 replicaof", () -> examples.run(REDIS));
         examples.before("failover to 127.0.0.1 6379", () -> awaitOnlineReplica(7000));
         examples.before("-p 7000 save", () -> {

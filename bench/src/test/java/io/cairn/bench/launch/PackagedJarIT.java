@@ -150,6 +150,14 @@ class PackagedJarIT {
         assertTrue(shell.run(app + " get other:1").startsWith("NOPERM"));
     }
 
+    /** The exit status 3 is accepted because a stall of the machine is reported as a problem. */
+    @Test
+    void statusOverTlsWithAPasswordFromStandardInput() throws IOException {
+        String status = shell.run("echo pw | cairn status --json --timeout 180 --user operator --askpass --tls"
+                + " --cacert ca.crt --cert server.crt --key server.key -p " + tlsPort + " || [ $? -eq 3 ]");
+        assertTrue(status.contains("\"role\":\"primary\""), status);
+    }
+
     @Test
     void replicationOverTlsIntoTheMemoryEngine() throws IOException {
         client.succeed("SET", "before", "snapshot");
@@ -185,6 +193,7 @@ class PackagedJarIT {
             assertEquals("OK", reader.text("SAVE"));
         }
         restored.stop();
+        assertTrue(shell.run("cairn rdb digest restored/dump.rdb").contains("restored/dump.rdb keys="));
     }
 
     private static String persistence(String field) throws IOException {
