@@ -58,7 +58,8 @@ final class ExampleRunner implements AutoCloseable {
     private static final Pattern PROGRAMS = Pattern.compile(
             "(until )?((bin/)?cairn[- ](server|status|config|check|log|backup|load|rdb|rebalance)|redis-(cli|server)|cp|chmod|mkdir)( .*)?");
 
-    private static final Pattern SERVER = Pattern.compile("(bin/)?(cairn[- ]server|redis-server|cairn[- ]backup follow) .*");
+    private static final Pattern SERVER =
+            Pattern.compile("(bin/)?(cairn[- ]server|redis-server|cairn[- ]backup follow) .*");
     private static final Pattern CONNECTING_TOOL = Pattern.compile(
             "(bin/)?cairn[- ](status|rebalance|backup (?!list|show|verify|prune|restore|follow|export(?!.*--to-server))).*");
     private static final Pattern HOST = Pattern.compile(

@@ -72,7 +72,10 @@ public final class StatusCommand implements Callable<Integer> {
         server.timeout(TimeUnit.SECONDS.toMillis(timeoutSeconds));
         try (ServerSession session = server.connect()) {
             NodeStatus node = NodeStatus.query(session, server.name());
-            if (onlyThisNode || !node.clusterEnabled()) {
+            // A node that is loading its data refuses CLUSTER NODES.
+            boolean isLoading =
+                    node.problems().stream().anyMatch(problem -> problem.code().equals("loading"));
+            if (onlyThisNode || !node.clusterEnabled() || isLoading) {
                 return report(node, node.health(), () -> StatusText.print(node, console));
             }
             ClusterStatus cluster = ClusterStatus.query(server, session, node);
