@@ -20,7 +20,7 @@ groups:
 
       # Everything that the status page lists under "Problems", unless it has its own alert.
       - alert: CairnProblem
-        expr: cairn_problem{severity="critical"} == 1
+        expr: cairn_problem{severity="critical", problem!="too_few_replicas"} == 1
         for: 1m
         labels: {severity: critical}
         annotations:
@@ -62,6 +62,21 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has lost a replica"
           description: "See the replica's status page and server log. A partial resync is possible if it reconnects within cairn_replica_absence_seconds."
+
+      - alert: CairnTooFewReplicas
+        expr: cairn_problem{problem="too_few_replicas"} == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} is rejecting writes because too few replicas can acknowledge them"
+          description: "Reconnect the replicas, or lower min-replicas-to-ack. The status page shows why a connected replica does not count."
+
+      - alert: CairnWritesInDoubt
+        expr: increase(cairn_replica_ack_disconnections_total[10m]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} closed connections because replicas did not acknowledge a write"
+          description: "These clients do not know whether their writes took effect. Check the disks and the network of the replicas."
 
       - alert: CairnReplicaMayNotStayAway
         expr: cairn_replica_absence_seconds < 3600

@@ -159,7 +159,7 @@ final class InfoFieldsIT {
                 List<String> ofRedis = sections(theirs, call);
                 ofRedis.remove("# Keysizes");
                 List<String> ofCairn = sections(ours, call);
-                ofCairn.removeAll(List.of("# Rows", "# Refusals"));
+                ofCairn.removeAll(List.of("# Rows", "# Refusals", "# TLS"));
                 assertEquals(ofRedis, ofCairn);
             }
         }

@@ -162,6 +162,37 @@ final class StatesIT {
     }
 
     @Test
+    void synchronousReplicationIsReportedWithAndWithoutAReplica() throws IOException {
+        int metrics = FreePort.find();
+        try (RunningServer primary =
+                        RunningServer.start("--metrics-port", Integer.toString(metrics), "--min-replicas-to-ack", "1");
+                RespClient client = new RespClient(primary.port())) {
+            try (RunningServer replica = RunningServer.start("--replicaof", "127.0.0.1 " + primary.port())) {
+                Await.awaitText("quorum_state:ok", () -> client.text("INFO", "replication"));
+                for (String sample : List.of(
+                        "replicas_required 1",
+                        "replicas_counting 1",
+                        "committed_offset ",
+                        "uncommitted_bytes ",
+                        "writes_refused{reason=\"\"} 0")) {
+                    Await.awaitText("\ncairn_" + sample, () -> Watcher.get(metrics, "/metrics"));
+                }
+                Await.awaitText("Replicas that count</th><td>1 (1 required)", () -> Watcher.get(metrics, "/"));
+            }
+            for (String sample : List.of(
+                    "replicas_counting 0",
+                    "problem{problem=\"too_few_replicas\",severity=\"critical\"} 1",
+                    "writes_refused{reason=\"too_few_replicas\"} 1")) {
+                Await.awaitText("\ncairn_" + sample, () -> Watcher.get(metrics, "/metrics"));
+            }
+            assertEquals(
+                    new RespClient.Failure("NOREPLICAS Not enough good replicas to write."),
+                    client.call("SET", "a", "1"));
+            Await.awaitText("(0 available, 1 required)", () -> Watcher.get(metrics, "/"));
+        }
+    }
+
+    @Test
     void aNodeOfAClusterIsReadyWhenItsSlotsAreServed() throws IOException {
         int metrics = FreePort.find();
         try (RunningServer server = RunningServer.clusterNode("--metrics-port", Integer.toString(metrics));

@@ -77,3 +77,14 @@ tests:
         exp_samples:
           - {labels: '{alertname="CairnCertificateExpiresSoon", instance="a", certificate="server"}', value: 1}
           - {labels: '{alertname="CairnCertificateExpiresSoon", instance="b", certificate="client"}', value: 1}
+  - interval: 1m
+    input_series:
+      - {series: 'cairn_problem{instance="a", problem="too_few_replicas", severity="critical"}', values: '1x30'}
+      - {series: 'cairn_replica_ack_disconnections_total{instance="a"}', values: '0x15 3x15'}
+      - {series: 'cairn_replica_ack_disconnections_total{instance="b"}', values: '3x30'}
+    promql_expr_test:
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 20m
+        exp_samples:
+          - {labels: '{alertname="CairnTooFewReplicas", instance="a"}', value: 1}
+          - {labels: '{alertname="CairnWritesInDoubt", instance="a"}', value: 1}

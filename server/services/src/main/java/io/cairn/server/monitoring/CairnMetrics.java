@@ -49,11 +49,10 @@ final class CairnMetrics {
             }
         }
         String refused = snapshot.text("writes_refused_reason");
-        if (refused.isEmpty()) {
-            add("cairn_writes_refused", 0, "reason", "");
-        } else {
-            add("cairn_writes_refused", 1, "reason", refused);
+        if (refused.isEmpty() && reported.contains(Refusal.TOO_FEW_REPLICAS.code())) {
+            refused = Refusal.TOO_FEW_REPLICAS.code();
         }
+        add("cairn_writes_refused", refused.isEmpty() ? 0 : 1, "reason", refused);
         // Export zero counters too, or Prometheus would not see the first increase.
         for (Refusal refusal : Refusal.values()) {
             add("cairn_refused_total", snapshot.number("refused_" + refusal.code()), "reason", refusal.code());
@@ -128,6 +127,7 @@ final class CairnMetrics {
         add("cairn_clients_waiting", snapshot.number("clients_waiting_for_thread"), "for", "disk");
         add("cairn_clients_waiting", snapshot.number("clients_waiting_for_heap"), "for", "heap");
         add("cairn_clients_waiting", snapshot.number("blocked_clients"), "for", "clients");
+        add("cairn_clients_waiting", snapshot.number("clients_waiting_for_replicas"), "for", "replicas");
         for (String part : new String[] {"heap", "row_cache", "block_cache", "write_buffer", "network"}) {
             add("cairn_memory_used_bytes", snapshot.number("memory_" + part + "_used"), "part", part);
             add("cairn_memory_target_bytes", snapshot.number("memory_" + part + "_target"), "part", part);

@@ -103,6 +103,7 @@ record Health(List<Problem> problems) {
         refusals(snapshot, found);
         asReplica(snapshot, found);
         asPrimary(snapshot, found);
+        quorum(snapshot, found);
         resources(snapshot, found);
         backups(snapshot, found);
         snapshot.groups("tls_cert_").forEach((use, certificate) -> certificate(use, certificate, found));
@@ -226,6 +227,25 @@ record Health(List<Problem> problems) {
                         "Check its disk and network. This node retains WAL for it, and disconnects it at repl-log-bytes-max.");
             }
         });
+    }
+
+    private static void quorum(InfoValues snapshot, List<Problem> found) {
+        String state = snapshot.text("quorum_state");
+        if (state.equals("no_replicas")) {
+            critical(
+                    found,
+                    "too_few_replicas",
+                    "Writes are rejected because too few replicas can acknowledge them ("
+                            + snapshot.number("counting_replicas") + " available, " + snapshot.number("quorum_acks")
+                            + " required).",
+                    "Reconnect the replicas, or lower min-replicas-to-ack. INFO replication shows why a connected replica does not count.");
+        } else if (!state.isEmpty() && !state.equals("ok")) {
+            critical(
+                    found,
+                    "quorum_pending",
+                    "Writes are rejected until this primary has confirmed with its replicas that it has all acknowledged writes.",
+                    "This is normal for a moment after a restart or a promotion. If it persists, start the nodes in the INFO field quorum_waits_for.");
+        }
     }
 
     private static void resources(InfoValues snapshot, List<Problem> found) {

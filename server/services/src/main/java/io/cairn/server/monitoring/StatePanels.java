@@ -66,6 +66,9 @@ final class StatePanels {
             }
             page.endTable();
         }
+        if (snapshot.has("quorum_state")) {
+            quorum();
+        }
         if (snapshot.number("wal_enabled") == 1) {
             long absence = snapshot.number("repl_absence_seconds");
             page.element(
@@ -74,6 +77,28 @@ final class StatePanels {
                             + (absence < 0 ? "as long as nothing is written" : span(absence))
                             + " and still do a partial resync.");
         }
+    }
+
+    /** Adds the state of min-replicas-to-ack on a primary. */
+    private void quorum() {
+        long waits = snapshot.number("replica_ack_waits");
+        page.table("Synchronous replication", "");
+        page.row(
+                "Replicas that count",
+                snapshot.number("counting_replicas") + " (" + snapshot.number("quorum_acks") + " required)");
+        for (InfoValues replica : snapshot.groups("slave").values()) {
+            if (replica.has("reason")) {
+                page.row(replica.text("ip") + ":" + replica.text("port") + " does not count", replica.text("reason"));
+            }
+        }
+        page.row("Committed offset", number(snapshot.number("committed_repl_offset")));
+        page.row("Not yet committed", bytes(snapshot.number("uncommitted_bytes")));
+        page.row("Waiting clients", number(snapshot.number("clients_waiting_for_replicas")));
+        page.row(
+                "Mean wait",
+                waits == 0 ? Units.NONE : duration(snapshot.number("replica_ack_wait_usec") / 1000.0 / waits));
+        page.row("Connections closed with a write in doubt", number(snapshot.number("replica_ack_disconnections")));
+        page.endTable();
     }
 
     private void memory() {
@@ -175,7 +200,7 @@ final class StatePanels {
         snapshot.groups("tls_cert_")
                 .forEach((use, certificate) -> page.row(
                         (use.equals("ca") ? "CA" : use) + ": " + certificate.text("subject"),
-                        date(certificate.number("expires_at")),
+                        Units.day(certificate.number("expires_at")),
                         certificate.number("expires_in") < 0 ? "expired" : span(certificate.number("expires_in"))));
         page.endTable();
     }

@@ -1,6 +1,7 @@
 package io.cairn.server.monitoring;
 
 import java.time.Instant;
+import java.time.LocalDate;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
 import java.util.Locale;
@@ -63,6 +64,11 @@ final class Units {
     /** The time of day in UTC. */
     static String time(long unixSeconds) {
         return TIME.format(Instant.ofEpochSecond(unixSeconds));
+    }
+
+    static String day(long unixSeconds) {
+        return LocalDate.ofInstant(Instant.ofEpochSecond(unixSeconds), ZoneOffset.UTC)
+                .toString();
     }
 
     static String date(long unixSeconds) {

@@ -40,7 +40,7 @@ function draw(id, points, lines, format, empty, scale) {
         x: { type: "linear", min, max, afterBuildTicks: axis => { axis.ticks = ticks; }, grid: { display: false },
           ticks: { color: ink, maxRotation: 0, callback: at => clock(at, false) } },
         y: { beginAtZero: true, afterFit: axis => { axis.width = 62; }, grid: { color: color("--line") }, border: { display: false },
-          ticks: { color: ink, maxTicksLimit: 5, callback: format }, ...scale }
+          ticks: { color: ink, maxTicksLimit: 6, callback: format }, ...scale }
       },
       plugins: {
         legend: { display: fields.length > 1, position: "bottom",
@@ -52,13 +52,21 @@ function draw(id, points, lines, format, empty, scale) {
   }));
 }
 
+// A scale with a tick at each power of ten, on which p50 stays readable although p99 is often a hundred times higher.
+function logarithmic(points) {
+  const exponents = points.flatMap(point => [point.p50, point.p99]).filter(ms => ms > 0).map(Math.log10);
+  const low = Math.floor(Math.min(-1, ...exponents)), high = Math.ceil(Math.max(low + 1, ...exponents));
+  const ticks = Array.from({ length: high - low + 1 }, (_, index) => ({ value: 10 ** (low + index) }));
+  return { type: "logarithmic", min: 10 ** low, max: 10 ** high, afterBuildTicks: axis => { axis.ticks = ticks; } };
+}
+
 function show() {
   if (!window.Chart) return;
   charts.splice(0).forEach(chart => chart.destroy());
   document.getElementById("charts").hidden = false;
   const points = JSON.parse(document.getElementById("points").textContent);
   draw("calls", points, { calls: "Commands per second" }, short, "");
-  draw("times", points, { p50: "p50", p99: "p99" }, duration, "No commands");
+  draw("times", points, { p50: "p50", p99: "p99" }, duration, "No commands", logarithmic(points));
   draw("lag", points, { lag: "Lag" }, duration, "No replication link", { suggestedMax: 100 });
   draw("hits", points, { row: "Row cache", block: "Block cache" }, percent, "No cache lookups", { max: 100 });
 }

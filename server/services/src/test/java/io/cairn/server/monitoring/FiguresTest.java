@@ -174,6 +174,15 @@ class FiguresTest {
                         .collect(Collectors.joining()));
     }
 
+    @ParameterizedTest
+    @CsvSource({"ok, ''", "no_replicas, too_few_replicas", "electing, quorum_pending", "fetching, quorum_pending"})
+    void aPrimaryWithoutItsQuorumHasAProblemButIsReady(String state, String expected) {
+        Health health = Health.of(new InfoValues().add("quorum_state", state));
+        assertEquals(
+                expected, health.problems().stream().map(Health.Problem::code).collect(Collectors.joining()));
+        assertEquals(List.of(), health.notReadyReasons());
+    }
+
     @Test
     void pageEscapesTextInEveryPanel() {
         String markup = "<u>'&";
