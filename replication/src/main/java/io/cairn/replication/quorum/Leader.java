@@ -255,22 +255,28 @@ public final class Leader {
                         "a replica has writes that this primary has lost replica={} offset={}",
                         other.node(),
                         other.offset());
-                voter.loseTail();
+                voter.loseTail(unconfirmedStart);
                 stand(now.epoch().next(voter.node().id()), List.of());
             } else {
                 noteFence(other, now);
             }
-        } else if (isProvisional() && other.membership() != null) {
-            // A replica that is pointed at an unrelated primary must not replace that primary's data.
-            boolean mayBeUnrelated = voter.node().offset() > 0 || reconfiguration.isInCluster();
-            if (greeting.role() == Greeting.Role.RETURNING || !mayBeUnrelated) {
-                LOG.warn("a replica has the data of an earlier primary at this address replica={}", other.node());
-                enter(
-                        Phase.ELECTING,
-                        new Candidacy(
-                                voter, group, other.fence().next(voter.node().id())));
-            }
+        } else if (isProvisional() && isFormerReplica(greeting)) {
+            LOG.warn("a replica has the data that this primary had before replica={}", other.node());
+            enter(
+                    Phase.ELECTING,
+                    new Candidacy(voter, group, other.fence().next(voter.node().id())));
         }
+    }
+
+    /** A replica that is pointed at an unrelated primary must not replace that primary's data with its own. */
+    private boolean isFormerReplica(Greeting greeting) {
+        Membership theirs = greeting.report().membership();
+        if (theirs == null) {
+            return false;
+        }
+        return reconfiguration.isInCluster()
+                ? theirs.contains(voter.node().id())
+                : greeting.role() == Greeting.Role.RETURNING || unconfirmedStart == 0;
     }
 
     /** Registers a replica that is about to be sent data, with the report from its greeting. */
@@ -327,7 +333,7 @@ public final class Leader {
         phase = Phase.ELECTING;
         candidacy.remove(donor);
         if (copied != null) {
-            voter.copied(copied.membership());
+            voter.copied(copied);
             candidacy.add(copied, null);
         }
         step();

@@ -1,7 +1,6 @@
 package io.cairn.replication.quorum;
 
 import java.util.List;
-import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -31,11 +30,6 @@ public record Membership(
     public boolean contains(String node) {
         return current.members().contains(node)
                 || (previous != null && previous.members().contains(node));
-    }
-
-    /** Whether the given nodes include a write quorum of each quorum. */
-    public boolean isCommitQuorum(Set<String> nodes) {
-        return quorums().stream().allMatch(quorum -> quorum.count(nodes::contains) >= quorum.writeSize());
     }
 
     /** Whether this membership supersedes another. Every membership supersedes null. */

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  *     different groups are unrelated
  * @param fence the node acknowledges nothing to the primaries of earlier epochs
  * @param membership the last membership that it adopted, or null if it has not caught up with a primary of its group
- * @param offset the end of its WAL
+ * @param offset the end of its WAL, without what it has logged as a candidate
  * @param mayHaveLostTail whether it may lack bytes that it has acknowledged
  * @param eligibility whether it can be promoted
  */

@@ -75,7 +75,7 @@ public final class Voter {
                         before.group(),
                         before.fence(),
                         before.membership(),
-                        offset,
+                        Math.min(offset, before.maxOffset()),
                         before.mayHaveLostTail(),
                         node.eligibility());
             }
@@ -92,9 +92,9 @@ public final class Voter {
         return new Report(node.id(), null, epoch, null, node.offset(), true, node.eligibility());
     }
 
-    /** Records that the WAL may lack bytes that this node has acknowledged. */
-    public synchronized void loseTail() {
-        change(state.withLostTail());
+    /** Records that the WAL lacked bytes after an offset when this node resumed its epoch. */
+    synchronized void loseTail(long offset) {
+        change(state.withLostTail().limitedTo(offset));
     }
 
     /** Must be called before the WAL is replaced by one that ends earlier and may lack the adopted epoch's start. */
@@ -230,14 +230,14 @@ public final class Voter {
 
     /** Joins a group as a candidate, with the promises that this node has already made in it. */
     synchronized void stand(String group, Epoch epoch) {
-        change(state.in(group).withFence(epoch).withSource(null));
+        change(state.in(group).withFence(epoch).limitedTo(node.offset()).withSource(null));
     }
 
-    /** Records that the WAL is now a copy of that of a node which had adopted the given membership. */
-    synchronized void copied(@Nullable Membership membership) {
-        if (membership != null && membership.isNewerThan(state.membership())) {
-            change(state.withMembership(membership, state.mayHaveLostTail()));
-        }
+    /** Records that the WAL is now a copy of that of a node which was ahead. */
+    synchronized void copied(Report donor) {
+        Membership theirs = donor.membership();
+        Membership newer = theirs != null && theirs.isNewerThan(state.membership()) ? theirs : state.membership();
+        change(state.withMembership(newer, state.mayHaveLostTail()).limitedTo(donor.offset()));
     }
 
     private boolean change(VoterState next) {

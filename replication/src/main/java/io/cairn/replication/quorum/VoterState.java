@@ -8,20 +8,25 @@ import org.jspecify.annotations.Nullable;
  *
  * <p><i>Immutable.</i>
  *
+ * @param maxOffset the highest offset to report until the next membership is adopted. A candidate refuses writes but
+ *     logs PUBLISH and PING, and those bytes must not make it appear ahead of other nodes
  * @param source the address of the node that it last replicated from, or null if it has been a primary since
  */
 public record VoterState(
         @Nullable String group,
         Epoch fence,
         @Nullable Membership membership,
+        long maxOffset,
         boolean mayHaveLostTail,
         @Nullable String source) {
+    private static final long UNLIMITED = Long.MAX_VALUE;
+
     /** The state of a node that is in no group. */
-    public static final VoterState NONE = new VoterState(null, Epoch.NONE, null, true, null);
+    public static final VoterState NONE = new VoterState(null, Epoch.NONE, null, UNLIMITED, true, null);
 
     /** Returns the state after an event that may have shortened the WAL. */
     public VoterState withLostTail() {
-        return new VoterState(group, fence, membership, true, source);
+        return new VoterState(group, fence, membership, maxOffset, true, source);
     }
 
     /** Returns the state after the WAL was replaced by one that may lack the start of the adopted epoch. */
@@ -30,20 +35,25 @@ public record VoterState(
     }
 
     VoterState withFence(Epoch epoch) {
-        return new VoterState(group, fence.max(epoch), membership, mayHaveLostTail, source);
+        return new VoterState(group, fence.max(epoch), membership, maxOffset, mayHaveLostTail, source);
     }
 
     VoterState withSource(@Nullable String address) {
-        return new VoterState(group, fence, membership, mayHaveLostTail, address);
+        return new VoterState(group, fence, membership, maxOffset, mayHaveLostTail, address);
     }
 
     VoterState withMembership(@Nullable Membership next, boolean lostTail) {
-        return new VoterState(group, next == null ? fence : fence.max(next.epoch()), next, lostTail, source);
+        return new VoterState(group, next == null ? fence : fence.max(next.epoch()), next, UNLIMITED, lostTail, source);
+    }
+
+    /** Returns a state that reports no more than the given offset, nor more than this one does. */
+    VoterState limitedTo(long offset) {
+        return new VoterState(group, fence, membership, Math.min(maxOffset, offset), mayHaveLostTail, source);
     }
 
     /** Returns this state if it belongs to the group, and otherwise that of a newcomer. */
     VoterState in(String other) {
-        return other.equals(group) ? this : new VoterState(other, Epoch.NONE, null, true, null);
+        return other.equals(group) ? this : new VoterState(other, Epoch.NONE, null, UNLIMITED, true, null);
     }
 
     /** Returns the fields as one line of words. */
@@ -53,18 +63,20 @@ public record VoterState(
                 Objects.toString(group, Words.ABSENT),
                 fence.toString(),
                 Objects.toString(membership, Words.ABSENT),
+                maxOffset == UNLIMITED ? Words.ABSENT : Long.toString(maxOffset),
                 mayHaveLostTail ? "1" : "0",
                 Objects.toString(source, Words.ABSENT));
     }
 
     /** Parses the result of {@link #encode}, or throws an {@link IllegalArgumentException}. */
     public static VoterState parse(String text) {
-        String[] words = Words.split(text, " ", 5);
+        String[] words = Words.split(text, " ", 6);
         return new VoterState(
                 Words.optionalId(words[0]),
                 Epoch.parse(words[1]),
                 Membership.parseOptional(words[2]),
-                Words.flag(words[3]),
-                words[4].equals(Words.ABSENT) ? null : words[4]);
+                words[3].equals(Words.ABSENT) ? UNLIMITED : Words.number(words[3]),
+                Words.flag(words[4]),
+                words[5].equals(Words.ABSENT) ? null : words[5]);
     }
 }

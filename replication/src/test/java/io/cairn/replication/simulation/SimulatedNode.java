@@ -12,13 +12,19 @@ import io.cairn.engine.keyspace.CommandBatch;
 import io.cairn.engine.keyspace.Limits;
 import io.cairn.engine.recovery.SnapshotSource;
 import io.cairn.engine.resp.RequestDecoder;
+import io.cairn.replication.MovedDirectory;
 import io.cairn.replication.QuorumSettings;
 import io.cairn.replication.Replication;
+import io.cairn.replication.peer.Capabilities;
 import io.cairn.replication.peer.ReplicationSettings;
+import io.cairn.replication.primary.FeedQuorum;
 import io.cairn.replication.primary.ReplicaFeed;
 import io.cairn.replication.primary.ReplicaFeeds;
 import io.cairn.replication.primary.ReplicaHello;
 import io.cairn.replication.primary.Resync;
+import io.cairn.replication.quorum.Address;
+import io.cairn.replication.quorum.Eligibility;
+import io.cairn.replication.quorum.Greeting;
 import io.cairn.replication.replica.Connector;
 import io.cairn.replication.replica.LinkContext;
 import io.cairn.replication.replica.LinkState;
@@ -51,6 +57,7 @@ final class SimulatedNode {
     private final int port;
     private final Path home;
     private final boolean memory;
+    private final int acks;
     private final SimpleCommands commands = new SimpleCommands();
     private Engine engine;
     private Replication replication;
@@ -63,6 +70,12 @@ final class SimulatedNode {
     private int followedPort;
 
     SimulatedNode(World world, int port, Path directory, boolean memory) throws IOException {
+        this(world, port, directory, memory, 0);
+    }
+
+    /** @param acks min-replicas-to-ack */
+    SimulatedNode(World world, int port, Path directory, boolean memory, int acks) throws IOException {
+        this.acks = acks;
         this.world = world;
         this.port = port;
         this.home = directory;
@@ -87,6 +100,7 @@ final class SimulatedNode {
                 chosen.newId(),
                 Limits.DEFAULT);
         engine = Engine.open(options, commands, SnapshotSource.NONE);
+        engine.context().committed().require(acks);
         if (followedPort == 0) {
             engine.beginHistory();
         }
@@ -108,6 +122,7 @@ final class SimulatedNode {
                         world.random()::nextLong),
                 () -> QuorumSettings.DEFAULTS,
                 (host, toPort) -> {});
+        replication.leader().require(acks);
         replication.open();
         up = true;
         world.listen(port, this);
@@ -171,6 +186,7 @@ final class SimulatedNode {
     void crash() throws IOException, InterruptedException {
         Path left = home.resolveSibling(home.getFileName() + "-life-" + ++lives);
         LiveCopy.take(directory, left);
+        MovedDirectory.markAsOriginal(left);
         stop();
         directory = left;
     }
@@ -229,6 +245,31 @@ final class SimulatedNode {
 
     boolean isPrimary() {
         return !engine.isReplica();
+    }
+
+    /** Unlike {@link #isPrimary}, this stays true while the node fetches the end of the WAL. */
+    boolean isConfiguredAsPrimary() {
+        return followedPort == 0;
+    }
+
+    boolean hasItsTail() {
+        return !replication.voter().state().mayHaveLostTail();
+    }
+
+    long countingReplicas() {
+        return replication.feeds().all().stream()
+                .filter(feed -> feed.eligibility() == Eligibility.ELIGIBLE)
+                .count();
+    }
+
+    /** Whether either database that {@link #write} uses has the key. */
+    boolean has(String key) {
+        batch.begin(world.millis());
+        try {
+            return batch.read(0, key.getBytes(US_ASCII)) != null || batch.read(1, key.getBytes(US_ASCII)) != null;
+        } finally {
+            batch.abandon();
+        }
     }
 
     boolean isCaughtUpWith(SimulatedNode other) {
@@ -372,7 +413,24 @@ final class SimulatedNode {
         }
 
         private void replconf(byte[][] args) {
-            if (feed == null) {
+            String option = new String(args[1], US_ASCII);
+            String first = new String(args[2], US_ASCII);
+            if (option.equals("listening-port")) {
+                hello = hello.withPort(Integer.parseInt(first));
+                reply("+OK\r\n");
+            } else if (first.startsWith(Capabilities.QUORUM)) {
+                Greeting greeting = Greeting.parse(first.substring(Capabilities.QUORUM.length()));
+                hello = hello.withGreeting(greeting);
+                Greeting own = replication.greet(greeting, new Address(end.remoteHost(), hello.listeningPort()));
+                reply("+" + Capabilities.QUORUM_REPLY + own.encode() + "\r\n");
+            } else if (option.equals("LOGGED") || option.equals("REPORT")) {
+                FeedQuorum quorum = feed.quorum();
+                if (quorum != null && option.equals("LOGGED")) {
+                    quorum.onLogged(Long.parseLong(first));
+                } else if (quorum != null) {
+                    quorum.onReport(first);
+                }
+            } else if (feed == null) {
                 boolean knew = hello.formerIds();
                 for (int i = 1; i < args.length; i += 2) {
                     String value = new String(args[i + 1], US_ASCII);
@@ -383,12 +441,12 @@ final class SimulatedNode {
                 }
                 reply(hello.formerIds() && !knew ? "+OK " + replication.feeds().ids() + "\r\n" : "+OK\r\n");
             } else {
-                feed.onAck(Long.parseLong(new String(args[2], US_ASCII)), -1, world.millis());
+                feed.onAck(Long.parseLong(first), -1, world.millis());
             }
         }
 
         private void psync(byte[][] args) {
-            if (replication.isLinkDown()) {
+            if (replication.isLinkDown() && !hello.isFetching()) {
                 reply("-NOMASTERLINK Can't SYNC while not connected with my master\r\n");
                 return;
             }

@@ -1,0 +1,53 @@
+package io.cairn.replication.quorum;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.cairn.wal.simulation.Seeded;
+import java.util.Random;
+import java.util.function.Function;
+import org.junit.jupiter.api.Test;
+
+/** Tests the text encodings that nodes exchange and store. */
+class EncodingsTest {
+    private static final String GREETING = "returning b g 4:c 3:a/7/1:a,b,c/1:a,b 1000 0 priority_0";
+    private static final String STATE = "g 4:c 3:a/7/1:a,b 1000 1 127.0.0.1:6379";
+    private static final String ALPHABET = " :/,-019az_\r\n\u00ff";
+
+    @Test
+    void roundTripsAndIgnoresFieldsOfALaterVersion() {
+        assertEquals(GREETING, Greeting.parse(GREETING).encode());
+        assertEquals(GREETING, Greeting.parse(GREETING + " more").encode());
+        assertEquals(STATE, VoterState.parse(STATE).encode());
+        assertEquals(VoterState.NONE, VoterState.parse(VoterState.NONE.encode()));
+    }
+
+    @Seeded(runs = 3, longRuns = 100)
+    void rejectsDamagedTextOrParsesItConsistently(long seed) {
+        Random random = new Random(seed);
+        fuzz(random, GREETING, Greeting::parse, Greeting::encode);
+        fuzz(random, STATE, VoterState::parse, VoterState::encode);
+    }
+
+    private static <T> void fuzz(Random random, String valid, Function<String, T> parse, Function<T, String> encode) {
+        int rejected = 0;
+        for (int i = 0; i < 1000; i++) {
+            StringBuilder text = new StringBuilder(valid);
+            for (int edits = 1 + random.nextInt(3); edits > 0; edits--) {
+                int at = random.nextInt(text.length());
+                String inserted = String.valueOf(ALPHABET.charAt(random.nextInt(ALPHABET.length())));
+                text.replace(
+                        at, at + random.nextInt(3), inserted.repeat(random.nextInt(10) == 0 ? 70 : random.nextInt(2)));
+            }
+            T parsed;
+            try {
+                parsed = parse.apply(text.toString());
+            } catch (IllegalArgumentException e) {
+                rejected++;
+                continue;
+            }
+            assertEquals(parsed, parse.apply(encode.apply(parsed)), text.toString());
+        }
+        assertTrue(rejected > 0 && rejected < 1000, "rejected " + rejected);
+    }
+}

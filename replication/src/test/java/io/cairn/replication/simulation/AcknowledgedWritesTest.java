@@ -1,0 +1,163 @@
+package io.cairn.replication.simulation;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.cairn.engine.keyspace.CommittedOffset;
+import io.cairn.wal.simulation.Seeded;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Random;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Simulates three nodes with real engines, links and feeds under {@code min-replicas-to-ack 1}, with crashes, power
+ * losses, lagging appliers and arbitrary promotions. A node that acknowledges a write must have all earlier
+ * acknowledged writes. {@link QuorumSimulationTest} covers far more schedules of the rules alone.
+ */
+class AcknowledgedWritesTest {
+    private static final int NODES = 3;
+    private static final int STEPS = 30;
+
+    private final List<SimulatedNode> nodes = new ArrayList<>();
+    private final List<String> acknowledged = new ArrayList<>();
+    private World world;
+    private Random random;
+    private int nextKey;
+
+    @TempDir
+    private Path directory;
+
+    @AfterEach
+    void stop() throws IOException, InterruptedException {
+        for (SimulatedNode node : nodes) {
+            if (node.isUp()) {
+                node.stop();
+            }
+        }
+    }
+
+    @Seeded(runs = 2, longRuns = 200)
+    void noAcknowledgedWriteIsLost(long seed) throws IOException, InterruptedException {
+        random = new Random(seed);
+        world = new World(random);
+        for (int i = 0; i < NODES; i++) {
+            nodes.add(new SimulatedNode(world, 9000 + i, directory.resolve("node-" + i), false, 1));
+        }
+        heal(nodes.get(0));
+        for (int step = 0; step < STEPS; step++) {
+            fault(any());
+            for (SimulatedNode node : nodes) {
+                write(node);
+            }
+        }
+        SimulatedNode primary = any();
+        heal(primary);
+        int before = acknowledged.size();
+        await("a write is acknowledged", () -> {
+            write(primary);
+            return acknowledged.size() > before;
+        });
+        await("the replicas catch up", () -> nodes.stream().allMatch(node -> node.isCaughtUpWith(primary)));
+        for (SimulatedNode node : nodes) {
+            assertEquals(List.of(), primary.differences(node), "keys of node " + node.port());
+        }
+    }
+
+    private SimulatedNode any() {
+        return nodes.get(random.nextInt(NODES));
+    }
+
+    private void fault(SimulatedNode node) throws IOException, InterruptedException {
+        if (!node.isUp()) {
+            node.start();
+            return;
+        }
+        switch (random.nextInt(8)) {
+            case 0 -> node.crash();
+            case 1 -> {
+                if (nodes.stream().allMatch(other -> other.isUp() && other.hasItsTail())) {
+                    node.losePower();
+                    node.start();
+                }
+            }
+            case 2 -> world.cutAllOf(node);
+            case 3 -> node.stall(random.nextBoolean());
+            case 4 -> promote(node);
+            case 5 -> {
+                SimulatedNode other = any();
+                if (other != node && other.isConfiguredAsPrimary()) {
+                    node.follow(other.port());
+                }
+            }
+            default -> heal(node);
+        }
+    }
+
+    private void promote(SimulatedNode node) {
+        node.stall(false);
+        node.promote();
+    }
+
+    /** Writes some keys, and on a candidate the PUBLISH that Sentinel sends. */
+    private void write(SimulatedNode node) throws InterruptedException {
+        world.run(random.nextInt(100));
+        if (!node.isUp() || !node.isConfiguredAsPrimary()) {
+            return;
+        }
+        CommittedOffset committed = node.engine().context().committed();
+        List<String> keys = new ArrayList<>();
+        long[] end = {-1};
+        String[] id = {""};
+        node.engine()
+                .context()
+                .exclusively(
+                        () -> { // a fetch changes the role on another thread
+                            if (node.isPrimary()) {
+                                for (int i = random.nextInt(20); i >= 0 && !committed.lacksReplicas(); i--) {
+                                    keys.add("key" + nextKey++);
+                                    node.write("SET", keys.get(keys.size() - 1), "v".repeat(random.nextInt(200)));
+                                }
+                                node.write("PUBLISH", "channel", "m".repeat(random.nextInt(2000)));
+                                end[0] = node.engine().offset();
+                                id[0] = node.engine().identity().id();
+                            }
+                        });
+        world.run(random.nextInt(30));
+        node.engine().context().exclusively(() -> {
+            if (!keys.isEmpty()
+                    && committed.offset() >= end[0]
+                    && node.engine().identity().id().equals(id[0])) {
+                acknowledged.addAll(keys);
+                acknowledged.forEach(key -> assertTrue(node.has(key), key + " on node " + node.port()));
+            }
+        });
+    }
+
+    private void heal(SimulatedNode primary) throws IOException, InterruptedException {
+        for (SimulatedNode node : nodes) {
+            node.stall(false);
+            if (!node.isUp()) {
+                node.start();
+            }
+        }
+        promote(primary);
+        nodes.stream().filter(node -> node != primary).forEach(node -> node.follow(primary.port()));
+        await("all nodes count", () -> primary.countingReplicas() == NODES - 1);
+    }
+
+    private interface Condition {
+        boolean holds() throws InterruptedException;
+    }
+
+    /** Real threads rewind and fetch, so the simulated time that this takes has no limit. */
+    private void await(String what, Condition condition) throws InterruptedException {
+        for (int i = 0; !condition.holds(); i++) {
+            assertTrue(i < 5_000, what);
+            world.run(50);
+        }
+    }
+}

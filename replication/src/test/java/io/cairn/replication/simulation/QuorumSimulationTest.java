@@ -1,0 +1,279 @@
+package io.cairn.replication.simulation;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import io.cairn.replication.quorum.Election;
+import io.cairn.replication.quorum.Epoch;
+import io.cairn.replication.quorum.Leader;
+import io.cairn.replication.quorum.Report;
+import io.cairn.wal.simulation.Seeded;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Simulates the failover protocol with partitions, crashes, lost tails, emptied and restored directories, added and
+ * removed replicas, and changes of N. Any node is promoted at any time and any node is pointed at any primary, which
+ * covers whatever Sentinel, FAILOVER, FAILOVER ABORT or an operator does. Everything committed must be in the history
+ * of every later primary, and once the faults stop, writes must be committed again.
+ */
+class QuorumSimulationTest {
+    private static final int STEPS = 80;
+    private static final Logger QUORUM_LOG = (Logger) LoggerFactory.getLogger(Election.class.getPackageName());
+
+    private final Map<ModelNode, ModelNode.Copy> backups = new HashMap<>();
+    private Random random;
+    private World world;
+    private ModelGroup group;
+    private boolean holdsElections;
+    private int nextPort;
+    private int nextEntry;
+
+    /** A seed makes thousands of state changes, and each of them is logged. */
+    @BeforeAll
+    static void silenceTheLog() {
+        QUORUM_LOG.setLevel(Level.OFF);
+    }
+
+    @AfterAll
+    static void restoreTheLog() {
+        QUORUM_LOG.setLevel(null);
+    }
+
+    @Seeded(runs = 40, longRuns = 5000)
+    void everyLaterPrimaryHasWhatWasCommitted(long seed) throws InterruptedException {
+        simulate(seed, true);
+    }
+
+    @Test
+    void findsALostWriteWithoutTheElectionRule() {
+        assertThrows(ModelGroup.LostWrite.class, () -> {
+            for (long seed = 0; seed < 20; seed++) {
+                simulate(seed, false);
+            }
+        });
+    }
+
+    private void simulate(long seed, boolean withElections) throws InterruptedException {
+        random = new Random(seed);
+        world = new World(random);
+        group = new ModelGroup(random.nextBoolean(), 1 + random.nextInt(2));
+        holdsElections = withElections;
+        ModelNode first = add(null);
+        for (int i = group.acks + random.nextInt(maxNodes(group.acks) - group.acks); i > 0; i--) {
+            add(first);
+        }
+        run(2000);
+        for (int step = 0; step < STEPS; step++) {
+            fault(any());
+            run(random.nextInt(random.nextInt(8) == 0 ? 4000 : 400));
+        }
+        ModelNode primary = heal();
+        for (int i = 0; i < 30 && !group.isSettled(); i++) {
+            run(1000);
+        }
+        assertTrue(group.isSettled(), () -> "the group has recovered" + group);
+        int before = group.committed.size();
+        run(3000);
+        world.run(2000);
+        assertTrue(group.committed.size() > before, () -> "writes are committed" + group);
+        for (ModelNode node : group.nodes) {
+            assertEquals(group.committed, node.wal, () -> "WAL of " + node.port + " under " + primary.port + group);
+        }
+    }
+
+    /** Outside a cluster the promise needs a group that cannot split into two write quorums. */
+    private int maxNodes(int acks) {
+        return group.isCluster ? 5 : 2 * acks + 1;
+    }
+
+    private ModelNode add(ModelNode primary) {
+        ModelNode node = new ModelNode(group, world, nextPort++);
+        group.nodes.add(node);
+        node.source = primary;
+        node.start();
+        return node;
+    }
+
+    private ModelNode any() {
+        return group.nodes.get(random.nextInt(group.nodes.size()));
+    }
+
+    /** Lets time pass while clients write to every node that accepts writes. */
+    private void run(int millis) throws InterruptedException {
+        for (int left = millis; left > 0; left -= 40) {
+            for (ModelNode node : group.nodes) {
+                // A candidate logs PUBLISH, which Sentinel sends all the time.
+                boolean logs = node.isAvailable || node.leader.phase() == Leader.Phase.ELECTING;
+                if (node.isUp && node.source == null && logs && random.nextBoolean()) {
+                    node.append(List.of(nextEntry++));
+                }
+            }
+            world.run(Math.min(left, 40));
+            group.check();
+        }
+    }
+
+    private void fault(ModelNode node) throws InterruptedException {
+        if (!node.isUp) {
+            node.start();
+            return;
+        }
+        switch (random.nextInt(16)) {
+            case 0 -> node.crash();
+            case 1 -> losePower(node);
+            case 2 -> group.blocked.add(List.of(node.port, any().port));
+            case 3 ->
+                group.nodes.forEach(other -> {
+                    group.blocked.add(List.of(node.port, other.port));
+                    group.blocked.add(List.of(other.port, node.port));
+                });
+            case 4 -> group.blocked.clear();
+            case 5 -> promote(node);
+            case 6, 7 -> failOver(node);
+            case 8 -> elect(node);
+            case 9, 10 -> {
+                ModelNode other = any();
+                if (other != node && other.source == null) {
+                    node.follow(other);
+                }
+            }
+            case 11 -> node.disconnectReplicas("a connection was lost");
+            case 12 -> backups.put(node, node.copy());
+            default -> {
+                ModelNode primary = heal();
+                run(1500);
+                if (group.isSettled()) {
+                    reconfigure(primary, node);
+                }
+            }
+        }
+    }
+
+    private void losePower(ModelNode node) {
+        if (group.mayDamage()) {
+            node.losePower();
+        }
+    }
+
+    private void promote(ModelNode node) {
+        if (!group.isCluster || node.voter.state().group() != null) {
+            node.promote(holdsElections ? node.leader::start : node.leader::startByForce);
+        }
+    }
+
+    private void failOver(ModelNode node) {
+        promote(node);
+        redirectSomeTo(node);
+    }
+
+    private void redirectSomeTo(ModelNode primary) {
+        for (ModelNode other : group.nodes) {
+            if (other != primary && other.isUp && random.nextInt(4) > 0) {
+                other.follow(primary);
+            }
+        }
+    }
+
+    /** Fences the reachable nodes as the cluster does. The candidate may then be promoted late, or never. */
+    private void elect(ModelNode node) throws InterruptedException {
+        if (node.source == null || !group.isCluster) {
+            return;
+        }
+        Epoch epoch = node.voter.state().fence().next(node.id());
+        Report own = node.voter.fence(epoch);
+        List<Report> reports = new ArrayList<>();
+        for (ModelNode other : group.nodes) {
+            if (other != node && group.reaches(node, other)) {
+                reports.add(other.voter.fence(epoch));
+            }
+        }
+        boolean hasWon = Election.of(epoch, own, reports).verdict() == Election.Verdict.WON;
+        run(random.nextInt(random.nextBoolean() ? 20 : 2000));
+        if (hasWon && random.nextInt(4) > 0) {
+            node.promote(() -> node.leader.start(epoch, reports));
+            redirectSomeTo(node);
+        }
+    }
+
+    /** Starts a change that the faults which follow can interrupt. */
+    private void reconfigure(ModelNode primary, ModelNode node) throws InterruptedException {
+        int size = group.nodes.size();
+        switch (random.nextInt(6)) {
+            case 0 -> {
+                if (size < maxNodes(group.acks) && group.mayDamage()) {
+                    add(primary);
+                }
+            }
+            case 1 -> {
+                if (node != primary && size > group.acks + 1 && group.mayDamage()) {
+                    node.crash();
+                    group.nodes.remove(node);
+                    group.departed.add(node.id());
+                }
+            }
+            case 2 -> changeAcks(size);
+            case 3 -> {
+                if (group.mayDamage()) {
+                    group.departed.add(node.id());
+                    node.empty();
+                    // A cluster treats it as a new node.
+                    node.source = group.isCluster && node == primary ? other(node) : node.source;
+                }
+            }
+            case 4 -> {
+                ModelNode.Copy backup = backups.get(node);
+                if (backup != null && backup.id().equals(node.id()) && group.mayDamage()) {
+                    node.restore(backup);
+                }
+            }
+            default -> losePower(node);
+        }
+    }
+
+    private ModelNode other(ModelNode node) {
+        return group.nodes.get((group.nodes.indexOf(node) + 1) % group.nodes.size());
+    }
+
+    private void changeAcks(int size) throws InterruptedException {
+        int acks = 3 - group.acks;
+        if (size <= acks || size > maxNodes(acks) || !group.mayDamage()) {
+            return;
+        }
+        boolean lowers = acks < group.acks;
+        group.acks = acks;
+        group.nodes.forEach(node -> node.leader.require(acks));
+        if (lowers) {
+            run(3000); // a fault during this change would turn it into the operator's override
+        }
+    }
+
+    private ModelNode heal() {
+        group.blocked.clear();
+        group.nodes.stream().filter(node -> !node.isUp).forEach(ModelNode::start);
+        ModelNode chosen = any();
+        ModelNode primary = random.nextBoolean() && chosen.source != null && group.nodes.contains(chosen.source)
+                ? chosen.source
+                : chosen;
+        if (group.isCluster && primary.voter.state().group() == null) {
+            primary = other(primary); // a cluster never promotes a node that is in no group
+        }
+        promote(primary);
+        for (ModelNode node : group.nodes) {
+            if (node != primary) {
+                node.follow(primary);
+            }
+        }
+        return primary;
+    }
+}

@@ -1,0 +1,262 @@
+package io.cairn.server.replication;
+
+import static io.cairn.snapshot.peer.Await.await;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.cairn.engine.LiveCopy;
+import io.cairn.server.differential.Peer;
+import io.cairn.snapshot.peer.RespClient;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Tests the failover protocol between servers outside a cluster: who counts, promotions, and lost tails. */
+class QuorumIT {
+    private static final Object NOREPLICAS = new RespClient.Failure("NOREPLICAS Not enough good replicas to write.");
+
+    private final List<RestartableNode> nodes = new ArrayList<>();
+
+    @TempDir
+    private Path path;
+
+    @AfterEach
+    void stop() throws IOException {
+        for (RestartableNode node : nodes) {
+            node.stop();
+        }
+    }
+
+    private RestartableNode node(int acks, String... directives) throws IOException {
+        RestartableNode node = new RestartableNode(path.resolve("node-" + nodes.size()), acks, directives);
+        nodes.add(node);
+        return node;
+    }
+
+    private static void write(RestartableNode primary, String value) throws IOException {
+        assertEquals("OK", primary.call("SET", "key", value));
+    }
+
+    private static void awaitValue(RestartableNode replica, String value) throws IOException {
+        await(
+                "the replica has " + value,
+                () -> replica.call("EXISTS", "key").equals(1L)
+                        && replica.text("GET", "key").equals(value));
+    }
+
+    @Test
+    void countsOnlyDirectReplicasThatCanBePromoted() throws Exception {
+        RestartableNode primary = node(1).start();
+        RestartableNode passive = node(1, "--replica-priority", "0").startAsReplicaOf(primary);
+        node(0, "--backup-follower", "yes").startAsReplicaOf(primary);
+        node(0, "--engine", "memory", "--wal", "no").startAsReplicaOf(primary);
+        RestartableNode chained = node(1).startAsReplicaOf(passive);
+        try (Peer redis = Peer.startInstalled();
+                RespClient toRedis = new RespClient(redis.port())) {
+            toRedis.succeed("REPLICAOF", "127.0.0.1", primary.port());
+            primary.awaitInfo(
+                    "reason=priority_0",
+                    "reason=no_wal",
+                    "reason=backup_follower",
+                    "reason=unsupported",
+                    "counting_replicas:0");
+            chained.awaitInfo("master_link_status:up", "slave_priority:0");
+            assertEquals(NOREPLICAS, primary.call("SET", "key", "refused"));
+
+            passive.call("CONFIG", "SET", "replica-priority", "7");
+            primary.awaitCounting(1);
+            write(primary, "1");
+            passive.awaitInfo("slave_priority:7");
+            awaitValue(chained, "1");
+            await("Redis has the write", () -> toRedis.call("EXISTS", "key").equals(1L));
+            assertFalse(toRedis.text("INFO", "errorstats").contains("errorstat_"), "Redis got an unknown command");
+
+            passive.call("CONFIG", "SET", "replica-priority", "0");
+            primary.awaitInfo("quorum_state:no_replicas");
+            assertEquals(NOREPLICAS, primary.call("SET", "key", "refused"));
+        }
+    }
+
+    @Test
+    void isSwitchedOnAndOffAtRunTime() throws Exception {
+        RestartableNode primary = node(0).start();
+        RestartableNode replica = node(0, "--appendfsync", "always").startAsReplicaOf(primary);
+        write(primary, "1");
+        awaitValue(replica, "1");
+        assertFalse(Files.exists(primary.directory().resolve("quorum")));
+        assertFalse(Files.exists(replica.directory().resolve("quorum")));
+
+        primary.call("CONFIG", "SET", "min-replicas-to-ack", "1");
+        primary.awaitCounting(1);
+        write(primary, "2");
+        assertEquals("1", replica.field("master_total_sync_attempts"));
+        replica.stop();
+        primary.awaitInfo("quorum_state:no_replicas", "quorum_waits_for:");
+        assertEquals(NOREPLICAS, primary.call("SET", "key", "refused"));
+
+        primary.call("CONFIG", "SET", "min-replicas-to-ack", "0");
+        write(primary, "3");
+        awaitValue(replica.startAsReplicaOf(primary), "3");
+        assertFalse(replica.info().contains("repl_epoch"));
+    }
+
+    @Test
+    void promotedReplicaFetchesWhatOnlyTheOtherOneHas() throws Exception {
+        RestartableNode primary = node(1).start();
+        RestartableNode behind = node(1).startAsReplicaOf(primary);
+        RestartableNode ahead = node(1).startAsReplicaOf(primary);
+        primary.awaitCounting(2);
+        behind.awaitInfo("quorum_members:3");
+        behind.stop();
+        write(primary, "acknowledged");
+        primary.stop();
+
+        behind.startAsReplicaOf(primary).promote();
+        behind.awaitInfo("role:master", "quorum_state:electing", ahead.field("repl_node_id"));
+        assertEquals(NOREPLICAS, behind.call("SET", "key", "refused"));
+        behind.call("PUBLISH", "channel", "x".repeat(1000)); // this must not count as progress
+        ahead.follow(behind);
+        behind.awaitCounting(1);
+        assertEquals("acknowledged", behind.text("GET", "key"));
+        write(behind, "later");
+
+        assertEquals(NOREPLICAS, primary.start().call("SET", "key", "refused"));
+        primary.follow(behind);
+        awaitValue(primary, "later");
+        behind.awaitCounting(2);
+    }
+
+    @Test
+    void emptiedOrRestoredPrimaryRecoversFromItsReplica() throws Exception {
+        RestartableNode primary = node(1).start();
+        RestartableNode replica = node(1).startAsReplicaOf(primary);
+        primary.awaitCounting(1);
+        write(primary, "1");
+        Path backup = path.resolve("backup");
+        LiveCopy.take(primary.directory(), backup);
+        write(primary, "2");
+
+        for (Path directory : List.of(backup, path.resolve("empty"))) {
+            primary.stop();
+            primary.directory(directory);
+            primary.start().awaitCounting(1);
+            assertEquals("2", primary.text("GET", "key"));
+            write(primary, "2");
+            assertEquals("0", replica.field("link_full_requested"));
+            assertEquals("2", replica.text("GET", "key"));
+        }
+    }
+
+    @Test
+    void replicaKeepsItsDataFromAnEmptiedPrimaryWithoutAQuorum() throws Exception {
+        RestartableNode primary = node(1).start();
+        RestartableNode replica = node(1).startAsReplicaOf(primary);
+        primary.awaitCounting(1);
+        write(primary, "1");
+        primary.stop();
+        primary.directory(path.resolve("empty"));
+        primary.start("--min-replicas-to-ack", "0");
+        replica.awaitInfo("link_refused_reason:");
+        awaitValue(replica, "1");
+
+        replica.promote(); // the operator's way to discard the data
+        replica.follow(primary);
+        replica.awaitInfo("master_link_status:up");
+        assertEquals(0L, replica.call("DBSIZE"));
+    }
+
+    @Test
+    void replicaReportsPriorityZeroUntilItHasEverythingCommitted() throws Exception {
+        RestartableNode primary = node(1).start();
+        RestartableNode replica = node(1).startAsReplicaOf(primary);
+        primary.awaitCounting(1);
+        Path backup = path.resolve("backup");
+        LiveCopy.take(replica.directory(), backup);
+        write(primary, "1");
+        primary.stop();
+        replica.stop();
+        assertEquals("100", replica.startAsReplicaOf(primary).field("slave_priority"));
+
+        for (Path directory : List.of(path.resolve("empty"), backup)) {
+            replica.stop();
+            replica.directory(directory);
+            assertEquals("0", replica.startAsReplicaOf(primary).field("slave_priority"));
+        }
+        replica.promote(); // as a Sentinel would that still has the earlier priority
+        assertEquals("electing", replica.field("quorum_state"));
+        primary.startAsReplicaOf(replica).awaitInfo("master_link_status:up");
+        replica.awaitCounting(1);
+        assertEquals("1", replica.text("GET", "key"));
+        primary.awaitInfo("slave_priority:100");
+    }
+
+    @Test
+    void failoverKeepsThePromiseAndANewReplicaReplacesADeadOne() throws Exception {
+        RestartableNode first = node(1).start();
+        RestartableNode second = node(1).startAsReplicaOf(first);
+        first.awaitCounting(1);
+        write(first, "1");
+        assertEquals("OK", first.call("FAILOVER"));
+        second.awaitCounting(1);
+        first.awaitInfo("role:slave", "master_failover_state:no-failover");
+        assertEquals("1", second.text("GET", "key"));
+        write(second, "2");
+        assertTrue(second.text("INFO", "stats").contains("sync_full:0"));
+
+        second.stop();
+        first.promote();
+        assertEquals(NOREPLICAS, first.call("SET", "key", "refused"));
+        node(1).startAsReplicaOf(first);
+        first.awaitCounting(1);
+        assertEquals("2", first.text("GET", "key"));
+        write(first, "3");
+    }
+
+    @Test
+    void primaryResumesAfterAnAbortedFailover() throws Exception {
+        RestartableNode primary = node(1).start();
+        RestartableNode target = node(1).startAsReplicaOf(primary);
+        primary.awaitCounting(1);
+        write(primary, "1");
+        target.whileStalled(() -> {
+            primary.call("FAILOVER", "TO", "127.0.0.1", target.port(), "TIMEOUT", 1, "FORCE");
+            primary.awaitInfo("role:slave", "master_failover_state:failover-in-progress");
+            assertEquals("OK", primary.call("FAILOVER", "ABORT"));
+        });
+        primary.awaitCounting(1);
+        write(primary, "2");
+        awaitValue(target, "2");
+    }
+
+    /** This is the state after FAILOVER ABORT if the target had already taken over. */
+    @Test
+    void onlyOneOfTwoPrimariesAcknowledges() throws Exception {
+        RestartableNode first = node(1).start();
+        RestartableNode second = node(1).startAsReplicaOf(first);
+        RestartableNode third = node(1).startAsReplicaOf(first);
+        first.awaitCounting(2);
+        second.awaitInfo("quorum_members:3");
+        second.promote();
+        first.follow(second);
+        second.awaitCounting(1);
+        first.promote();
+
+        first.awaitCounting(1);
+        write(first, "1");
+        second.awaitInfo("quorum_state:no_replicas");
+        assertEquals(NOREPLICAS, second.call("SET", "key", "refused"));
+
+        third.follow(second);
+        await(
+                "the second node has fetched the write",
+                () -> second.call("SET", "other", "1").equals("OK"));
+        assertEquals("1", second.text("GET", "key"));
+        first.awaitInfo("quorum_state:no_replicas");
+    }
+}
