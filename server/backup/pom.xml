@@ -48,6 +48,14 @@
       <artifactId>lz4-java</artifactId>
     </dependency>
     <dependency>
+      <groupId>software.amazon.awssdk</groupId>
+      <artifactId>s3</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>software.amazon.awssdk</groupId>
+      <artifactId>url-connection-client</artifactId>
+    </dependency>
+    <dependency>
       <groupId>io.cairn</groupId>
       <artifactId>wal</artifactId>
       <type>test-jar</type>

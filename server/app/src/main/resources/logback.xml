@@ -7,6 +7,8 @@
     </encoder>
   </appender>
   <logger name="io.netty" level="WARN"/>
+  <!-- Its debug messages quote requests, with their session tokens. -->
+  <logger name="software.amazon.awssdk" level="ERROR"/>
   <root level="INFO">
     <appender-ref ref="CONSOLE"/>
   </root>

@@ -46,6 +46,7 @@ class ArchitectureTest {
                 "com.dynatrace.hash4j..",
                 "picocli..",
                 "org.bouncycastle..",
+                "software.amazon.awssdk..",
                 "javax.crypto..",
                 "javax.naming..",
                 "javax.net.ssl..",

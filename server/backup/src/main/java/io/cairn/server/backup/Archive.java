@@ -2,32 +2,29 @@ package io.cairn.server.backup;
 
 import java.io.Closeable;
 import java.io.IOException;
-import java.nio.channels.FileChannel;
-import java.nio.channels.FileLock;
-import java.nio.channels.OverlappingFileLockException;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
-import java.nio.file.attribute.BasicFileAttributes;
 import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A directory of backups.
+ * Base backups and archived WAL, in a directory or on object storage.
  *
  * <pre>
  *   CAIRN-BACKUP                          'cairn backup 1' LF
  *   bases/TIME-CHECKSUM                   the {@link Manifest} of a base backup
  *   rows/SHA-256                          a data file of one or more base backups
  *   log/HISTORY/OFFSET-CHECKSUM.log.lz4   a {@link LogPart}
- *   pending/SEQUENCE                      announces a base backup that is sent by archive-command,
- *                                         which cannot take the lock
+ *   pending/SEQUENCE                      announces a base backup whose writer cannot take the lock:
+ *                                         archive-command, or a server that writes to a bucket
  *   LOCK                                  locked while a base backup is written or the archive is pruned
  * </pre>
  *
@@ -51,71 +48,114 @@ public final class Archive {
     /** The contents of the file {@link #MARK}. */
     static final String MARK_TEXT = KIND + " " + VERSION + "\n";
 
-    /** The suffix of a file that is still being written. */
-    static final String UNFINISHED = ".unfinished";
+    /** The contents of an announcement. */
+    static final String PENDING_TEXT = "cairn pending 1\n";
 
     private static final Pattern BASE_NAME = Pattern.compile(Moments.FILE_NAME_REGEX + "(-[0-9a-f]{8})?");
     private static final Pattern HISTORY_NAME = Pattern.compile(Moments.FILE_NAME_REGEX + "-[0-9a-f]{8}");
     private static final Pattern ROWS_NAME = Pattern.compile("[0-9a-f]{64}");
     private static final Pattern PENDING_NAME = Pattern.compile("[0-9]{1,18}");
 
-    private final Path root;
+    private final Storage storage;
 
-    private Archive(Path root) {
-        this.root = root;
+    private Archive(Storage storage) {
+        this.storage = storage;
     }
 
-    /** Opens an existing archive. */
-    public static Archive open(Path root) throws IOException {
-        Path mark = root.resolve(MARK);
-        if (!exists(mark)) {
-            throw new IOException("directory " + root
-                    + (Files.exists(root) ? " holds no backups: it has no file " + MARK : " does not exist"));
+    /** Whether the location of an archive is a URL rather than a directory. */
+    public static boolean isUrl(String location) {
+        return location.matches("(?s)[A-Za-z][A-Za-z0-9]*://.*");
+    }
+
+    /**
+     * The storage at a URL or path. This does not access it.
+     *
+     * @param timeoutSeconds the time after which an upload to a bucket fails; 0 for never
+     */
+    static Storage storageAt(String location, LongSupplier timeoutSeconds) throws IOException {
+        return isUrl(location)
+                ? new S3Storage(S3Location.parse(location), timeoutSeconds)
+                : new DirectoryStorage(Path.of(location).toAbsolutePath().normalize());
+    }
+
+    /** Opens an existing archive, given its directory or URL. */
+    public static Archive open(String location) throws IOException {
+        return open(storageAt(location, () -> 0));
+    }
+
+    static Archive open(Storage storage) throws IOException {
+        if (!isMarked(storage)) {
+            boolean exists = storage.isRemote() || new ArchiveFile(storage, "").exists();
+            throw new IOException(storage.describe("")
+                    + (exists ? " holds no backups: it has no file " + MARK : " does not exist")
+                    + "; check the location of the archive");
         }
-        String text = Files.readString(mark, StandardCharsets.ISO_8859_1); // decodes corrupt bytes too
+        return new Archive(storage);
+    }
+
+    /** Opens an archive, or creates one at a location that is empty apart from hidden files. */
+    public static Archive make(String location) throws IOException {
+        return make(storageAt(location, () -> 0));
+    }
+
+    static Archive make(Storage storage) throws IOException {
+        if (!isMarked(storage)) {
+            storage.create();
+            if (!storage.list("").stream()
+                    .allMatch(entry -> entry.name().matches("[.].*|lost[+]found|" + MARK + DurableFiles.NEXT))) {
+                throw new IOException(storage.describe("") + " is not empty, and holds no backups: choose another one");
+            }
+            storage.put(MARK_TEXT, MARK);
+        }
+        return open(storage);
+    }
+
+    /** Whether the file {@link #MARK} exists. Fails if it is corrupt or of a newer version. */
+    private static boolean isMarked(Storage storage) throws IOException {
+        ArchiveFile mark = new ArchiveFile(storage, MARK);
+        String text;
+        try {
+            text = mark.text();
+        } catch (NoSuchFileException e) {
+            return false;
+        }
         Lines.parse(mark, text, KIND, VERSION);
         if (!text.equals(MARK_TEXT)) {
             throw new CorruptBackupException(mark, "is damaged");
         }
-        return new Archive(root);
+        return true;
     }
 
-    /** Opens an archive, or creates one in a directory that is empty apart from hidden files. */
-    public static Archive make(Path root) throws IOException {
-        if (!exists(root.resolve(MARK))) {
-            Files.createDirectories(root);
-            if (!list(root, name -> !name.matches("[.].*|lost[+]found|" + MARK + Progress.NEXT))
-                    .isEmpty()) {
-                throw new IOException("directory " + root + " is not empty, and holds no backups: choose another one");
-            }
-            Progress.write(root.resolve(MARK), MARK_TEXT);
-        }
-        return open(root);
+    /** The absolute path or the URL. */
+    public String location() {
+        return storage.locate("");
     }
 
-    /** Unlike {@link Files#exists}, this does not mistake a permission or I/O error for a missing file. */
-    static boolean exists(Path file) throws IOException {
-        try {
-            Files.readAttributes(file, BasicFileAttributes.class);
-            return true;
-        } catch (NoSuchFileException e) {
-            return false;
-        }
+    Storage storage() {
+        return storage;
     }
 
-    /** The directory. */
-    public Path root() {
-        return root;
+    /** Applies a reader to items that stand for files of this archive. */
+    <T, R> Prefetcher<T, R> prefetch(List<T> items, Prefetcher.Reader<T, R> reader) {
+        return new Prefetcher<>(items, storage.isRemote(), reader);
     }
 
     // ---- names
 
-    Path manifest(String base) {
-        return root.resolve(BASES).resolve(base);
+    ArchiveFile file(String name) {
+        return new ArchiveFile(storage, name);
     }
 
-    Path rows(Manifest.RowFile file) {
-        return root.resolve(ROWS).resolve(file.sum());
+    ArchiveFile manifest(String base) {
+        return file(BASES + "/" + base);
+    }
+
+    ArchiveFile rows(Manifest.RowFile rows) {
+        return file(rowsName(rows.sum()));
+    }
+
+    static String pendingName(long sequence) {
+        return PENDING + "/" + sequence;
     }
 
     static String manifestName(Manifest base) {
@@ -134,75 +174,70 @@ public final class Archive {
         return LOG + "/" + history + "/" + LogPart.fileName(from, checksum);
     }
 
-    static String name(Path file) {
-        return String.valueOf(file.getFileName());
-    }
-
     // ---- listings, sorted by name
 
-    List<Path> manifests() throws IOException {
-        return list(root.resolve(BASES), BASE_NAME.asMatchPredicate());
+    List<ArchiveFile> manifests() throws IOException {
+        return list(BASES, BASE_NAME.asMatchPredicate());
     }
 
-    List<Path> rowFiles() throws IOException {
-        return list(root.resolve(ROWS), ROWS_NAME.asMatchPredicate());
+    List<ArchiveFile> rowFiles() throws IOException {
+        return list(ROWS, ROWS_NAME.asMatchPredicate());
     }
 
     /** Data files whose copy is in progress or was interrupted. */
-    List<Path> unfinishedRowFiles() throws IOException {
-        return list(root.resolve(ROWS), name -> name.matches(ROWS_NAME.pattern() + Pattern.quote(UNFINISHED)));
+    List<ArchiveFile> unfinishedRowFiles() throws IOException {
+        return list(ROWS, name -> name.matches(ROWS_NAME.pattern() + Pattern.quote(Storage.UNFINISHED)));
     }
 
-    List<Path> pending() throws IOException {
-        return list(root.resolve(PENDING), PENDING_NAME.asMatchPredicate());
+    List<ArchiveFile> pending() throws IOException {
+        return list(PENDING, PENDING_NAME.asMatchPredicate());
     }
 
     List<String> histories() throws IOException {
-        return list(root.resolve(LOG), HISTORY_NAME.asMatchPredicate()).stream()
-                .map(Archive::name)
+        return list(LOG, HISTORY_NAME.asMatchPredicate()).stream()
+                .map(ArchiveFile::name)
                 .toList();
     }
 
-    List<Path> partFiles(String history) throws IOException {
-        return list(root.resolve(LOG).resolve(history), LogPart.NAME.asMatchPredicate());
+    List<ArchiveFile> partFiles(String history) throws IOException {
+        return list(LOG + "/" + history, LogPart.NAME.asMatchPredicate());
     }
 
     /** The files in the archive's subdirectories that are not part of it. */
-    List<Path> strayFiles() throws IOException {
-        List<Path> stray = new ArrayList<>();
-        stray.addAll(list(root.resolve(BASES), BASE_NAME.asMatchPredicate().negate()));
-        stray.addAll(list(root.resolve(ROWS), ROWS_NAME.asMatchPredicate().negate()));
-        stray.addAll(list(root.resolve(LOG), HISTORY_NAME.asMatchPredicate().negate()));
+    List<ArchiveFile> strayFiles() throws IOException {
+        List<ArchiveFile> stray = new ArrayList<>();
+        stray.addAll(list(BASES, BASE_NAME.asMatchPredicate().negate()));
+        stray.addAll(list(ROWS, ROWS_NAME.asMatchPredicate().negate()));
+        stray.addAll(list(LOG, HISTORY_NAME.asMatchPredicate().negate()));
         for (String history : histories()) {
-            stray.addAll(list(
-                    root.resolve(LOG).resolve(history),
-                    LogPart.NAME.asMatchPredicate().negate()));
+            stray.addAll(
+                    list(LOG + "/" + history, LogPart.NAME.asMatchPredicate().negate()));
         }
-        stray.removeIf(file -> name(file).endsWith(UNFINISHED));
+        stray.removeIf(file -> file.name().endsWith(Storage.UNFINISHED));
         return stray;
     }
 
-    private static List<Path> list(Path directory, Predicate<String> names) throws IOException {
-        try (Stream<Path> files = Files.list(directory)) {
-            return files.filter(file -> names.test(name(file))).sorted().toList();
-        } catch (NoSuchFileException e) {
-            return List.of();
-        }
+    private List<ArchiveFile> list(String directory, Predicate<String> names) throws IOException {
+        return storage.list(directory).stream()
+                .map(entry -> new ArchiveFile(storage, entry))
+                .filter(file -> names.test(file.name()))
+                .sorted(Comparator.comparing(ArchiveFile::name))
+                .toList();
     }
 
     // ---- reading
 
     /** Reads a manifest and checks that it has the right name. */
-    Manifest base(Path manifest) throws IOException {
+    Manifest base(ArchiveFile manifest) throws IOException {
         Manifest base = Manifest.read(manifest);
-        if (!base.name().equals(name(manifest))) {
+        if (!base.name().equals(manifest.name())) {
             throw new CorruptBackupException(manifest, "has the wrong contents: it describes " + base.name());
         }
         return base;
     }
 
     /** Reads the header of a WAL part and checks that it has the right name. */
-    LogPart part(String history, Path file) throws IOException {
+    LogPart part(String history, ArchiveFile file) throws IOException {
         LogPart part = LogPart.read(file, LogPart.checksumOf(file));
         if (!part.history().equals(history) || part.from() != LogPart.fromOf(file)) {
             throw new CorruptBackupException(
@@ -211,11 +246,28 @@ public final class Archive {
         return part;
     }
 
-    /** Checks that the data files of a base backup exist. */
-    void requireFiles(Manifest base) throws IOException {
+    /** Checks that the data files of a base backup exist; returns them by name. */
+    Map<String, ArchiveFile> requireFiles(Manifest base) throws IOException {
+        Map<String, ArchiveFile> stored = new HashMap<>();
+        list(ROWS, name -> true).forEach(file -> stored.put(file.name(), file));
         for (Manifest.RowFile file : base.files()) {
-            if (!exists(rows(file))) {
+            if (!stored.containsKey(file.sum())) {
                 throw missing(file, base);
+            }
+        }
+        return stored;
+    }
+
+    /** Checks that the data files of a base backup exist and have the right sizes. */
+    void requireComplete(Manifest base) throws IOException {
+        Map<String, ArchiveFile> stored = requireFiles(base);
+        for (Manifest.RowFile file : base.files()) {
+            long bytes = Objects.requireNonNull(stored.get(file.sum())).size();
+            if (bytes != file.bytes()) {
+                throw new CorruptBackupException(
+                        rows(file),
+                        "is damaged: it has " + bytes + " bytes, and base backup " + base.name() + " needs "
+                                + file.bytes());
             }
         }
     }
@@ -225,25 +277,12 @@ public final class Archive {
     }
 
     /**
-     * Locks the archive against base backups and pruning.
+     * Locks the archive against base backups and pruning; returns null if its storage has no locks.
      *
      * @throws IOException if it is locked already, or is not writable
      */
+    @Nullable
     Closeable lock() throws IOException {
-        FileChannel channel = FileChannel.open(root.resolve(LOCK), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
-        @Nullable FileLock lock = null;
-        try {
-            lock = channel.tryLock();
-        } catch (OverlappingFileLockException e) {
-            // locked by this process; reported below
-        } finally {
-            if (lock == null) {
-                channel.close();
-            }
-        }
-        if (lock == null) {
-            throw new IOException("directory " + root + " is in use: a base backup or a prune is in progress");
-        }
-        return channel;
+        return storage.lock(LOCK);
     }
 }

@@ -5,6 +5,8 @@ import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
+import java.util.Deque;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -14,20 +16,23 @@ import org.jspecify.annotations.Nullable;
  * <p><i>Confined to the reading thread.</i>
  */
 final class ArchivedLog implements StreamInput {
-    private final List<LogPart> parts;
+    private final Prefetcher<LogPart, LogPart> parts;
     private final long end;
     private long position;
-    private int next; // part to be opened
     private @Nullable InputStream open;
-    private long openEnd;
 
-    // The part that contains the last offset passed to millisAt.
-    private int timed = -1;
-    private @Nullable RecordTimes times;
+    /** The parts from the one that contains the last offset passed to {@link #millisAt} to the one that is open. */
+    private final Deque<LogPart> opened = new ArrayDeque<>();
+
+    private @Nullable RecordTimes times; // of the first of those
 
     /** @param parts consecutive parts that cover the range */
     ArchivedLog(List<LogPart> parts, long from, long end) {
-        this.parts = parts;
+        List<LogPart> needed = parts.stream()
+                .filter(part -> part.to() > from && part.from() < end)
+                .toList();
+        boolean isRemote = !needed.isEmpty() && needed.get(0).file().isRemote();
+        this.parts = new Prefetcher<>(needed, isRemote, LogPart::check);
         this.position = from;
         this.end = end;
     }
@@ -48,43 +53,47 @@ final class ArchivedLog implements StreamInput {
             return 0;
         }
         InputStream in = open;
-        while (in == null || position == openEnd) {
-            close();
-            LogPart part = parts.get(next++);
-            if (part.to() <= position) {
-                continue;
-            }
-            part.check();
-            in = part.stream();
+        if (in == null || position == opened.getLast().to()) {
+            closePart();
+            LogPart next = parts.next();
+            in = next.stream();
             open = in;
-            openEnd = part.to();
-            in.skipNBytes(position - part.from());
+            opened.add(next);
+            in.skipNBytes(position - next.from());
         }
-        int max = (int) Math.min(into.remaining(), Math.min(end, openEnd) - position);
+        LogPart part = opened.getLast();
+        int max = (int) Math.min(into.remaining(), Math.min(end, part.to()) - position);
         int read = in.read(into.array(), into.arrayOffset() + into.position(), max);
         if (read < 0) {
-            throw new EOFException("file " + parts.get(next - 1).file() + " is truncated");
+            throw new EOFException("file " + part.file() + " is truncated");
         }
         into.position(into.position() + read);
         position += read;
         return read;
     }
 
-    /** The timestamp of the record that contains the byte before an offset. Offsets must not decrease between calls. */
+    /**
+     * The timestamp of the record that contains the byte before an offset, which must have been read. Offsets must not
+     * decrease between calls.
+     */
     long millisAt(long ofPosition) throws IOException {
-        RecordTimes known = times;
-        while (known == null || parts.get(timed).to() < ofPosition) {
-            timed++;
-            known = parts.get(timed).to() < ofPosition
-                    ? known
-                    : parts.get(timed).times();
-            times = known;
+        while (opened.getFirst().to() < ofPosition) {
+            opened.removeFirst();
+            times = null;
         }
-        return known.at(ofPosition);
+        if (times == null) {
+            times = opened.getFirst().times();
+        }
+        return times.at(ofPosition);
     }
 
     @Override
     public void close() throws IOException {
+        parts.close();
+        closePart();
+    }
+
+    private void closePart() throws IOException {
         InputStream in = open;
         open = null;
         if (in != null) {

@@ -122,6 +122,10 @@ final class Archiver {
         return workDir.resolve("progress");
     }
 
+    private Path staged() {
+        return workDir.resolve("part");
+    }
+
     private Path rest() {
         return workDir.resolve("rest");
     }
@@ -424,7 +428,7 @@ final class Archiver {
 
     /** Sends the part whose transfer failed or was interrupted. */
     private void resend() throws IOException {
-        Path left = workDir.resolve("part");
+        Path left = staged();
         Progress known = progress;
         if (Files.exists(left) && known != null && !isReleased) {
             LogPart part = intact(left);
@@ -440,7 +444,7 @@ final class Archiver {
 
     private static @Nullable LogPart intact(Path left) throws IOException {
         try {
-            return LogPart.readStaged(left);
+            return LogPart.readStaged(ArchiveFile.local(left));
         } catch (CorruptBackupException e) {
             LOG.warn("a WAL file that was staged for archiving is corrupt and will be written again", e);
             return null;
@@ -460,17 +464,19 @@ final class Archiver {
     }
 
     private Progress send(Wal wal, Progress known, long to) throws IOException {
-        LogPart part = LogPart.write(workDir.resolve("part.new"), wal, known.history(), known.end(), to);
-        Path staged = Files.move(part.file(), workDir.resolve("part"));
-        Progress.sync(workDir); // a different part for the same offset after a power loss would fork the history
-        return put(part.at(staged, part.checksum()), known);
+        Path written = workDir.resolve("part.new");
+        LogPart part = LogPart.write(written, wal, known.history(), known.end(), to);
+        Files.move(written, staged());
+        DurableFiles.sync(workDir); // a different part for the same offset after a power loss would fork the history
+        return put(part.at(ArchiveFile.local(staged()), part.checksum()), known);
     }
 
+    /** Sends the staged part. */
     private Progress put(LogPart part, Progress known) throws IOException {
-        destination.put(part.file(), Archive.partName(part), () -> !closed && !isReleased);
+        destination.put(staged(), Archive.partName(part), () -> !closed && !isReleased);
         busySinceNanos = System.nanoTime();
         Progress next = advance(known, part);
-        Files.delete(part.file());
+        Files.delete(staged());
         Pin held = pin;
         if (held != null) {
             held.advance(part.to());

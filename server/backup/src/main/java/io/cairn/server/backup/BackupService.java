@@ -98,26 +98,43 @@ public final class BackupService implements AutoCloseable {
                 Math.max(MIN_STALL_MILLIS, Math.min(timeoutMillis, MAX_STALL_MILLIS)));
     }
 
+    /**
+     * Checks the backup directives, without accessing the archive.
+     *
+     * @throws IOException if they contradict each other, or a URL is invalid
+     */
+    public static void check(Configuration configuration) throws IOException {
+        String directory = configuration.text(BackupDirectives.ARCHIVE_DIR);
+        String command = configuration.text(BackupDirectives.ARCHIVE_COMMAND);
+        if (!directory.isEmpty() && !command.isEmpty()) {
+            throw new IOException("archive-dir and archive-command cannot both be set");
+        }
+        if (!(directory + command).isEmpty() && !configuration.isYes(Directives.WAL)) {
+            throw new IOException("archive-dir and archive-command need the WAL, and this server runs with wal no");
+        }
+        if (Archive.isUrl(directory)) {
+            S3Location.parse(directory);
+        }
+    }
+
     private @Nullable Destination destination() throws IOException {
+        check(configuration);
         String directory = configuration.text(BackupDirectives.ARCHIVE_DIR);
         String command = configuration.text(BackupDirectives.ARCHIVE_COMMAND);
         if (directory.isEmpty() && command.isEmpty()) {
             return null;
         }
-        if (!directory.isEmpty() && !command.isEmpty()) {
-            throw new IOException("archive-dir and archive-command cannot both be set");
-        }
-        if (!configuration.isYes(Directives.WAL)) {
-            throw new IOException("archive-dir and archive-command need the WAL, and this server runs with wal no");
-        }
         if (directory.isEmpty()) {
-            return new CommandDestination(
-                    command,
-                    engine.options().directory(),
-                    workDir,
-                    () -> configuration.number(BackupDirectives.ARCHIVE_COMMAND_TIMEOUT));
+            return new CommandDestination(command, engine.options().directory(), workDir, this::timeoutSeconds);
         }
-        return new DirectoryDestination(configuration.path(BackupDirectives.ARCHIVE_DIR));
+        return new ArchiveDestination(
+                Archive.isUrl(directory)
+                        ? Archive.storageAt(directory, this::timeoutSeconds)
+                        : new DirectoryStorage(configuration.path(BackupDirectives.ARCHIVE_DIR)));
+    }
+
+    private long timeoutSeconds() {
+        return configuration.number(BackupDirectives.ARCHIVE_COMMAND_TIMEOUT);
     }
 
     /** Starts archiving. Call this after the data is loaded. */
@@ -202,13 +219,14 @@ public final class BackupService implements AutoCloseable {
         }
     }
 
-    /** Takes a base backup to a directory, or to the archive if that is null. */
-    private Manifest take(@Nullable Path named) throws IOException {
+    /** Takes a base backup to a directory or URL, or to the archive if that is null. */
+    private Manifest take(@Nullable String location) throws IOException {
         if (closed) {
             throw new InterruptedIOException("the server is shutting down");
         }
         long started = System.nanoTime();
-        Path elsewhere = named == null || isArchive(named) ? null : named;
+        Storage named = location == null ? null : Archive.storageAt(location, this::timeoutSeconds);
+        Storage elsewhere = named == null || isArchive(named) ? null : named;
         try {
             Files.createDirectories(workDir);
             CheckpointCopy copy = new CheckpointCopy(engine, workDir, version, () -> !closed);
@@ -247,28 +265,25 @@ public final class BackupService implements AutoCloseable {
         return base;
     }
 
-    private Manifest takeStandalone(CheckpointCopy copy, Path directory) throws IOException {
+    private Manifest takeStandalone(CheckpointCopy copy, Storage storage) throws IOException {
         Progress progress = archiver == null ? null : archiver.progress();
-        Archive archive = Archive.open(directory);
+        Archive archive = Archive.open(storage);
         if (progress != null
                 && Catalog.read(archive).timelines().stream()
                         .anyMatch(timeline -> timeline.history().equals(progress.history()))) {
-            throw new IOException("directory " + directory + " holds this server's archive or a copy of it, where a"
+            throw new IOException(storage.describe("") + " holds this server's archive or a copy of it, where a"
                     + " standalone base backup would hide later WAL: take the base backup without naming a directory");
         }
-        Destination target = new DirectoryDestination(directory);
+        Destination target = new ArchiveDestination(storage);
         return copy.take(
                 target, checkpoint -> new Manifest.Lineage("", null, "", Archiver.sequenceAfter(target.sequence())));
     }
 
     private void prune() {
         int keep = configuration.count(BackupDirectives.BACKUP_KEEP);
-        if (keep > 0 && destination instanceof DirectoryDestination) {
+        if (keep > 0 && destination instanceof ArchiveDestination readable) {
             try {
-                Pruning pruned = Pruning.run(
-                        Archive.open(configuration.path(BackupDirectives.ARCHIVE_DIR)),
-                        keep,
-                        System.currentTimeMillis() - keepMillis(keep));
+                Pruning pruned = Pruning.run(readable.archive(), keep, System.currentTimeMillis() - keepMillis(keep));
                 if (pruned.bases() > 0) {
                     LOG.info("pruned the archive bases={} bytes={}", pruned.bases(), pruned.bytes());
                 }
@@ -300,8 +315,10 @@ public final class BackupService implements AutoCloseable {
         if (call.count() != 1 && (call.count() != 3 || !call.is(1, "to"))) {
             throw CommandException.syntax();
         }
-        Path archiveDir = call.count() == 1 ? null : Path.of(new String(call.arg(2), StandardCharsets.UTF_8));
-        if (archiveDir != null && !archiveDir.isAbsolute()) {
+        String archiveDir = call.count() == 1 ? null : new String(call.arg(2), StandardCharsets.UTF_8);
+        if (archiveDir != null
+                && !Archive.isUrl(archiveDir)
+                && !Path.of(archiveDir).isAbsolute()) {
             throw new CommandException("ERR the directory must be an absolute path");
         }
         if (archiveDir == null && destination == null) {
@@ -352,12 +369,9 @@ public final class BackupService implements AutoCloseable {
         throw new CommandException("ERR the server is shutting down");
     }
 
-    /** Whether a directory is {@code archive-dir}. */
-    private boolean isArchive(Path named) throws IOException {
-        return destination instanceof DirectoryDestination
-                && Files.exists(named)
-                && Files.exists(configuration.path(BackupDirectives.ARCHIVE_DIR))
-                && Files.isSameFile(named, configuration.path(BackupDirectives.ARCHIVE_DIR));
+    /** Whether a storage is {@code archive-dir}. */
+    private boolean isArchive(Storage named) throws IOException {
+        return destination instanceof ArchiveDestination own && own.isAt(named);
     }
 
     /** Appends the backup fields to the Persistence section of INFO. */

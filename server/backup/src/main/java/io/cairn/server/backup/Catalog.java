@@ -2,7 +2,6 @@ package io.cairn.server.backup;
 
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
@@ -40,7 +39,7 @@ public final class Catalog {
 
     private final Archive archive;
     private final List<Timeline> timelines = new ArrayList<>();
-    private final Map<Path, CorruptBackupException> unreadable = new LinkedHashMap<>();
+    private final Map<ArchiveFile, CorruptBackupException> unreadable = new LinkedHashMap<>();
 
     private Catalog(Archive archive) {
         this.archive = archive;
@@ -60,7 +59,7 @@ public final class Catalog {
         for (String history : archive.histories()) {
             parts.put(history, readAll(archive.partFiles(history), file -> archive.part(history, file)));
         }
-        List<Path> remaining = archive.manifests();
+        List<ArchiveFile> remaining = archive.manifests();
         List<Manifest> bases = listed.stream()
                 .filter(base -> remaining.contains(archive.manifest(base.name())))
                 .sorted(BASE_ORDER)
@@ -78,19 +77,17 @@ public final class Catalog {
         sort();
     }
 
-    private interface Reader<T> {
-        T read(Path file) throws IOException;
-    }
-
-    private <T> List<T> readAll(List<Path> files, Reader<T> reader) throws IOException {
+    private <T> List<T> readAll(List<ArchiveFile> files, Prefetcher.Reader<ArchiveFile, T> reader) throws IOException {
         List<T> all = new ArrayList<>();
-        for (Path file : files) {
-            try {
-                all.add(reader.read(file));
-            } catch (NoSuchFileException e) {
-                // pruned since it was listed
-            } catch (CorruptBackupException e) {
-                unreadable.put(file, e);
+        try (Prefetcher<ArchiveFile, T> results = archive.prefetch(files, reader)) {
+            for (ArchiveFile file : files) {
+                try {
+                    all.add(results.next());
+                } catch (NoSuchFileException e) {
+                    // pruned since it was listed
+                } catch (CorruptBackupException e) {
+                    unreadable.put(file, e);
+                }
             }
         }
         return all;
@@ -186,7 +183,7 @@ public final class Catalog {
     }
 
     /** The files whose manifest or header is damaged. They are in no timeline. */
-    Map<Path, CorruptBackupException> unreadable() {
+    Map<ArchiveFile, CorruptBackupException> unreadable() {
         return Collections.unmodifiableMap(unreadable);
     }
 
@@ -208,7 +205,10 @@ public final class Catalog {
                 LogPart next = later.parts().isEmpty() ? null : later.parts().get(0);
                 return next == null
                         ? missing(timeline, later.lastBase())
-                        : missing(timeline, next.start(), "the WAL continues with " + Archive.name(next.file()));
+                        : missing(
+                                timeline,
+                                next.start(),
+                                "the WAL continues with " + next.file().name());
             }
         }
         for (Manifest base : timeline.bases()) {
@@ -229,7 +229,7 @@ public final class Catalog {
     /** Names the part that would join the end of a timeline to a later link. */
     private CorruptBackupException missing(Timeline timeline, ChainLink next, String evidence) {
         return new CorruptBackupException(
-                archive.root().resolve(Archive.partName(timeline.history(), timeline.to(), next.checksum())),
+                archive.file(Archive.partName(timeline.history(), timeline.to(), next.checksum())),
                 "is missing: " + evidence);
     }
 
@@ -272,7 +272,7 @@ public final class Catalog {
         return missing != null
                 ? missing
                 : new IOException("the WAL from " + Moments.text(timeline.fromMillis()) + " to " + timeline.end()
-                        + " has no base backup in " + archive.root().resolve(Archive.BASES)
+                        + " has no base backup in " + archive.file(Archive.BASES)
                         + ": it is still in progress, has failed, or was deleted");
     }
 

@@ -32,7 +32,7 @@ final class CheckpointCopy {
     private final Engine engine;
     private final Path workDir;
     private final String version;
-    private final Destination.Wanted wanted;
+    private final Wanted wanted;
     private long stepBytes;
     private long stepNanos = System.nanoTime();
 
@@ -40,7 +40,7 @@ final class CheckpointCopy {
      * @param workDir a directory for temporary files
      * @param version the Cairn version
      */
-    CheckpointCopy(Engine engine, Path workDir, String version, Destination.Wanted wanted) {
+    CheckpointCopy(Engine engine, Path workDir, String version, Wanted wanted) {
         this.engine = engine;
         this.workDir = workDir;
         this.version = version;
@@ -61,8 +61,9 @@ final class CheckpointCopy {
             try {
                 Manifest base =
                         Manifest.of(checkpoint, now, recordMillis, lineage, version, copy(checkpoint, destination));
+                destination.requireStored(base);
                 Path manifest = workDir.resolve("manifest");
-                Progress.write(manifest, base.text());
+                DurableFiles.write(manifest, base.text());
                 destination.put(manifest, Archive.manifestName(base), wanted);
                 destination.taken(base);
                 Files.delete(manifest);
@@ -90,7 +91,7 @@ final class CheckpointCopy {
         List<Manifest.RowFile> files = new ArrayList<>();
         for (Path file : checkpoint.files()) {
             Manifest.RowFile rows = new Manifest.RowFile(
-                    String.valueOf(file.getFileName()), Sums.of(file, this::read), Files.size(file));
+                    String.valueOf(file.getFileName()), Sums.of(ArchiveFile.local(file), this::read), Files.size(file));
             if (!destination.has(rows)) {
                 destination.put(file, Archive.rowsName(rows.sum()), wanted);
                 read((int) Math.min(Integer.MAX_VALUE, rows.bytes()));

@@ -29,9 +29,6 @@ final class CommandDestination implements Destination {
     private static final long POLL_MILLIS = 250;
     private static final Pattern PLACEHOLDER = Pattern.compile("%[pf%]");
 
-    /** The timeout grows by a second for this many bytes of the file. */
-    private static final long MIN_BYTES_PER_SECOND = 1 << 20;
-
     /** Environment variables that hold the server's passwords, or let a process speak for the server. */
     private static final List<String> PRIVATE_VARIABLES =
             List.of("CAIRN_SECRETS", "REDISCLI_AUTH", "VALKEYCLI_AUTH", "NOTIFY_SOCKET");
@@ -82,7 +79,7 @@ final class CommandDestination implements Destination {
             stored = Set.of(); // even a failed command may store the manifest, after which the preceding one can be
             // pruned
         }
-        long extraSeconds = Files.size(file) / MIN_BYTES_PER_SECOND;
+        long bytes = Files.size(file);
         Path output = Files.createTempFile(scratch, "command", ".log");
         try {
             String line = expand(command, data.relativize(file).toString(), name);
@@ -92,7 +89,7 @@ final class CommandDestination implements Destination {
                     .redirectOutput(output.toFile())
                     .start();
             process.getOutputStream().close();
-            if (!await(process, extraSeconds, wanted)) {
+            if (!await(process, new TransferTimeout(timeoutSeconds, bytes), wanted)) {
                 throw new IOException(
                         "archive-command was killed after archive-command-timeout for " + name + text(output));
             }
@@ -106,16 +103,13 @@ final class CommandDestination implements Destination {
     }
 
     /** Waits for a process; returns false if it timed out. */
-    private boolean await(Process process, long extraSeconds, Wanted wanted) throws IOException {
-        long startNanos = System.nanoTime();
+    private static boolean await(Process process, TransferTimeout timeout, Wanted wanted) throws IOException {
         try {
             while (!process.waitFor(POLL_MILLIS, TimeUnit.MILLISECONDS)) {
                 if (!wanted.isWanted()) {
                     throw new InterruptedIOException("archive-command was cancelled");
                 }
-                long timeout = timeoutSeconds.getAsLong();
-                long elapsed = TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - startNanos);
-                if (timeout > 0 && elapsed >= timeout + extraSeconds) {
+                if (timeout.hasExpired()) {
                     return false;
                 }
             }
@@ -143,7 +137,7 @@ final class CommandDestination implements Destination {
 
     @Override
     public Closeable beginBase(long sequence, Wanted wanted) throws IOException {
-        putText("pending", "cairn pending 1\n", Archive.PENDING + "/" + sequence, wanted);
+        putText("pending", Archive.PENDING_TEXT, Archive.pendingName(sequence), wanted);
         return () -> {}; // the manifest supersedes the announcement
     }
 
@@ -163,7 +157,7 @@ final class CommandDestination implements Destination {
 
     private void putText(String temporary, String text, String name, Wanted wanted) throws IOException {
         Path file = scratch.resolve(temporary);
-        Progress.write(file, text);
+        DurableFiles.write(file, text);
         put(file, name, wanted);
         Files.delete(file);
     }

@@ -5,18 +5,12 @@ import java.io.IOException;
 import java.nio.file.Path;
 
 /**
- * Where the files of an {@link Archive} are sent: a directory, or the operator's {@code archive-command}. A command
- * cannot be asked what it has stored, so the defaults describe a destination that is write-only.
+ * Where the files of an {@link Archive} are sent: a {@link Storage}, or the operator's {@code archive-command}. A
+ * command cannot be asked what it has stored, so the defaults describe a destination that is write-only.
  *
  * <p><i>Thread-safe.</i>
  */
 interface Destination {
-    /** Lets the caller cancel a transfer. */
-    interface Wanted {
-        /** Polled during the transfer. */
-        boolean isWanted();
-    }
-
     /** Identifies the destination across restarts. */
     String place();
 
@@ -31,6 +25,9 @@ interface Destination {
 
     /** Protects the files of a base backup from pruning until its manifest is stored or the result is closed. */
     Closeable beginBase(long sequence, Wanted wanted) throws IOException;
+
+    /** Fails if a data file of a base backup is known to be missing. Called before its manifest is stored. */
+    default void requireStored(Manifest base) throws IOException {}
 
     /** Called when a base backup is complete. */
     default void taken(Manifest base) {}

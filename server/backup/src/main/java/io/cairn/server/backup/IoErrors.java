@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Path;
+import java.util.concurrent.ExecutionException;
 
 /**
  * Completes Java's I/O errors, which name either the file or the cause, but often not both.
@@ -18,6 +19,17 @@ final class IoErrors {
         return e.getClass() == IOException.class
                 ? new IOException("file " + file + " could not be written (" + e.getMessage() + ")", e)
                 : e;
+    }
+
+    /** The I/O error with which a task failed. Throws its error if that is unchecked. */
+    static IOException cause(ExecutionException e) {
+        if (e.getCause() instanceof RuntimeException unchecked) {
+            throw unchecked;
+        }
+        if (e.getCause() instanceof Error error) {
+            throw error;
+        }
+        return e.getCause() instanceof IOException failure ? failure : new IOException(e);
     }
 
     /** The message of an error in the server, with its cause. */

@@ -2,7 +2,6 @@ package io.cairn.server.backup;
 
 import io.cairn.wal.LogIdentity;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -14,11 +13,11 @@ import java.util.Map;
  * <p><i>Confined to the calling thread.</i>
  */
 final class Lines {
-    private final Path file;
+    private final ArchiveFile file;
     private final int version;
     private final Map<String, List<String>> values = new LinkedHashMap<>();
 
-    private Lines(Path file, int version) {
+    private Lines(ArchiveFile file, int version) {
         this.file = file;
         this.version = version;
     }
@@ -30,7 +29,7 @@ final class Lines {
      * @param kind the expected start of the first line
      * @param version the latest supported version
      */
-    static Lines parse(Path file, String text, String kind, int version) throws IOException {
+    static Lines parse(ArchiveFile file, String text, String kind, int version) throws IOException {
         String[] lines = text.split("\n", -1);
         if (!lines[0].startsWith(kind + " ")) {
             throw new CorruptBackupException(file, "is damaged: it does not begin with \"" + kind + "\"");

@@ -55,7 +55,7 @@ import net.jpountz.lz4.LZ4FrameOutputStream;
  * @param identity the replication ids
  */
 record LogPart(
-        Path file,
+        ArchiveFile file,
         String history,
         ChainLink start,
         ChainLink end,
@@ -80,17 +80,17 @@ record LogPart(
     }
 
     /** The start offset in the name of an archived part. */
-    static long fromOf(Path file) {
+    static long fromOf(ArchiveFile file) {
         return Long.parseLong(parseName(file).group(1));
     }
 
     /** The checksum in the name of an archived part. */
-    static String checksumOf(Path file) {
+    static String checksumOf(ArchiveFile file) {
         return Objects.requireNonNullElse(parseName(file).group(2), ChainLink.UNCHAINED);
     }
 
-    private static Matcher parseName(Path file) {
-        Matcher name = NAME.matcher(String.valueOf(file.getFileName()));
+    private static Matcher parseName(ArchiveFile file) {
+        Matcher name = NAME.matcher(file.name());
         if (!name.matches()) {
             throw new IllegalArgumentException(file + " is not the name of a WAL part");
         }
@@ -116,7 +116,7 @@ record LogPart(
         long from = start.offset();
         RecordTimes times = RecordTimes.of(wal, from, to);
         LogPart part = new LogPart(
-                file,
+                ArchiveFile.local(file),
                 history,
                 start,
                 ChainLink.unchained(to),
@@ -151,11 +151,11 @@ record LogPart(
             Files.deleteIfExists(file); // its disk may be full
             throw IoErrors.writing(file, e);
         }
-        return part.at(file, checksum(digest));
+        return part.at(part.file(), checksum(digest));
     }
 
     /** The same part in another file, or with its checksum. */
-    LogPart at(Path location, String checksum) {
+    LogPart at(ArchiveFile location, String checksum) {
         return new LogPart(
                 location, history, start, new ChainLink(to(), checksum), streamDb, firstMillis, lastMillis, identity);
     }
@@ -215,7 +215,7 @@ record LogPart(
     // ---- reading
 
     /** Reads the head of a part whose checksum is known from its name. */
-    static LogPart read(Path file, String checksum) throws IOException {
+    static LogPart read(ArchiveFile file, String checksum) throws IOException {
         Lines lines = lines(file);
         boolean isOld = lines.version() == 1;
         if (isOld != checksum.equals(ChainLink.UNCHAINED) || lines.number("to") <= lines.number("from")) {
@@ -233,19 +233,19 @@ record LogPart(
     }
 
     /** Reads and checks a part that is not archived yet. */
-    static LogPart readStaged(Path file) throws IOException {
+    static LogPart readStaged(ArchiveFile file) throws IOException {
         String checksum = scan(file);
         return read(file, lines(file).version() == 1 ? ChainLink.UNCHAINED : checksum);
     }
 
-    private static Lines lines(Path file) throws IOException {
-        try (InputStream in = new BufferedInputStream(Files.newInputStream(file))) {
+    private static Lines lines(ArchiveFile file) throws IOException {
+        try (InputStream in = new BufferedInputStream(file.readHeader())) {
             return lines(file, in);
         }
     }
 
     /** Reads the head, and leaves the stream at the times. */
-    private static Lines lines(Path file, InputStream in) throws IOException {
+    private static Lines lines(ArchiveFile file, InputStream in) throws IOException {
         byte[] start = in.readNBytes(2 * Integer.BYTES);
         if (start.length < 2 * Integer.BYTES
                 || ByteBuffer.wrap(start).order(ByteOrder.LITTLE_ENDIAN).getInt() != HEAD) {
@@ -263,7 +263,7 @@ record LogPart(
 
     /** The timestamps of its records. */
     RecordTimes times() throws IOException {
-        try (InputStream in = new BufferedInputStream(Files.newInputStream(file), BUFFER_BYTES)) {
+        try (InputStream in = new BufferedInputStream(file.read(), BUFFER_BYTES)) {
             Lines lines = lines(file, in);
             long raw = lines.number("times");
             long packed = lines.number("packed");
@@ -276,26 +276,28 @@ record LogPart(
 
     /** The WAL bytes. */
     InputStream stream() throws IOException {
-        return new LZ4FrameInputStream(new BufferedInputStream(Files.newInputStream(file), BUFFER_BYTES));
+        return new LZ4FrameInputStream(new BufferedInputStream(file.read(), BUFFER_BYTES));
     }
 
-    /** Verifies the file against its checksums. */
-    void check() throws IOException {
-        if (!scan(file).equals(checksum()) && end.isChained()) {
+    /** Verifies the file against its checksums; returns the same part, {@linkplain ArchiveFile#cached cached}. */
+    LogPart check() throws IOException {
+        ArchiveFile cached = file.cached();
+        if (!scan(cached).equals(checksum()) && end.isChained()) {
             throw CorruptBackupException.checksumMismatch(file);
         }
+        return at(cached, checksum());
     }
 
     /** Verifies the CRC of a file and returns its checksum. */
-    private static String scan(Path file) throws IOException {
+    private static String scan(ArchiveFile file) throws IOException {
         MessageDigest digest = Sums.digest();
-        long length = Files.size(file) - END_BYTES;
+        long length = file.size() - END_BYTES;
         if (length <= 0) {
             throw new CorruptBackupException(file, "is truncated");
         }
         CRC32C crc = new CRC32C();
         byte[] buffer = new byte[BUFFER_BYTES];
-        try (InputStream in = new DigestInputStream(Files.newInputStream(file), digest)) {
+        try (InputStream in = new DigestInputStream(file.read(), digest)) {
             for (long left = length; left > 0; ) {
                 int read = in.read(buffer, 0, (int) Math.min(buffer.length, left));
                 if (read < 0) {

@@ -4,9 +4,6 @@ import io.cairn.engine.directory.Checkpoint;
 import io.cairn.engine.keyspace.AppliedState;
 import io.cairn.wal.LogIdentity;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -123,10 +120,6 @@ public record Manifest(
         return recordMillis == 0 ? takenMillis : recordMillis;
     }
 
-    boolean has(String sum) {
-        return files.stream().anyMatch(file -> file.sum().equals(sum));
-    }
-
     /** The total length of its files. */
     public long bytes() {
         return files.stream().mapToLong(RowFile::bytes).sum();
@@ -170,8 +163,8 @@ public record Manifest(
         text.append(name).append(' ').append(value).append('\n');
     }
 
-    static Manifest read(Path file) throws IOException {
-        String text = Files.readString(file, StandardCharsets.ISO_8859_1); // decodes corrupt bytes too
+    static Manifest read(ArchiveFile file) throws IOException {
+        String text = file.text();
         Lines lines = Lines.parse(file, text, KIND, VERSION);
         int end = text.lastIndexOf(SUM);
         if (end < 0 || !text.substring(end).equals(SUM + Sums.of(text.substring(0, end)) + "\n")) {

@@ -3,12 +3,9 @@ package io.cairn.server.backup;
 import io.cairn.wal.LogIdentity;
 import io.cairn.wal.Wal;
 import java.io.IOException;
-import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
-import java.nio.file.StandardOpenOption;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -37,9 +34,6 @@ record Progress(
         long baseMillis,
         long baseOffset,
         String baseId) {
-    /** The suffix of the temporary file of {@link #write(Path, String)}. */
-    static final String NEXT = ".next";
-
     private static final String KIND = "cairn archive";
     private static final int VERSION = 2;
 
@@ -49,7 +43,7 @@ record Progress(
             return null;
         }
         String text = new String(Files.readAllBytes(file), StandardCharsets.UTF_8); // decodes corrupt bytes too
-        Lines lines = Lines.parse(file, text, KIND, VERSION);
+        Lines lines = Lines.parse(ArchiveFile.local(file), text, KIND, VERSION);
         boolean isOld = lines.version() == 1;
         return new Progress(
                 lines.one("place"),
@@ -80,7 +74,7 @@ record Progress(
     }
 
     void write(Path file) throws IOException {
-        write(
+        DurableFiles.write(
                 file,
                 String.join(
                         "\n",
@@ -95,26 +89,6 @@ record Progress(
                         "base " + baseMillis,
                         "base-offset " + baseOffset,
                         "base-id " + baseId + "\n"));
-    }
-
-    /** Replaces a file atomically and durably. */
-    static void write(Path file, String text) throws IOException {
-        Path next = file.resolveSibling(file.getFileName() + NEXT);
-        try {
-            Files.writeString(next, text, StandardCharsets.UTF_8);
-            sync(next);
-        } catch (IOException e) {
-            throw IoErrors.writing(file, e);
-        }
-        Files.move(next, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
-        sync(file.resolveSibling(""));
-    }
-
-    /** Syncs a file or directory. */
-    static void sync(Path file) throws IOException {
-        try (FileChannel channel = FileChannel.open(file, StandardOpenOption.READ)) {
-            channel.force(true);
-        }
     }
 
     /** The offset up to which the WAL is archived. */

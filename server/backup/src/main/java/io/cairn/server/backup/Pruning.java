@@ -2,9 +2,6 @@ package io.cairn.server.backup;
 
 import java.io.Closeable;
 import java.io.IOException;
-import java.nio.file.DirectoryNotEmptyException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.HashSet;
 import java.util.List;
 import java.util.OptionalLong;
@@ -22,7 +19,7 @@ import java.util.Set;
  * @param bytes the space freed
  * @param pending the announcements of base backups in progress; no data files are deleted while there is one
  */
-public record Pruning(int bases, long bytes, List<Path> pending) {
+public record Pruning(int bases, long bytes, List<ArchiveFile> pending) {
     /**
      * Prunes an archive.
      *
@@ -34,12 +31,13 @@ public record Pruning(int bases, long bytes, List<Path> pending) {
     public static Pruning run(Archive archive, int keep, long beforeMillis) throws IOException {
         Closeable lock = archive.lock();
         try {
-            List<Path> announced = archive.pending(); // before the manifests, so that no base backup is in neither list
+            List<ArchiveFile> announced =
+                    archive.pending(); // before the manifests, so that no base backup is in neither list
             Catalog catalog = Catalog.read(archive);
             catalog.requireReadable();
             List<Manifest> all = catalog.bases();
             if (!all.isEmpty()) {
-                archive.requireFiles(all.get(all.size() - 1));
+                archive.requireComplete(all.get(all.size() - 1));
             }
             int expired = 0;
             for (int i = 0; i < all.size(); i++) { // a base backup is at least as old as any later one
@@ -48,59 +46,70 @@ public record Pruning(int bases, long bytes, List<Path> pending) {
             int deleted = Math.max(0, Math.min(expired, all.size() - Math.max(1, keep)));
             long bytes = 0;
             for (Manifest base : all.subList(0, deleted)) {
-                bytes += delete(archive.manifest(base.name()));
+                bytes += archive.manifest(base.name()).delete();
             }
             List<Manifest> kept = all.subList(deleted, all.size());
             bytes += deleteRows(archive, kept, announced) + deleteWal(catalog, kept);
-            List<Path> pending = inProgress(announced, all);
-            for (Path file : announced) {
-                bytes += pending.contains(file) ? 0 : delete(file);
+            List<ArchiveFile> pending = inProgress(announced, all);
+            for (ArchiveFile file : announced) {
+                bytes += pending.contains(file) ? 0 : file.delete();
             }
             return new Pruning(deleted, bytes, pending);
         } finally {
-            lock.close();
+            if (lock != null) {
+                lock.close();
+            }
         }
     }
 
     /** The announcements that no manifest has superseded. */
-    private static List<Path> inProgress(List<Path> announced, List<Manifest> bases) {
+    private static List<ArchiveFile> inProgress(List<ArchiveFile> announced, List<Manifest> bases) {
         long completed = bases.stream()
                 .mapToLong(base -> base.lineage().sequence())
                 .max()
                 .orElse(-1);
         return announced.stream()
-                .filter(file -> Long.parseLong(Archive.name(file)) > completed)
+                .filter(file -> Long.parseLong(file.name()) > completed)
                 .toList();
     }
 
-    private static long delete(Path file) throws IOException {
-        long bytes = Files.size(file);
-        Files.delete(file);
-        return bytes;
-    }
-
     /**
-     * Deletes the data files that none of the given base backups needs. The caller holds the lock.
+     * Deletes the data files that none of the given base backups needs. The caller holds the lock, if there is one.
      *
      * @param announced the result of {@link Archive#pending}
      */
-    static long deleteRows(Archive archive, List<Manifest> kept, List<Path> announced) throws IOException {
+    static long deleteRows(Archive archive, List<Manifest> kept, List<ArchiveFile> announced) throws IOException {
         long bytes = 0;
-        for (Path file : archive.unfinishedRowFiles()) {
-            bytes += delete(file);
+        for (ArchiveFile file : archive.unfinishedRowFiles()) {
+            bytes += file.delete();
         }
         if (!inProgress(announced, kept).isEmpty()) {
             return bytes;
         }
         Set<String> needed = new HashSet<>();
         kept.forEach(base -> base.files().forEach(file -> needed.add(file.sum())));
-        for (Path file : archive.rowFiles()) {
-            // archive-command does not take the lock, so it may start a base backup at any time.
-            if (!needed.contains(Archive.name(file)) && archive.pending().equals(announced)) {
-                bytes += delete(file);
+        for (ArchiveFile file : archive.rowFiles()) {
+            if (!needed.contains(file.name())) {
+                if (hasNewBase(archive, kept, announced)) {
+                    break;
+                }
+                bytes += file.delete();
             }
         }
         return bytes;
+    }
+
+    /**
+     * A writer without the lock may start a base backup at any time. Another prune may delete its announcement, but only
+     * once there is a manifest, so the announcements are listed first.
+     */
+    private static boolean hasNewBase(Archive archive, List<Manifest> kept, List<ArchiveFile> announced)
+            throws IOException {
+        return !announced.containsAll(archive.pending())
+                || !kept.stream()
+                        .map(base -> archive.manifest(base.name()))
+                        .toList()
+                        .containsAll(archive.manifests());
     }
 
     /**
@@ -108,7 +117,7 @@ public record Pruning(int bases, long bytes, List<Path> pending) {
      * come.
      */
     private static long deleteWal(Catalog catalog, List<Manifest> kept) throws IOException {
-        Set<Path> needed = new HashSet<>();
+        Set<ArchiveFile> needed = new HashSet<>();
         boolean isAfterKept = kept.isEmpty();
         for (Timeline timeline : catalog.timelines()) {
             OptionalLong oldest = timeline.bases().stream()
@@ -122,13 +131,13 @@ public record Pruning(int bases, long bytes, List<Path> pending) {
         long bytes = 0;
         for (Timeline timeline : catalog.timelines()) {
             for (LogPart part : timeline.parts()) {
-                bytes += needed.add(part.file()) ? delete(part.file()) : 0; // timelines share parts
+                bytes += needed.add(part.file()) ? part.file().delete() : 0; // timelines share parts
             }
         }
         for (String history : catalog.archive().histories()) {
             // The server may be about to write to the directory of a current history.
             if (!kept.isEmpty() && Moments.ofFileName(history) < firstSequence(catalog, kept)) {
-                deleteIfEmpty(catalog.archive().root().resolve(Archive.LOG).resolve(history));
+                catalog.archive().storage().deleteIfEmpty(Archive.LOG + "/" + history);
             }
         }
         return bytes;
@@ -140,13 +149,5 @@ public record Pruning(int bases, long bytes, List<Path> pending) {
                 .mapToLong(Timeline::sequence)
                 .min()
                 .orElseThrow();
-    }
-
-    private static void deleteIfEmpty(Path directory) throws IOException {
-        try {
-            Files.deleteIfExists(directory);
-        } catch (DirectoryNotEmptyException e) {
-            // it holds files that are not ours to delete
-        }
     }
 }

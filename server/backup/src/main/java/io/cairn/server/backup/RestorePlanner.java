@@ -1,7 +1,6 @@
 package io.cairn.server.backup;
 
 import java.io.IOException;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -60,7 +59,7 @@ final class RestorePlanner {
         List<Timeline> all = catalog.timelines();
         if (catalog.bases().isEmpty()) {
             catalog.requireReadable();
-            throw new IOException("directory " + catalog.archive().root() + " holds no base backup yet");
+            throw new IOException(catalog.archive().storage().describe("") + " holds no base backup yet");
         }
         if (target.timeline() > all.size()) {
             throw new IOException("there is no timeline " + target.timeline() + ": the archive has " + all.size());
@@ -96,7 +95,7 @@ final class RestorePlanner {
         if (target.timeline() > 0 && !timeline.bases().isEmpty()) {
             return; // the user has accepted the timeline as list shows it
         }
-        for (Map.Entry<Path, CorruptBackupException> damaged :
+        for (Map.Entry<ArchiveFile, CorruptBackupException> damaged :
                 catalog.unreadable().entrySet()) {
             if (mayHide(damaged.getKey(), timeline)) {
                 throw withAdvice(damaged.getValue());
@@ -118,8 +117,8 @@ final class RestorePlanner {
     }
 
     /** Whether an unreadable file could be a manifest, or later WAL than the start of the given timeline. */
-    private static boolean mayHide(Path file, Timeline timeline) {
-        String directory = Archive.name(file.resolveSibling(""));
+    private static boolean mayHide(ArchiveFile file, Timeline timeline) {
+        String directory = file.parentName();
         return directory.equals(Archive.BASES)
                 || (directory.equals(timeline.history())
                         ? timeline.bases().isEmpty() || LogPart.fromOf(file) >= timeline.from()
@@ -172,8 +171,7 @@ final class RestorePlanner {
         long millis = base.sinceMillis();
         for (LogPart part : timeline.parts()) {
             if (part.from() < position && position <= part.to()) {
-                part.check();
-                millis = part.times().at(position);
+                millis = part.check().times().at(position);
             }
         }
         return result(timeline, base, position, millis);
@@ -267,8 +265,7 @@ final class RestorePlanner {
     private static long firstWriteAfter(List<LogPart> parts, long offset, long millis) throws IOException {
         for (LogPart part : parts) {
             if (part.to() > offset && part.lastMillis() > millis) {
-                part.check();
-                long position = part.times().after(Math.max(part.from(), offset), millis);
+                long position = part.check().times().after(Math.max(part.from(), offset), millis);
                 if (position >= 0) {
                     return position;
                 }

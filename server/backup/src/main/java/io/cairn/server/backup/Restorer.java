@@ -35,6 +35,9 @@ public final class Restorer {
         /** A message for the user. */
         void say(String text);
 
+        /** Reports how much of the base backup has been copied. */
+        default void copied(long bytes, long ofBytes) {}
+
         /** Reports how much of the WAL has been replayed. */
         default void ran(long bytes, long ofBytes) {}
     }
@@ -69,6 +72,18 @@ public final class Restorer {
      */
     public Result restore(Target target, Function<Manifest, EngineOptions> options, Expiring expiring)
             throws IOException {
+        try {
+            return planAndRestore(target, options, expiring);
+        } catch (CorruptBackupException e) {
+            throw new IOException(
+                    e.getMessage() + "; replace it from a copy of the archive, or choose a --base or target that does"
+                            + " not need it",
+                    e);
+        }
+    }
+
+    private Result planAndRestore(Target target, Function<Manifest, EngineOptions> options, Expiring expiring)
+            throws IOException {
         RestorePlan plan = RestorePlanner.plan(Catalog.read(archive), target, System.currentTimeMillis());
         Manifest base = plan.base();
         EngineOptions into = options.apply(base);
@@ -77,7 +92,7 @@ public final class Restorer {
         plan.notes().forEach(listener::say);
         listener.say("restoring base backup " + base.name() + " and " + plan.logBytes() + " bytes of log, up to offset "
                 + plan.position());
-        String what = archive.root().toRealPath() + "\n" + plan.id() + "\n" + expiring + "\n";
+        String what = archive.storage().canonical() + "\n" + plan.id() + "\n" + expiring + "\n";
         try (DirectoryRestore restore = DirectoryRestore.open(into, what)) {
             try {
                 return restore(restore, plan, expiring);
@@ -135,17 +150,26 @@ public final class Restorer {
     }
 
     private void copy(Manifest base, Path targetDir) throws IOException {
-        for (Manifest.RowFile file : base.files()) {
-            Path source = archive.rows(file);
-            try (FileOutputStream out =
-                    new FileOutputStream(targetDir.resolve(file.name()).toFile())) {
-                String sum = Sums.copy(source, out, Sums.Pace.FAST);
-                if (!sum.equals(file.sum())) {
-                    throw CorruptBackupException.checksumMismatch(source);
-                }
-                out.getChannel().force(true);
+        try (Prefetcher<Manifest.RowFile, Long> copies =
+                archive.prefetch(base.files(), file -> copy(file, targetDir.resolve(file.name())))) {
+            long total = base.bytes();
+            for (long copied = 0; copies.hasNext(); ) {
+                copied += copies.next();
+                listener.copied(copied, total);
             }
         }
+    }
+
+    /** Returns the size of the file. */
+    private long copy(Manifest.RowFile file, Path target) throws IOException {
+        ArchiveFile source = archive.rows(file);
+        try (FileOutputStream out = new FileOutputStream(target.toFile())) {
+            if (!Sums.copy(source, out, Sums.Pace.FAST).equals(file.sum())) {
+                throw CorruptBackupException.checksumMismatch(source);
+            }
+            out.getChannel().force(true);
+        }
+        return file.bytes();
     }
 
     private void run(DirectoryRestore restore, RestorePlan plan, CommandBatch batch, CommandExecutor executor)

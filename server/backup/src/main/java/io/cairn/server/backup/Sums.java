@@ -4,8 +4,6 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
@@ -33,15 +31,15 @@ final class Sums {
         return HexFormat.of().formatHex(digest().digest(text.getBytes(StandardCharsets.UTF_8)));
     }
 
-    static String of(Path file, Pace pace) throws IOException {
+    static String of(ArchiveFile file, Pace pace) throws IOException {
         return copy(file, OutputStream.nullOutputStream(), pace);
     }
 
     /** Copies a file; returns the checksum of the bytes copied. */
-    static String copy(Path file, OutputStream to, Pace pace) throws IOException {
+    static String copy(ArchiveFile file, OutputStream to, Pace pace) throws IOException {
         MessageDigest digest = digest();
         byte[] buffer = new byte[BUFFER_BYTES];
-        try (InputStream in = Files.newInputStream(file)) {
+        try (InputStream in = file.read()) {
             for (int read = in.read(buffer); read >= 0; read = in.read(buffer)) {
                 digest.update(buffer, 0, read);
                 to.write(buffer, 0, read);
@@ -52,8 +50,12 @@ final class Sums {
     }
 
     static MessageDigest digest() {
+        return digest("SHA-256");
+    }
+
+    static MessageDigest digest(String algorithm) {
         try {
-            return MessageDigest.getInstance("SHA-256");
+            return MessageDigest.getInstance(algorithm);
         } catch (NoSuchAlgorithmException e) {
             throw new IllegalStateException(e);
         }

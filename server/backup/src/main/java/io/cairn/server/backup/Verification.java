@@ -1,12 +1,12 @@
 package io.cairn.server.backup;
 
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
-import java.nio.file.Path;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 
 /**
@@ -19,7 +19,6 @@ public final class Verification {
     private final Archive archive;
     private final Catalog catalog;
     private final Set<String> faults = new LinkedHashSet<>();
-    private final Set<Path> checked = new HashSet<>();
     private long files;
     private long bytes;
 
@@ -28,10 +27,16 @@ public final class Verification {
         this.catalog = catalog;
     }
 
+    /** Receives progress reports. */
+    public interface Listener {
+        /** Reports how many files have been found intact. */
+        void checked(long files, long ofFiles);
+    }
+
     /** Verifies an archive. */
-    public static Verification of(Archive archive) throws IOException {
+    public static Verification of(Archive archive, Listener listener) throws IOException {
         Verification verification = new Verification(archive, Catalog.read(archive));
-        verification.run();
+        verification.run(listener);
         return verification;
     }
 
@@ -46,7 +51,7 @@ public final class Verification {
     }
 
     /** The files that were ignored because they are not part of the archive. */
-    public List<Path> strayFiles() throws IOException {
+    public List<ArchiveFile> strayFiles() throws IOException {
         return archive.strayFiles();
     }
 
@@ -60,20 +65,23 @@ public final class Verification {
         return bytes;
     }
 
-    private void run() throws IOException {
+    private void run(Listener listener) throws IOException {
         catalog.unreadable().values().forEach(this::fault);
         List<Manifest> bases = catalog.bases();
-        for (Manifest base : bases) {
-            check(archive.manifest(base.name()), () -> {});
-            for (Manifest.RowFile file : base.files()) {
-                rows(bases, file);
-            }
-        }
         List<Timeline> timelines = catalog.timelines();
+        Map<ArchiveFile, Check> checks = new LinkedHashMap<>();
+        for (Manifest base : bases) {
+            ArchiveFile manifest = archive.manifest(base.name());
+            checks.put(manifest, manifest::size); // the catalog has read it
+            base.files().forEach(file -> checks.put(archive.rows(file), () -> check(file)));
+        }
         for (Timeline timeline : timelines) {
             for (LogPart part : timeline.parts()) {
-                check(part.file(), part::check);
+                checks.put(part.file(), () -> part.check().file().size());
             }
+        }
+        missingRows(bases, run(checks, listener));
+        for (Timeline timeline : timelines) {
             CorruptBackupException missing = catalog.missingAfter(timeline);
             if (missing != null) {
                 fault(missing);
@@ -81,8 +89,7 @@ public final class Verification {
         }
         missingManifests(bases);
         if (bases.isEmpty()) {
-            faults.add("directory " + archive.root().resolve(Archive.BASES)
-                    + " holds no base backup, so nothing can be restored");
+            faults.add(archive.storage().describe(Archive.BASES) + " holds no base backup, so nothing can be restored");
         } else if (timelines.get(timelines.size() - 1).bases().isEmpty()) {
             fault(catalog.withoutBase(timelines.get(timelines.size() - 1)));
         }
@@ -93,38 +100,46 @@ public final class Verification {
     }
 
     private interface Check {
-        void run() throws IOException;
+        /** Returns the size of the file. */
+        long run() throws IOException;
     }
 
-    /** Checks a file unless that was done before; returns false if it does not exist. */
-    private boolean check(Path file, Check check) throws IOException {
-        try {
-            if (checked.add(file)) {
-                long length = Files.size(file);
-                check.run();
-                files++;
-                bytes += length;
+    /** Returns the files that do not exist. */
+    private Set<ArchiveFile> run(Map<ArchiveFile, Check> checks, Listener listener) throws IOException {
+        Set<ArchiveFile> absent = new HashSet<>();
+        try (Prefetcher<Check, Long> sizes = archive.prefetch(List.copyOf(checks.values()), Check::run)) {
+            for (ArchiveFile file : checks.keySet()) {
+                try {
+                    bytes += sizes.next();
+                    listener.checked(++files, checks.size());
+                } catch (NoSuchFileException e) {
+                    absent.add(file);
+                } catch (CorruptBackupException e) {
+                    fault(e);
+                }
             }
-        } catch (NoSuchFileException e) {
-            return false;
-        } catch (CorruptBackupException e) {
-            fault(e);
         }
-        return true;
+        return absent;
     }
 
-    private void rows(List<Manifest> bases, Manifest.RowFile file) throws IOException {
-        Path stored = archive.rows(file);
-        boolean exists = check(stored, () -> {
-            if (!Sums.of(stored, Sums.Pace.FAST).equals(file.sum())) {
-                throw CorruptBackupException.checksumMismatch(stored);
+    private long check(Manifest.RowFile file) throws IOException {
+        ArchiveFile stored = archive.rows(file);
+        if (!Sums.of(stored, Sums.Pace.FAST).equals(file.sum())) {
+            throw CorruptBackupException.checksumMismatch(stored);
+        }
+        return file.bytes();
+    }
+
+    /** Reports each absent data file once, unless the base backups that need it have been pruned. */
+    private void missingRows(List<Manifest> bases, Set<ArchiveFile> absent) throws IOException {
+        for (Manifest base : bases) {
+            for (Manifest.RowFile file : base.files()) {
+                if (absent.contains(archive.rows(file))
+                        && archive.manifest(base.name()).exists()) {
+                    absent.remove(archive.rows(file));
+                    fault(archive.missing(file, base));
+                }
             }
-        });
-        if (!exists) {
-            bases.stream()
-                    .filter(base -> base.has(file.sum()) && Files.exists(archive.manifest(base.name())))
-                    .findFirst()
-                    .ifPresent(base -> fault(archive.missing(file, base)));
         }
     }
 

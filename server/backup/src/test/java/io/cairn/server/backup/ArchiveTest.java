@@ -45,12 +45,12 @@ final class ArchiveTest {
     void pruningDeletesUnfinishedDataFilesButNotUnfinishedParts() throws IOException {
         LogPart former = sample.part(SampleArchive.history(10), ChainLink.unchained(0), 100, 200);
         LogPart present = sample.part(SampleArchive.history(300), ChainLink.unchained(0), 300, 400);
-        Path unfinished = sample.write(Archive.partName(former) + Archive.UNFINISHED, "half");
-        Path rows = sample.write(Archive.rowsName(Sums.of("rows")) + Archive.UNFINISHED, "half");
+        Path unfinished = sample.write(Archive.partName(former) + Storage.UNFINISHED, "half");
+        Path rows = sample.write(Archive.rowsName(Sums.of("rows")) + Storage.UNFINISHED, "half");
         sample.base(present, TAKEN);
         Pruning.run(archive, 1, TAKEN);
-        assertFalse(Files.exists(former.file()));
-        assertFalse(Files.exists(present.file()));
+        assertFalse(former.file().exists());
+        assertFalse(present.file().exists());
         assertFalse(Files.exists(rows));
         assertTrue(Files.exists(unfinished), "parts are written without the lock");
     }
@@ -63,11 +63,30 @@ final class ArchiveTest {
         assertEquals(2, archive.manifests().size());
     }
 
+    @Test
+    void pruningDeletesNothingIfADataFileOfTheLatestBaseBackupIsTruncated() throws IOException {
+        sample.standalone(TAKEN);
+        sample.standalone(TAKEN + 1, SampleArchive.rows("rows"));
+        Files.writeString(sample.store("rows"), "ro");
+        assertThrows(CorruptBackupException.class, () -> Pruning.run(archive, 1, Long.MAX_VALUE));
+        assertEquals(2, archive.manifests().size());
+    }
+
+    /** Without a lock, a base backup can complete during a prune, and a second prune can delete its announcement. */
+    @Test
+    void pruningKeepsTheFilesOfABaseBackupThatItHasNotSeen() throws IOException {
+        Manifest seen = sample.standalone(TAKEN);
+        Path rows = sample.store("rows");
+        sample.standalone(TAKEN + 1, SampleArchive.rows("rows"));
+        assertEquals(0, Pruning.deleteRows(archive, List.of(seen), List.of()));
+        assertTrue(Files.exists(rows));
+    }
+
     /** Java reports a directory without search permission and a loop of links alike as "does not exist". */
     @Test
     void anInaccessibleDirectoryIsNotReportedAsEmpty() throws IOException {
         Path loop = Files.createSymbolicLink(dir.resolve("loop"), dir.resolve("loop"));
-        assertThrows(FileSystemException.class, () -> Archive.open(loop));
+        assertThrows(FileSystemException.class, () -> Archive.open(loop.toString()));
         String reason = IoErrors.reason(new AccessDeniedException("/backup"));
         assertTrue(reason.startsWith("permission denied for /backup: the server runs as user "), reason);
     }
@@ -93,8 +112,7 @@ final class ArchiveTest {
         sample.standalone(TAKEN, first, second);
         sample.standalone(TAKEN + 1, second);
         sample.standalone(TAKEN + 2);
-        Path pipe =
-                Files.createDirectories(archive.root().resolve(Archive.ROWS)).resolve(first.sum());
+        Path pipe = Files.createDirectories(sample.root.resolve(Archive.ROWS)).resolve(first.sum());
         assertEquals(
                 0,
                 new ProcessBuilder("mkfifo", pipe.toString())
@@ -102,7 +120,7 @@ final class ArchiveTest {
                         .start()
                         .waitFor());
         sample.store("second");
-        FutureTask<Verification> verified = new FutureTask<>(() -> Verification.of(archive));
+        FutureTask<Verification> verified = new FutureTask<>(() -> Verification.of(archive, (files, ofFiles) -> {}));
         new Thread(verified, "verification").start();
         try (OutputStream rows = Files.newOutputStream(pipe)) { // waits until it is read
             assertEquals(2, Pruning.run(archive, 1, Long.MAX_VALUE).bases());
@@ -113,7 +131,7 @@ final class ArchiveTest {
 
     @Test
     void aFileThatCannotBePutTakesNoRoom() throws IOException {
-        DirectoryDestination destination = new DirectoryDestination(archive.root());
+        ArchiveDestination destination = new ArchiveDestination(archive.storage());
         assertThrows(IOException.class, () -> destination.put(dir, Archive.rowsName(Sums.of("rows")), () -> true));
         assertEquals(List.of(), archive.unfinishedRowFiles());
     }

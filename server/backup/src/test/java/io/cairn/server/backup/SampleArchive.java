@@ -17,11 +17,13 @@ final class SampleArchive {
     static final int RECORD_BYTES = 14;
 
     final Archive archive;
+    final Path root;
     private final Path scratch;
 
     SampleArchive(Path directory) throws IOException {
         this.scratch = directory;
-        this.archive = Archive.make(directory.resolve("archive"));
+        this.root = directory.resolve("archive");
+        this.archive = Archive.make(root.toString());
     }
 
     static String history(long sequence) {
@@ -29,7 +31,7 @@ final class SampleArchive {
     }
 
     Path write(String name, String text) throws IOException {
-        Path file = archive.root().resolve(name);
+        Path file = root.resolve(name);
         Files.createDirectories(file.resolveSibling(""));
         return Files.writeString(file, text);
     }
@@ -43,9 +45,10 @@ final class SampleArchive {
                 wal.append(ByteBuffer.wrap("*1\r\n$4\r\nPING\r\n".getBytes(StandardCharsets.US_ASCII)), 0, each);
             }
             LogPart part = LogPart.write(scratch.resolve("part"), wal, history, start, wal.end());
-            Path file = archive.root().resolve(Archive.partName(part));
+            Path file = root.resolve(Archive.partName(part));
             Files.createDirectories(file.resolveSibling(""));
-            return part.at(Files.move(part.file(), file), part.checksum());
+            Files.move(scratch.resolve("part"), file);
+            return part.at(archive.file(Archive.partName(part)), part.checksum());
         }
     }
 

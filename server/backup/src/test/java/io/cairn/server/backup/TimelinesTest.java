@@ -6,7 +6,6 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
@@ -52,7 +51,7 @@ final class TimelinesTest {
     }
 
     private List<String> faults() throws IOException {
-        return Verification.of(sample.archive).faults();
+        return Verification.of(sample.archive, (files, ofFiles) -> {}).faults();
     }
 
     private void prune(int keep) throws IOException {
@@ -140,7 +139,7 @@ final class TimelinesTest {
         assertEquals(latest, plan(Target.LATEST).base());
         long future = System.currentTimeMillis() + HOUR;
         sample.standalone(future);
-        assertEquals(future + 1, Archiver.sequenceAfter(new DirectoryDestination(sample.archive.root()).sequence()));
+        assertEquals(future + 1, Archiver.sequenceAfter(new ArchiveDestination(sample.archive.storage()).sequence()));
     }
 
     @Test
@@ -192,7 +191,7 @@ final class TimelinesTest {
         LogPart first = sample.part(HISTORY, START, 100, 110);
         LogPart lost = sample.part(HISTORY, first.end(), 200);
         LogPart last = sample.part(HISTORY, lost.end(), 300);
-        Files.delete(lost.file());
+        lost.file().delete();
         String missing = lost.file() + " is missing";
         for (Target target : List.of(Target.LATEST, until(250), until(350), new Target(0, null, -1, -1, "PING"))) {
             assertRefused(missing, target);
@@ -208,7 +207,7 @@ final class TimelinesTest {
     void aMissingLastPartIsFoundIfABaseBackupNamesIt() throws IOException {
         LogPart part = sample.part(HISTORY, START, 100, 200);
         sample.base(new Manifest.Lineage(HISTORY, part.end(), "", 150), RECORD_BYTES, 100, 150);
-        Files.delete(part.file());
+        part.file().delete();
         assertRefused("is missing", Target.LATEST);
         assertEquals(1, faults().size());
     }
@@ -229,6 +228,6 @@ final class TimelinesTest {
         LogPart part = sample.part(HISTORY, START, 100);
         assertEquals(1, faults().size());
         prune(1);
-        assertTrue(Files.exists(part.file()), "its base backup may be in progress");
+        assertTrue(part.file().exists(), "its base backup may be in progress");
     }
 }

@@ -13,7 +13,8 @@ public final class BackupDirectives {
 
     public static final Directive ARCHIVE_DIR = SECTION.directive(Kind.TEXT, "archive-dir", "")
             .fixed()
-            .doc("Directory that receives base backups and the WAL, for point-in-time restore; empty for none.");
+            .doc(
+                    "Directory, s3://BUCKET/PREFIX or https://HOST/BUCKET/PREFIX that receives base backups and the WAL, for point-in-time restore; empty for none.");
     public static final Directive ARCHIVE_COMMAND = SECTION.directive(Kind.TEXT, "archive-command", "")
             .fixed()
             .doc(
@@ -22,7 +23,7 @@ public final class BackupDirectives {
                     Kind.INTEGER, "archive-command-timeout", "300")
             .range(0, 1L << 30)
             .doc(
-                    "Seconds after which archive-command is killed and retried, plus one second per MiB of the file; 0 for never.");
+                    "Seconds after which archive-command, or an upload to object storage, is aborted and retried, plus one second per MiB of the file; 0 for never.");
     public static final Directive ARCHIVE_TIMEOUT = SECTION.directive(Kind.INTEGER, "archive-timeout", "60")
             .range(0, 1L << 30)
             .doc("Seconds after which the WAL is archived even if its segment is not full; 0 for never.");

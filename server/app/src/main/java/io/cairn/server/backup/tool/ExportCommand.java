@@ -1,11 +1,15 @@
 package io.cairn.server.backup.tool;
 
 import io.cairn.engine.resp.RequestEncoder;
+import io.cairn.server.backup.Archive;
 import io.cairn.server.backup.RestoredData;
 import io.cairn.server.config.Configuration;
 import io.cairn.server.tool.Console;
+import io.cairn.server.tool.Examples;
+import io.cairn.server.tool.JsonOption;
 import io.cairn.server.tool.ServerAddress;
 import io.cairn.server.tool.ServerSession;
+import io.cairn.server.tool.ToolException;
 import java.io.BufferedOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -19,17 +23,21 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** The subcommand {@code cairn-backup export}. */
+/** The subcommand {@code cairn backup export}. */
 @Command(
         name = "export",
         description =
                 "Exports keys from a data directory that is not in use, such as a restored one, to a command file, an RDB file or a running server.",
         sortOptions = false)
+@Examples({
+    "cairn backup export /var/lib/restored --keys 'cart:*' --to-server -p 6379",
+    "cairn backup export /var/lib/restored --dump dump.rdb"
+})
 final class ExportCommand implements Callable<Integer> {
     private final Console console;
 
     @Parameters(index = "0", paramLabel = "DIR", description = "The data directory")
-    private Path directory = Path.of("");
+    private String directory = "";
 
     @Option(
             names = "--keys",
@@ -61,12 +69,20 @@ final class ExportCommand implements Callable<Integer> {
     @Mixin
     private ServerAddress server = new ServerAddress();
 
+    @Mixin
+    private JsonOption json = new JsonOption();
+
     ExportCommand(Console console) {
         this.console = console;
     }
 
     @Override
     public Integer call() throws IOException {
+        if (Archive.isUrl(directory)) {
+            throw new ToolException(
+                    "export reads a data directory, not an archive",
+                    "restore the archive first, and export from there");
+        }
         Path commandFile = commands;
         Path dumpFile = dump;
         if ((commandFile == null ? 0 : 1) + (dumpFile == null ? 0 : 1) + (toServer ? 1 : 0) != 1) {
@@ -79,11 +95,11 @@ final class ExportCommand implements Callable<Integer> {
         if (file != null && Files.exists(file)) {
             throw new IOException("file " + file + " already exists");
         }
-        Configuration configuration = data.of(directory);
+        Configuration configuration = data.of(Path.of(directory));
         return LargeStack.call(() -> {
             try (RestoredData from = RestoredData.open(configuration)) {
                 if (dumpFile != null) {
-                    console.line("%,d keys in %s", from.dump(dumpFile.toAbsolutePath()), dumpFile);
+                    report(new RestoredData.Exported(from.dump(dumpFile.toAbsolutePath()), 0), "in " + dumpFile);
                 } else if (commandFile != null) {
                     report(write(from, commandFile), "in " + commandFile);
                 } else {
@@ -115,7 +131,11 @@ final class ExportCommand implements Callable<Integer> {
     }
 
     private void report(RestoredData.Exported exported, String where) {
-        console.line("%,d keys %s", exported.keys(), where);
+        if (json.isSet()) {
+            console.json(exported);
+        } else {
+            console.line("%,d keys %s", exported.keys(), where);
+        }
         if (exported.expired() > 0) {
             console.say(exported.expired() + " keys were skipped because they have expired; restore with --expired"
                     + " shifted or --expired kept to export them");

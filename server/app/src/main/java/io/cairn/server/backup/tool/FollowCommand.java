@@ -1,6 +1,8 @@
 package io.cairn.server.backup.tool;
 
 import io.cairn.server.Main;
+import io.cairn.server.backup.Archive;
+import io.cairn.server.tool.Examples;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -11,11 +13,15 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** The subcommand {@code cairn-backup follow}. */
+/** The subcommand {@code cairn backup follow}. */
 @Command(
         name = "follow",
         description = "Archives a Redis, Valkey or Cairn server by running a small replica of it, until it is stopped.",
         sortOptions = false)
+@Examples({
+    "cairn backup follow 127.0.0.1 6379 /backup/redis -- --masterauth secret",
+    "cairn backup follow 127.0.0.1 6379 s3://backups/redis --dir /var/lib/follower"
+})
 final class FollowCommand implements Callable<Integer> {
     @Parameters(index = "0", paramLabel = "HOST", description = "The server")
     private String host = "";
@@ -26,10 +32,13 @@ final class FollowCommand implements Callable<Integer> {
     @Parameters(
             index = "2",
             paramLabel = "ARCHIVE",
-            description = "The archive directory: empty, or used for this server before")
-    private Path archiveDir = Path.of("");
+            description = "The archive, empty or used for this server before: " + ArchiveParameter.FORMS)
+    private String location = "";
 
-    @Option(names = "--dir", paramLabel = "DIR", description = "The replica's data directory. Default: ARCHIVE.replica")
+    @Option(
+            names = "--dir",
+            paramLabel = "DIR",
+            description = "The replica's data directory. Default: ARCHIVE.replica; required with a URL")
     private @Nullable Path directory;
 
     @Parameters(
@@ -41,13 +50,18 @@ final class FollowCommand implements Callable<Integer> {
 
     /** The replica's directives. It listens only on a Unix socket in its data directory. */
     List<String> directives() {
-        Path archive = archiveDir.toAbsolutePath().normalize();
-        Path chosen = directory;
-        Path data = chosen == null
-                ? archive.resolveSibling(archive.getFileName() + ".replica")
-                : chosen.toAbsolutePath().normalize();
-        List<String> all =
-                new ArrayList<>(List.of("--replicaof", host + " " + port, "--archive-dir", archive.toString()));
+        boolean isUrl = Archive.isUrl(location);
+        if (isUrl && directory == null) {
+            throw new IllegalArgumentException(
+                    "the archive is a URL, so the replica has no default data directory: specify --dir");
+        }
+        String archive = isUrl
+                ? location
+                : Path.of(location).toAbsolutePath().normalize().toString();
+        Path data = directory == null
+                ? Path.of(archive + ".replica")
+                : directory.toAbsolutePath().normalize();
+        List<String> all = new ArrayList<>(List.of("--replicaof", host + " " + port, "--archive-dir", archive));
         all.addAll(List.of("--dir", data.toString(), "--port", "0", "--unixsocket", "cairn.sock"));
         all.addAll(List.of("--bind", "127.0.0.1", "--memory-budget", "512mb", "--replica-priority", "0"));
         all.addAll(List.of("--backup-follower", "yes"));

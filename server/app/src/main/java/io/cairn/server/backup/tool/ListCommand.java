@@ -1,24 +1,31 @@
 package io.cairn.server.backup.tool;
 
-import io.cairn.server.backup.Archive;
 import io.cairn.server.backup.Catalog;
 import io.cairn.server.backup.Manifest;
 import io.cairn.server.backup.Moments;
 import io.cairn.server.backup.Timeline;
 import io.cairn.server.tool.Console;
+import io.cairn.server.tool.Examples;
+import io.cairn.server.tool.Json;
+import io.cairn.server.tool.JsonOption;
 import java.io.IOException;
-import java.nio.file.Path;
+import java.time.Instant;
+import java.util.List;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Mixin;
 
-/** The subcommand {@code cairn-backup list}. */
+/** The subcommand {@code cairn backup list}. */
 @Command(name = "list", description = "Lists the base backups, oldest first, and the time ranges that can be restored.")
+@Examples({"cairn backup list /backup/cairn", "cairn backup list s3://backups/cairn --json"})
 final class ListCommand implements Callable<Integer> {
     private final Console console;
 
-    @Parameters(paramLabel = "ARCHIVE", description = "The archive directory")
-    private Path archiveDir = Path.of("");
+    @Mixin
+    private ArchiveParameter archive = new ArchiveParameter();
+
+    @Mixin
+    private JsonOption json = new JsonOption();
 
     ListCommand(Console console) {
         this.console = console;
@@ -26,7 +33,18 @@ final class ListCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        Catalog catalog = Catalog.read(Archive.open(archiveDir.toAbsolutePath().normalize()));
+        Catalog catalog = Catalog.read(archive.open());
+        if (json.isSet()) {
+            printJson(catalog);
+        } else {
+            print(catalog);
+        }
+        catalog.warnings().forEach(console::say);
+        catalog.requireReadable();
+        return 0;
+    }
+
+    private void print(Catalog catalog) {
         console.line("%-31s %13s %12s %16s  %s", "base", "keys", "size", "offset", "version");
         for (Manifest base : catalog.bases()) {
             console.line(
@@ -43,8 +61,32 @@ final class ListCommand implements Callable<Integer> {
                     timeline.to(),
                     catalog.timelines().size() == 1 ? "" : " (timeline " + catalog.number(timeline) + ")");
         }
-        catalog.warnings().forEach(console::say);
-        catalog.requireReadable();
-        return 0;
     }
+
+    private void printJson(Catalog catalog) {
+        List<BaseReport> bases = catalog.bases().stream()
+                .map(base -> new BaseReport(
+                        base.name(),
+                        Instant.ofEpochMilli(base.takenMillis()),
+                        base.keys(),
+                        base.bytes(),
+                        base.offset(),
+                        base.version()))
+                .toList();
+        List<TimelineReport> timelines = catalog.timelines().stream()
+                .map(timeline -> new TimelineReport(
+                        catalog.number(timeline),
+                        !timeline.bases().isEmpty(),
+                        Instant.ofEpochMilli(timeline.fromMillis()),
+                        Instant.ofEpochMilli(timeline.toMillis()),
+                        timeline.from(),
+                        timeline.to()))
+                .toList();
+        console.json(Json.object("base_backups", bases, "timelines", timelines, "warnings", catalog.warnings()));
+    }
+
+    private record BaseReport(String name, Instant time, long keys, long bytes, long offset, String version) {}
+
+    private record TimelineReport(
+            int number, boolean restorable, Instant fromTime, Instant toTime, long fromOffset, long toOffset) {}
 }

@@ -1,22 +1,25 @@
 package io.cairn.server.backup.tool;
 
-import io.cairn.server.backup.Archive;
+import io.cairn.server.backup.ArchiveFile;
 import io.cairn.server.backup.Pruning;
 import io.cairn.server.tool.Console;
+import io.cairn.server.tool.Examples;
+import io.cairn.server.tool.Json;
+import io.cairn.server.tool.JsonOption;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Parameters;
 
-/** The subcommand {@code cairn-backup prune}. */
+/** The subcommand {@code cairn backup prune}. */
 @Command(name = "prune", description = "Deletes the oldest base backups, and the WAL that only they need.")
+@Examples({"cairn backup prune /backup/cairn --keep 7"})
 final class PruneCommand implements Callable<Integer> {
     private final Console console;
 
-    @Parameters(paramLabel = "ARCHIVE", description = "The archive directory")
-    private Path archiveDir = Path.of("");
+    @Mixin
+    private ArchiveParameter archive = new ArchiveParameter();
 
     @Option(
             names = "--keep",
@@ -25,6 +28,9 @@ final class PruneCommand implements Callable<Integer> {
             description = "The number of base backups to keep, at least 1")
     private int keep;
 
+    @Mixin
+    private JsonOption json = new JsonOption();
+
     PruneCommand(Console console) {
         this.console = console;
     }
@@ -32,13 +38,17 @@ final class PruneCommand implements Callable<Integer> {
     @Override
     public Integer call() throws IOException {
         if (keep < 1) {
-            throw new IllegalArgumentException("--keep must be 1 or more: to delete all backups, delete the directory");
+            throw new IllegalArgumentException("--keep must be 1 or more: to delete all backups, delete the archive");
         }
-        Pruning pruned = Pruning.run(Archive.open(archiveDir.toAbsolutePath().normalize()), keep, Long.MAX_VALUE);
-        console.line("%d bases deleted, %s", pruned.bases(), Console.size(pruned.bytes()));
-        for (Path file : pruned.pending()) {
+        Pruning pruned = Pruning.run(archive.open(), keep, Long.MAX_VALUE);
+        if (json.isSet()) {
+            console.json(Json.object("base_backups", pruned.bases(), "bytes", pruned.bytes()));
+        } else {
+            console.line("%d bases deleted, %s", pruned.bases(), Console.size(pruned.bytes()));
+        }
+        for (ArchiveFile file : pruned.pending()) {
             console.say(
-                    "data files were kept because archive-command is sending a base backup; if that server no longer runs, delete "
+                    "data files were kept because a server is sending a base backup; if that server no longer runs, delete "
                             + file);
         }
         return 0;

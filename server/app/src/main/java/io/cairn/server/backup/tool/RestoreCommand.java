@@ -1,7 +1,6 @@
 package io.cairn.server.backup.tool;
 
 import io.cairn.engine.directory.EngineOptions;
-import io.cairn.server.backup.Archive;
 import io.cairn.server.backup.Expiring;
 import io.cairn.server.backup.Manifest;
 import io.cairn.server.backup.Moments;
@@ -9,8 +8,11 @@ import io.cairn.server.backup.Restorer;
 import io.cairn.server.backup.Target;
 import io.cairn.server.config.EngineSettings;
 import io.cairn.server.tool.Console;
+import io.cairn.server.tool.Examples;
+import io.cairn.server.tool.JsonOption;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.Locale;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
@@ -18,17 +20,21 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** The subcommand {@code cairn-backup restore}. */
+/** The subcommand {@code cairn backup restore}. */
 @Command(
         name = "restore",
         description =
                 "Restores the data as of a point in time into a new data directory. Without a target, restores everything that is archived.",
         sortOptions = false)
+@Examples({
+    "cairn backup restore s3://backups/cairn /var/lib/restored",
+    "cairn backup restore /backup/cairn /var/lib/restored --until 'yesterday 12:00'"
+})
 final class RestoreCommand implements Callable<Integer> {
     private final Console console;
 
-    @Parameters(index = "0", paramLabel = "ARCHIVE", description = "The archive directory")
-    private Path archive = Path.of("");
+    @Mixin
+    private ArchiveParameter archive = new ArchiveParameter();
 
     @Parameters(
             index = "1",
@@ -51,6 +57,9 @@ final class RestoreCommand implements Callable<Integer> {
     @Mixin
     private DataOptions data = new DataOptions();
 
+    @Mixin
+    private JsonOption json = new JsonOption();
+
     RestoreCommand(Console console) {
         this.console = console;
     }
@@ -58,11 +67,19 @@ final class RestoreCommand implements Callable<Integer> {
     @Override
     public Integer call() throws IOException {
         Target wanted = target.target(console);
-        Restorer restorer = new Restorer(Archive.open(archive.toAbsolutePath().normalize()), console::say);
-        Restorer.Result result = LargeStack.call(() -> restorer.restore(wanted, this::options, expiring));
-        console.line(
-                "%,d keys of %s in %s, offset %d",
-                result.keys(), Moments.text(result.momentMillis()), directory, result.offset());
+        Restorer.Result result;
+        try (ProgressDisplay progress = new ProgressDisplay(console)) {
+            Restorer restorer = new Restorer(archive.open(), progress);
+            result = LargeStack.call(() -> restorer.restore(wanted, this::options, expiring));
+        }
+        if (json.isSet()) {
+            console.json(new Report(
+                    result.keys(), Instant.ofEpochMilli(result.momentMillis()), result.offset(), result.expired()));
+        } else {
+            console.line(
+                    "%,d keys of %s in %s, offset %d",
+                    result.keys(), Moments.text(result.momentMillis()), directory, result.offset());
+        }
         if (result.expired() > 0) {
             console.say(
                     String.format(Locale.ROOT, "%,d of the keys and fields have expired since then: ", result.expired())
@@ -75,6 +92,8 @@ final class RestoreCommand implements Callable<Integer> {
         }
         return 0;
     }
+
+    private record Report(long keys, Instant time, long offset, long expired) {}
 
     private EngineOptions options(Manifest base) {
         return new EngineSettings(data.of(

@@ -2,21 +2,29 @@ package io.cairn.server.backup.tool;
 
 import io.cairn.server.backup.Archive;
 import io.cairn.server.tool.Console;
+import io.cairn.server.tool.Examples;
+import io.cairn.server.tool.Json;
+import io.cairn.server.tool.JsonOption;
 import io.cairn.server.tool.ServerAddress;
 import io.cairn.server.tool.ServerSession;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
-/** The subcommand {@code cairn-backup take}. */
+/** The subcommand {@code cairn backup take}. */
 @Command(
         name = "take",
         description = "Takes a base backup of a running server and prints its name.",
         sortOptions = false)
+@Examples({
+    "# into the server's archive",
+    "cairn backup take -p 6379",
+    "# a standalone base backup",
+    "cairn backup take /backup/before-upgrade -p 6379"
+})
 final class TakeCommand implements Callable<Integer> {
     private final Console console;
 
@@ -26,9 +34,13 @@ final class TakeCommand implements Callable<Integer> {
     @Parameters(
             paramLabel = "ARCHIVE",
             arity = "0..1",
-            description =
-                    "An empty directory or one with earlier backups; the server's user must be able to write to it. Default: the server's archive")
-    private @Nullable Path archiveDir;
+            description = "Where to write a standalone base backup: " + ArchiveParameter.FORMS
+                    + ". It must be empty or hold earlier backups, and the server must be able to write to it."
+                    + " Default: the server's archive")
+    private @Nullable String location;
+
+    @Mixin
+    private JsonOption json = new JsonOption();
 
     TakeCommand(Console console) {
         this.console = console;
@@ -36,13 +48,15 @@ final class TakeCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        Path there = archiveDir;
+        String there = location;
         try (ServerSession connection = server.connect()) {
-            if (there == null) {
-                console.line(connection.call("BACKUP"));
+            String name = there == null
+                    ? connection.call("BACKUP")
+                    : connection.call("BACKUP", "TO", Archive.make(there).location());
+            if (json.isSet()) {
+                console.json(Json.object("name", name));
             } else {
-                Archive archive = Archive.make(there.toAbsolutePath().normalize());
-                console.line(connection.call("BACKUP", "TO", archive.root().toString()));
+                console.line(name);
             }
             return 0;
         }

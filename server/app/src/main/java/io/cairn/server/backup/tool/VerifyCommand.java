@@ -1,25 +1,32 @@
 package io.cairn.server.backup.tool;
 
-import io.cairn.server.backup.Archive;
 import io.cairn.server.backup.Timeline;
 import io.cairn.server.backup.Verification;
 import io.cairn.server.tool.Console;
+import io.cairn.server.tool.Examples;
+import io.cairn.server.tool.Json;
+import io.cairn.server.tool.JsonOption;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Mixin;
 
-/** The subcommand {@code cairn-backup verify}. */
+/** The subcommand {@code cairn backup verify}. */
 @Command(
         name = "verify",
         description = "Checks every file against its checksum, and reports each one that is corrupt or missing.")
+@Examples({"cairn backup verify /backup/cairn"})
 final class VerifyCommand implements Callable<Integer> {
+    private static final String REMEDY = "repair the archive from a copy, or take a new base backup";
+
     private final Console console;
 
-    @Parameters(paramLabel = "ARCHIVE", description = "The archive directory")
-    private Path archiveDir = Path.of("");
+    @Mixin
+    private ArchiveParameter archive = new ArchiveParameter();
+
+    @Mixin
+    private JsonOption json = new JsonOption();
 
     VerifyCommand(Console console) {
         this.console = console;
@@ -27,11 +34,17 @@ final class VerifyCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        Archive archive = Archive.open(archiveDir.toAbsolutePath().normalize());
-        Verification found = Verification.of(archive);
+        Verification found;
+        try (ProgressDisplay progress = new ProgressDisplay(console)) {
+            found = Verification.of(archive.open(), (files, ofFiles) -> progress.show("verifying", files, ofFiles));
+        }
         found.strayFiles().forEach(file -> console.say("ignored " + file + ", which is not part of the archive"));
         found.catalog().warnings().forEach(console::say);
-        found.faults().forEach(console::say);
+        if (json.isSet()) {
+            console.json(Json.object("files", found.files(), "bytes", found.bytes(), "errors", found.faults()));
+            return found.faults().isEmpty() ? 0 : 1;
+        }
+        found.faults().forEach(fault -> console.say(fault + "; " + REMEDY));
         if (!found.faults().isEmpty()) {
             return 1;
         }

@@ -37,7 +37,10 @@ final class RestoreChecks {
 
     /** Restores an archive into a new directory beside it; returns the sorted keys, separated by spaces. */
     static String restoredKeys(Path archive, Object... target) throws IOException {
-        Path data = Files.createTempDirectory(archive.getParent(), "restored");
+        return restoredKeys(archive.toString(), Files.createTempDirectory(archive.getParent(), "restored"), target);
+    }
+
+    static String restoredKeys(String archive, Path data, Object... target) throws IOException {
         List<Object> args = new ArrayList<>(List.of("restore", archive, data));
         args.addAll(List.of(target));
         ToolRun.succeed(args.toArray());

@@ -1,0 +1,107 @@
+package io.cairn.server.backup;
+
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.cairn.snapshot.peer.S3Server;
+import io.cairn.wal.LogIdentity;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.InterruptedIOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Random;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Transfers, listings and pruning without a lock, against an S3 server. */
+final class S3StorageIT {
+    private static final int PART_BYTES = 5 << 20; // the minimum of S3
+
+    @TempDir
+    private Path directory;
+
+    private S3Server s3;
+    private Storage storage;
+
+    @BeforeEach
+    void start() throws IOException {
+        s3 = new S3Server(directory.resolve("s3"));
+        storage = new S3Storage(S3Location.parse(s3.url("a")), () -> 0, PART_BYTES);
+    }
+
+    @AfterEach
+    void stop() {
+        if (s3 != null) {
+            s3.close();
+        }
+    }
+
+    /** The largest file takes two parts to write and two requests to read. */
+    @Test
+    void readsWhatItHasStored() throws IOException {
+        for (int size : List.of(0, 1, 4096, PART_BYTES + 1)) {
+            byte[] bytes = new byte[size];
+            new Random(size).nextBytes(bytes);
+            String name = "rows/" + size;
+            storage.put(Files.write(directory.resolve("file"), bytes), name, () -> true);
+            assertEquals(size, storage.size(name));
+            try (InputStream in = storage.read(name)) {
+                assertArrayEquals(bytes, in.readAllBytes());
+            }
+            storage.delete(name);
+            assertThrows(NoSuchFileException.class, () -> storage.size(name));
+            assertThrows(NoSuchFileException.class, () -> new ArchiveFile(storage, name).text());
+        }
+    }
+
+    @Test
+    void listsMoreThanOnePage() throws IOException {
+        Path rows = Files.createDirectories(s3.file("a/rows")); // the server has not read the bucket yet
+        for (int i = 0; i < 1001; i++) {
+            Files.createFile(rows.resolve("file" + i));
+        }
+        assertEquals(1001, storage.list("rows").stream().distinct().count());
+        assertEquals(List.of(new Storage.Entry("rows", -1)), storage.list(""));
+        assertEquals(List.of(), storage.list("bases"));
+    }
+
+    @Test
+    void anUploadToAnUnresponsiveServiceTimesOutAndCanBeCancelled() throws IOException {
+        Path file = Files.writeString(directory.resolve("file"), "text");
+        try (ServerSocket silent = new ServerSocket(0, 50, InetAddress.getLoopbackAddress())) {
+            Storage stuck = Archive.storageAt("http://127.0.0.1:" + silent.getLocalPort() + "/backups", () -> 1);
+            assertThrows(InterruptedIOException.class, () -> stuck.put(file, "name", () -> false));
+            IOException late = assertThrows(IOException.class, () -> stuck.put(file, "name", () -> true));
+            assertTrue(late.getMessage().contains("timed out"), late.getMessage());
+        }
+    }
+
+    @Test
+    void theFilesOfABaseBackupSurviveAPruneAndAFailedAttempt() throws IOException {
+        Archive archive = Archive.make(storage);
+        Destination destination = new ArchiveDestination(storage);
+        Manifest.RowFile rows = new Manifest.RowFile("1.sst", Sums.of("rows"), 4);
+        destination.beginBase(7, () -> true).close();
+        storage.put("rows", Archive.rowsName(rows.sum()));
+        assertEquals(1, Pruning.run(archive, 1, Long.MAX_VALUE).pending().size());
+        destination.aborted();
+        assertTrue(destination.has(rows));
+
+        Manifest.Lineage lineage = new Manifest.Lineage("", null, "", 7);
+        Manifest base = new Manifest(2, 7, 0, lineage, LogIdentity.of("id"), 0, 0, 16, false, "1", 0, List.of(rows));
+        destination.requireStored(base);
+        archive.rows(rows).delete(); // by a prune that had not seen the announcement yet
+        assertFalse(destination.has(rows));
+        assertThrows(CorruptBackupException.class, () -> destination.requireStored(base));
+    }
+}
