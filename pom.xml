@@ -495,6 +495,8 @@
           <compilerArgs>
             <arg>-Xlint:all,-processing,-serial,-classfile,-path${cairn.lint.jdk}</arg>
             <arg>-Werror</arg>
+            <!-- The default, invokedynamic, spins classes at first use, which would double the launcher's time. -->
+            <arg>-XDstringConcat=inline</arg>
             <arg>-XDcompilePolicy=simple</arg>
             <arg>--should-stop=ifError=FLOW</arg>
             <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
@@ -695,6 +697,7 @@ java.util.concurrent.ForkJoinPool#commonPool()
             <configuration>
               <compilerArgs combine.self="override">
                 <arg>-Xlint:none</arg>
+                <arg>-XDstringConcat=inline</arg>
               </compilerArgs>
               <annotationProcessorPaths combine.self="override"/>
             </configuration>

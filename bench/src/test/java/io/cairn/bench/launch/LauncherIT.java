@@ -108,7 +108,7 @@ class LauncherIT {
     void aBuildLeavesRunningServersTheirJar() throws Exception {
         Path bin = Files.createDirectories(dir.resolve("bin"));
         Path target = Files.createDirectories(dir.resolve("server/target"));
-        for (String name : List.of("cairn-server", ".launch")) {
+        for (String name : List.of("cairn-server", ".launch", ".build")) {
             Files.copy(ROOT.resolve("bin").resolve(name), bin.resolve(name), StandardCopyOption.COPY_ATTRIBUTES);
         }
         Path jar = Files.writeString(target.resolve("cairn-server.jar"), "old");
@@ -127,27 +127,55 @@ class LauncherIT {
         assertEquals("old", Files.readString(inUse));
     }
 
-    /** The archive takes more memory to make than a small server has. */
     @Test
-    void makesAnArchiveOfClassesOnlyWhereThereIsRoom() throws Exception {
-        Path bin = Files.createDirectories(dir.resolve("bin"));
-        Files.copy(ROOT.resolve("bin/.launch"), bin.resolve(".launch"));
-        Path target = Files.createDirectories(dir.resolve("server/target"));
-        Files.writeString(target.resolve("cairn-server.jar"), "");
-        String script = "#!/bin/bash\n. ${0%/*}/.launch\nJAVA=false JAVA_MAJOR=17 FLAGS=()\nuse_class_archive $1\n";
-        Path launcher = Files.writeString(bin.resolve("launcher"), script);
-        assertTrue(launcher.toFile().setExecutable(true));
-        Path tried = target.resolve("classes-java17.jsa");
+    void refusesOtherSystemsInOneLine() throws Exception {
+        Path uname = Files.writeString(dir.resolve("uname"), "#!/bin/sh\necho Darwin\n");
+        assertTrue(uname.toFile().setExecutable(true));
+        Result result = server(Map.of("PATH", dir + ":" + System.getenv("PATH")), "--version");
+        assertEquals(1, result.status());
         assertEquals(
-                0,
-                run(dir, Map.of("CAIRN_NO_ARCHIVE", ""), launcher.toString(), "256")
-                        .status());
-        assertFalse(Files.exists(tried));
+                "cairn-server: Cairn runs only on Linux, not on Darwin: use the container image, see docs/install.md\n",
+                result.errors());
+    }
+
+    /** The launcher consumes the pipes to find the budget, and the server must still get their content. */
+    @Test
+    void sizesTheHeapFromPipesAndPassesThemOn() throws Exception {
+        int port = FreePort.find();
+        String script = "exec \"$0\" server <(echo port $1) - --bind 127.0.0.1 < <(echo 'memory-budget 1g')";
+        Process server = start(List.of("bash", "-c", script, ROOT.resolve("bin/cairn").toString(), "" + port));
+        try {
+            assertEquals("$10 1000000000", ask(server, port, "CONFIG GET memory-budget", 3));
+            String seen = Files.readString(Path.of("/proc", Long.toString(server.pid()), "cmdline"));
+            assertTrue(seen.contains("\0-Xmx247m\0"), seen);
+        } finally {
+            server.destroyForcibly().waitFor();
+        }
+    }
+
+    /** Each library and each generated class would add tens of milliseconds to every start. */
+    @Test
+    void theFirstJvmLoadsNoLibraryAndGeneratesNoClass() throws Exception {
+        Files.writeString(dir.resolve("cairn.conf"), "port 1\ninclude more.conf\n");
+        Files.writeString(dir.resolve("more.conf"), "requirepass 'x'\n");
+        Result result = run(
+                dir,
+                Map.of("CAIRN_NO_ARCHIVE", "1"),
+                Path.of(System.getProperty("java.home"), "bin/java").toString(),
+                "-Xlog:class+load",
+                "-Dcairn.program=cairn",
+                "-cp",
+                ROOT.resolve("server/target/cairn-server.jar").toString(),
+                "io.cairn.server.launch.LaunchTool",
+                "server",
+                "cairn.conf",
+                "--masterauth",
+                "x");
+        assertTrue(result.output().contains("io.cairn.server.config.ConfigReader "), result.errors());
+        String slow = ".* (io\\.netty|org\\.|picocli|ch\\.qos|io\\.cairn\\S*Lambda|\\S*StringConcatFactory).*";
         assertEquals(
-                0,
-                run(dir, Map.of("CAIRN_NO_ARCHIVE", ""), launcher.toString(), "512")
-                        .status());
-        assertTrue(Files.exists(tried));
+                List.of(),
+                result.output().lines().filter(line -> line.matches(slow)).toList());
     }
 
     @Test
@@ -203,7 +231,12 @@ class LauncherIT {
     @Test
     void othersSeeNeitherPasswordsNorFilesOfBackups() throws Exception {
         Path java = Files.createDirectories(dir.resolve("java/bin")).resolve("java");
-        Files.writeString(java, "#!/bin/sh\numask\necho \"$@\"\n");
+        Files.writeString(java, """
+                #!/bin/sh
+                case $* in *LaunchTool*) exec '%s/bin/java' "$@" ;; esac
+                umask
+                echo "$@"
+                """.formatted(System.getProperty("java.home")));
         assertTrue(java.toFile().setExecutable(true));
         Files.writeString(dir.resolve("java/release"), "JAVA_VERSION=\"17.0.1\"\n");
         Map<String, String> environment =
@@ -225,6 +258,10 @@ class LauncherIT {
                 "--dir",
                 "data"));
         command.addAll(List.of(more));
+        return start(command);
+    }
+
+    private Process start(List<String> command) throws IOException {
         ProcessBuilder builder = new ProcessBuilder(command)
                 .directory(dir.toFile())
                 .redirectErrorStream(true)
@@ -235,6 +272,10 @@ class LauncherIT {
 
     /** Waits until the server serves, sends one command, returns the lines of the reply in one. */
     private String ask(Process server, int port, String command) throws IOException {
+        return ask(server, port, command, 0);
+    }
+
+    private String ask(Process server, int port, String command, int skippedLines) throws IOException {
         awaitText("ready to accept connections", () -> {
             String log = Files.readString(dir.resolve("log"));
             assertTrue(server.isAlive(), log);
@@ -245,6 +286,9 @@ class LauncherIT {
             socket.getOutputStream().write((command + "\r\n").getBytes(StandardCharsets.US_ASCII));
             BufferedReader reader =
                     new BufferedReader(new InputStreamReader(socket.getInputStream(), StandardCharsets.US_ASCII));
+            for (int i = 0; i < skippedLines; i++) {
+                reader.readLine();
+            }
             String head = Objects.requireNonNull(reader.readLine(), "closed without a reply");
             return head.startsWith("$") ? head + " " + reader.readLine() : head;
         }

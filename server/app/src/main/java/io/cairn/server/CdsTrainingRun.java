@@ -10,7 +10,7 @@ import java.util.Locale;
 
 /**
  * The training run for class data sharing (CDS): starts a server, runs a few commands and shuts down. The launcher
- * ({@code bin/.launch}) runs it once to create an archive of the classes that a server loads.
+ * ({@code ClassArchive}) runs it once to create an archive of the classes that a server loads.
  *
  * <p>The commands are sent over a socket, so that the archive includes the networking classes. The system assigns the
  * port to this server, so the commands cannot reach any other.

@@ -5,6 +5,7 @@ import io.cairn.server.config.ConfigException;
 import io.cairn.server.config.ConfigFile;
 import io.cairn.server.config.Configuration;
 import io.cairn.server.config.Directives;
+import io.cairn.server.launch.Secrets;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.AccessDeniedException;
@@ -42,19 +43,15 @@ public final class Main {
 
             The directives are those of redis.conf, and some more: see conf/cairn.conf.""";
 
-    /**
-     * The placeholder for an argument that the launcher hid from process listings. The hidden values are in the
-     * environment, each prefixed with {@link #SECRET}.
-     */
-    private static final String HIDDEN = "(hidden)";
-
-    private static final String SECRET = "\n\u001F";
-
     private Main() {}
 
+    /** Runs {@link #serve} with the arguments that the launcher was given. */
+    public static void main(String[] args) {
+        serve(Secrets.restore(args));
+    }
+
     /** Starts the server; {@code --version} and {@code --help} print and return. */
-    public static void main(String[] given) {
-        String[] args = withSecrets(given, System.getenv("CAIRN_SECRETS"));
+    public static void serve(String... args) {
         if (System.getProperty("io.netty.noUnsafe") == null) {
             // The default is true from Java 25 on, and then the limits of scripts cannot be enforced reliably.
             System.setProperty("io.netty.noUnsafe", "false");
@@ -97,19 +94,6 @@ public final class Main {
         if (!configuration.text(Directives.LOGFILE).isEmpty()) {
             System.err.println("Cairn could not start: " + reason(e));
         }
-    }
-
-    /** Replaces the placeholders in the arguments with the values in {@code secrets}. */
-    static String[] withSecrets(String[] given, @Nullable String secrets) {
-        String[] args = given.clone();
-        String[] hidden = secrets == null ? new String[0] : secrets.split(SECRET, -1);
-        int next = 1; // element 0 is the empty text before the first prefix
-        for (int i = 0; i < args.length && next < hidden.length; i++) {
-            if (args[i].equals(HIDDEN)) {
-                args[i] = hidden[next++];
-            }
-        }
-        return args;
     }
 
     /** Formats the cause of a failure and its remedy as one line. */

@@ -3,6 +3,7 @@ package io.cairn.server;
 import io.cairn.server.config.ConfigException;
 import io.cairn.server.config.Configuration;
 import io.cairn.server.config.Directives;
+import io.cairn.server.config.PipedFiles;
 import io.netty.bootstrap.Bootstrap;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelFuture;
@@ -36,6 +37,18 @@ final class Supervision {
 
     private Supervision() {}
 
+    /** Whether this process must move to the background. As in Redis, a supervised server does not. */
+    static boolean isDaemon(Configuration configuration, List<String> args) {
+        boolean isSupervised = notifySocket(configuration) != null;
+        if (!configuration.isYes(Directives.DAEMONIZE) || isSupervised || System.getenv(IN_BACKGROUND) != null) {
+            return false;
+        }
+        if (args.contains("-") || System.getProperty(PipedFiles.PROPERTY) != null) {
+            throw new ConfigException("daemonize needs a configuration file: the standard input can be read only once");
+        }
+        return true;
+    }
+
     /**
      * Moves the server to the background if {@code daemonize} is set. A JVM cannot fork, so the same command is started
      * again in a new session.
@@ -43,13 +56,8 @@ final class Supervision {
      * @return whether this process should exit
      */
     static boolean daemonize(Configuration configuration, String... args) throws IOException {
-        // As in Redis, a supervised server stays in the foreground.
-        boolean isSupervised = notifySocket(configuration) != null;
-        if (!configuration.isYes(Directives.DAEMONIZE) || isSupervised || System.getenv(IN_BACKGROUND) != null) {
+        if (!isDaemon(configuration, List.of(args))) {
             return false;
-        }
-        if (List.of(args).contains("-")) {
-            throw new ConfigException("daemonize needs a configuration file: the standard input can be read only once");
         }
         List<String> command = new ArrayList<>();
         Path setsid = Path.of("/usr/bin/setsid");

@@ -11,7 +11,7 @@ import java.lang.management.ManagementFactory;
  *   of the rest      heap 30%, row cache 30%, network and loading 20%, block cache and write buffer 20%
  * </pre>
  *
- * <p>The heap size is fixed at process start, and {@code bin/cairn-server} uses the same split. If the heap was sized
+ * <p>The heap size is fixed at process start, where the launcher takes it from {@link #heapLimit}. If it was sized
  * differently, the caches get what remains of the budget. Without a configured budget, they are sized in proportion to
  * the heap.
  *
@@ -31,6 +31,9 @@ public record MemoryBudget(
         long blockCacheBytes,
         long writeBufferBytes,
         long rowCacheBytes) {
+    /** The least memory that a machine or container must have. */
+    public static final long MIN_BYTES = 256 << 20;
+
     private static final long MIB = 1 << 20;
     private static final long PROCESS_BYTES = 128 * MIB;
     private static final long MIN_BLOCK_CACHE_BYTES = 32 * MIB;
@@ -47,14 +50,27 @@ public record MemoryBudget(
      * @throws IllegalArgumentException if the budget exceeds the available memory or leaves too little beside the heap
      */
     public static MemoryBudget of(long configured) {
-        return of(configured, machineBytes(), Runtime.getRuntime().maxMemory(), maxDirectBytes());
+        return of(configured, MachineMemory.read().limitBytes(), Runtime.getRuntime().maxMemory(), maxDirectBytes());
     }
 
-    /** The memory of the machine, or the container's limit if that is lower. */
-    static long machineBytes() {
-        return ManagementFactory.getOperatingSystemMXBean() instanceof com.sun.management.OperatingSystemMXBean system
-                ? system.getTotalMemorySize()
-                : Long.MAX_VALUE;
+    /** The default budget for an amount of available memory. The rest is left to the page cache. */
+    public static long defaultBytes(long availableBytes) {
+        return availableBytes / 4 * 3;
+    }
+
+    /** The heap that a JVM with this budget is started with. */
+    public static long heapLimit(long budgetBytes) {
+        return divisibleBytes(budgetBytes) / 100 * HEAP_PERCENT;
+    }
+
+    /** The limit on direct memory that a JVM with this budget is started with. It includes the write buffer. */
+    public static long directLimit(long budgetBytes) {
+        long bytes = divisibleBytes(budgetBytes);
+        return bytes / 100 * DIRECT_PERCENT + Math.min(MAX_WRITE_BUFFER_BYTES, bytes / 20);
+    }
+
+    private static long divisibleBytes(long budgetBytes) {
+        return Math.max(MIN_BYTES, budgetBytes) - PROCESS_BYTES;
     }
 
     static MemoryBudget of(long configured, long machineBytes, long heapBytes, long maxDirectBytes) {
@@ -64,7 +80,7 @@ public record MemoryBudget(
                             + (machineBytes >> 20) + " MB: lower it, or give the container more");
         }
         long ofHeap = PROCESS_BYTES + heapBytes / HEAP_PERCENT * 100;
-        long bytes = configured == 0 ? Math.min(machineBytes / 4 * 3, ofHeap) : configured;
+        long bytes = configured == 0 ? Math.min(defaultBytes(machineBytes), ofHeap) : configured;
         long besideHeap = bytes - PROCESS_BYTES - heapBytes;
         long minBytes = PROCESS_BYTES + heapBytes + MIN_BLOCK_CACHE_BYTES + 2 * MIN_ROW_CACHE_BYTES;
         if (configured != 0 && configured < minBytes) {

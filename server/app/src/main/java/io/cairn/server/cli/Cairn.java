@@ -1,5 +1,6 @@
 package io.cairn.server.cli;
 
+import io.cairn.server.launch.Secrets;
 import io.cairn.server.backup.tool.BackupTool;
 import io.cairn.server.load.LoadTool;
 import io.cairn.server.rdb.RdbCommand;
@@ -34,7 +35,7 @@ public final class Cairn {
         if (!isServer) {
             CommandLines.discardServerLog();
         }
-        System.exit(run(Console.standard(System.getProperty("cairn.alias", "cairn")), args));
+        System.exit(run(Console.standard(System.getProperty("cairn.alias", "cairn")), Secrets.restore(args)));
     }
 
     /**
@@ -64,6 +65,7 @@ public final class Cairn {
     /** The subcommands, in the order of the help. */
     private static List<CommandLine> subcommands(Console console) {
         List<CommandLine> all = new ArrayList<>();
+        all.add(ServerCommand.command());
         all.add(new CommandLine(new StatusCommand(console)));
         all.add(BackupTool.commands(console));
         all.add(new CommandLine(new LoadTool(console)));

@@ -217,7 +217,7 @@ public record Directive(
                 yield lower;
             }
             case INTEGER -> Long.toString(inRange(integer(word)));
-            case MEMORY -> Long.toString(inRange(min < 0 && word.startsWith("-") ? integer(word) : bytes(word)));
+            case MEMORY -> Long.toString(inRange(min < 0 && word.startsWith("-") ? integer(word) : MemorySize.parse(word)));
             case MEMORY_SHARE -> share(word);
             case EVENTS -> EventClasses.parse(word).letters();
             case FILE_NAME -> {
@@ -263,7 +263,7 @@ public record Directive(
             return percent == 0 ? "0" : percent + "%";
         }
         try {
-            return Long.toString(inRange(bytes(word)));
+            return Long.toString(inRange(MemorySize.parse(word)));
         } catch (ConfigException e) {
             throw new ConfigException("argument must be a memory or percent value");
         }
@@ -289,32 +289,6 @@ public record Directive(
             return Long.parseLong(word);
         } catch (NumberFormatException e) {
             throw new ConfigException("argument couldn't be parsed into an integer");
-        }
-    }
-
-    /** Parses a memory size such as {@code 1gb} into bytes. */
-    static long bytes(String word) {
-        int digits = 0;
-        while (digits < word.length() && Character.isDigit(word.charAt(digits))) {
-            digits++;
-        }
-        long unit = switch (word.substring(digits).toLowerCase(Locale.ROOT)) {
-            case "", "b" -> 1L;
-            case "k" -> 1000L;
-            case "kb" -> 1L << 10;
-            case "m" -> 1_000_000L;
-            case "mb" -> 1L << 20;
-            case "g" -> 1_000_000_000L;
-            case "gb" -> 1L << 30;
-            default -> 0L;
-        };
-        if (digits == 0 || unit == 0) {
-            throw new ConfigException("argument must be a memory value");
-        }
-        try {
-            return Math.multiplyExact(Long.parseLong(word.substring(0, digits)), unit);
-        } catch (NumberFormatException | ArithmeticException e) {
-            throw new ConfigException("argument must be a memory value");
         }
     }
 
@@ -355,8 +329,8 @@ public record Directive(
                 throw new ConfigException("Invalid client class specified in buffer limit configuration.");
             }
             try {
-                merged.set(at + 1, Long.toString(bytes(flat.get(i + 1))));
-                merged.set(at + 2, Long.toString(bytes(flat.get(i + 2))));
+                merged.set(at + 1, Long.toString(MemorySize.parse(flat.get(i + 1))));
+                merged.set(at + 2, Long.toString(MemorySize.parse(flat.get(i + 2))));
                 long seconds = integer(flat.get(i + 3));
                 if (seconds < 0) {
                     throw new ConfigException("negative duration");
@@ -382,7 +356,7 @@ public record Directive(
     }
 
     /** Whether further lines of the file add to the value instead of replacing it. */
-    boolean accumulates() {
+    public boolean accumulates() {
         return kind == Kind.SAVE_POINTS || kind == Kind.OUTPUT_LIMITS;
     }
 

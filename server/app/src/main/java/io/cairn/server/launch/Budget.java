@@ -1,0 +1,114 @@
+package io.cairn.server.launch;
+
+import io.cairn.engine.rows.rocks.MachineMemory;
+import io.cairn.engine.rows.rocks.MemoryBudget;
+import io.cairn.server.config.ConfigException;
+import io.cairn.server.config.ConfigLine;
+import io.cairn.server.config.ConfigReader;
+import io.cairn.server.config.MemorySize;
+import io.cairn.server.config.PipedFiles;
+import java.io.File;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Determines the memory budget of a process that is about to start.
+ *
+ * <p><i>Immutable.</i>
+ */
+final class Budget {
+    /** The option by which a process shows its budget, in MiB, to servers that start later. */
+    static final String OPTION = "-Dcairn.budget.mb=";
+
+    private Budget() {}
+
+    /**
+     * The value of {@code memory-budget}, or 0 if it is not set. Errors in the configuration are left to the process,
+     * which reads it again and reports them.
+     */
+    static long configured(List<String> args, PipedFiles files) {
+        LastValue value = new LastValue();
+        new ConfigReader(files, ".", value).read(args);
+        return value.bytes;
+    }
+
+    private static final class LastValue implements ConfigReader.Listener {
+        private long bytes;
+
+        @Override
+        public void line(ConfigLine line) {
+            if (line.is("memory-budget") && line.words().size() == 2) {
+                try {
+                    bytes = MemorySize.parse(line.words().get(1));
+                } catch (ConfigException e) {
+                    error(line, String.valueOf(e.getMessage()));
+                }
+            }
+        }
+
+        @Override
+        public void error(@Nullable ConfigLine line, String reason) {
+            // See configured().
+        }
+    }
+
+    /**
+     * The default budget. If systemd starts several servers, they divide it equally. A process never takes more than
+     * the default share of what the running ones leave, but gets at least an eighth of the machine. A cgroup with a
+     * limit is assumed not to be shared.
+     *
+     * @param root the directory that contains {@code proc} and {@code etc}
+     */
+    static long share(MachineMemory memory, File root, boolean isService) {
+        long limit = memory.limitBytes();
+        if (limit < memory.totalBytes()) {
+            return MemoryBudget.defaultBytes(limit);
+        }
+        long equal = MemoryBudget.defaultBytes(limit) / (isService ? Math.max(1, enabledServices(root)) : 1);
+        long left = MemoryBudget.defaultBytes(limit - runningBudgets(root));
+        return Math.max(limit / 8, Math.min(equal, left));
+    }
+
+    private static int enabledServices(File root) {
+        File units = new File(root, "etc/systemd/system");
+        int count = 0;
+        for (String target : names(units)) {
+            if (target.endsWith(".wants")) {
+                for (String unit : names(new File(units, target))) {
+                    if (unit.equals("cairn.service") || unit.startsWith("cairn@") && unit.endsWith(".service")) {
+                        count++;
+                    }
+                }
+            }
+        }
+        return count;
+    }
+
+    private static long runningBudgets(File root) {
+        long bytes = 0;
+        for (String pid : names(new File(root, "proc"))) {
+            if (Character.isDigit(pid.charAt(0))) {
+                bytes += shownBudget(MachineMemory.text(new File(root, "proc/" + pid + "/cmdline")));
+            }
+        }
+        return bytes;
+    }
+
+    private static long shownBudget(String commandLine) {
+        int option = commandLine.indexOf('\0' + OPTION);
+        if (option < 0) {
+            return 0;
+        }
+        String value = commandLine.substring(option + 1 + OPTION.length()).split("\0", 2)[0];
+        try {
+            return Integer.toUnsignedLong(Integer.parseUnsignedInt(value)) << 20;
+        } catch (NumberFormatException e) {
+            return 0; // another program, such as a search for this option
+        }
+    }
+
+    private static String[] names(File directory) {
+        String[] names = directory.list();
+        return names == null ? new String[0] : names;
+    }
+}

@@ -1,0 +1,137 @@
+package io.cairn.server.launch;
+
+import io.cairn.engine.rows.rocks.MachineMemory;
+import io.cairn.engine.rows.rocks.MemoryBudget;
+import java.io.File;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.StringTokenizer;
+
+/**
+ * The options that Cairn starts a JVM with.
+ *
+ * <p><i>Immutable.</i>
+ *
+ * @param java the major version of the JVM
+ * @param custom the options in {@code CAIRN_JAVA_OPTS}. They come last, and suppress defaults that they conflict with
+ */
+record JvmOptions(int java, List<String> custom) {
+    /**
+     * Native memory (write buffer, blocks, row cache) uses huge pages where the system offers them on request, and is
+     * not returned to the system after each flush. All threads use one arena, because only the main arena grows by more
+     * than is requested: any other makes a system call for each block that RocksDB reads. docs/decisions.md gives the
+     * measured effect of the single arena.
+     */
+    static final String MALLOC_TUNABLES = "glibc.malloc.hugetlb=1:glibc.malloc.arena_max=1"
+            + ":glibc.malloc.top_pad=16777216:glibc.malloc.mmap_threshold=33554432"
+            + ":glibc.malloc.trim_threshold=268435456";
+
+    private static final long MAX_YOUNG_MB = 512;
+    private static final long MIN_FIXED_YOUNG_MB = 256;
+
+    /** Splits the custom options at white space. */
+    static JvmOptions of(int java, String custom) {
+        List<String> options = new ArrayList<>();
+        StringTokenizer words = new StringTokenizer(custom);
+        while (words.hasMoreTokens()) {
+            options.add(words.nextToken());
+        }
+        return new JvmOptions(java, options);
+    }
+
+    /** The options of every program. */
+    List<String> common(String libraryPath) {
+        List<String> options = new ArrayList<>(List.of(
+                "-Dio.netty.tryReflectionSetAccessible=true",
+                "-Dfile.encoding=UTF-8",
+                // Otherwise the first client waits for the flight recorder to initialize, although nothing is recorded.
+                "-Dio.netty.jfr.enabled=false",
+                // Netty's leak detection samples one buffer in this many. The default of 128 costs 2 percent.
+                "-Dio.netty.leakDetection.samplingInterval=8192",
+                // Otherwise every start unpacks the native libraries into /tmp.
+                "-Djava.library.path=" + libraryPath,
+                // Keep the JVM's performance counters out of /tmp too, where a slow disk would stall the server.
+                "-XX:+PerfDisableSharedMem",
+                "-XX:+ExitOnOutOfMemoryError",
+                // A small heap that is nearly full causes frequent collections but recovers. That must not be fatal.
+                "-XX:-UseGCOverheadLimit",
+                // Less inlining halves the JIT compilation time, and thus the warm-up. It changes peak throughput by
+                // up to 10 percent in either direction.
+                "-XX:InlineSmallCode=500",
+                "-XX:FreqInlineSize=100"));
+        if (java >= 23) {
+            options.add("--sun-misc-unsafe-memory-access=allow");
+        }
+        return options;
+    }
+
+    /** The options that the jar's manifest supplies to a start with {@code -jar}. */
+    List<String> opens() {
+        // With access to java.nio, Netty allocates direct memory without cleaners.
+        List<String> options = new ArrayList<>(List.of(
+                "--add-opens=java.base/java.nio=ALL-UNNAMED", "--add-opens=java.base/jdk.internal.misc=ALL-UNNAMED"));
+        if (java >= 22) {
+            options.add("--enable-native-access=ALL-UNNAMED");
+        }
+        return options;
+    }
+
+    /** The options of a tool that needs little memory and runs briefly. */
+    List<String> small() {
+        return hasCollector()
+                ? List.of("-Xmx256m", "-XX:TieredStopAtLevel=1")
+                : List.of("-Xmx256m", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC");
+    }
+
+    /** The limits of the heap and of direct memory for a budget. */
+    List<String> limits(long budgetBytes) {
+        String direct = "-XX:MaxDirectMemorySize=" + (MemoryBudget.directLimit(budgetBytes) >> 20) + "m";
+        return has("-Xmx") || has("RAMPercentage")
+                ? List.of(direct)
+                : List.of("-Xmx" + (MemoryBudget.heapLimit(budgetBytes) >> 20) + "m", direct);
+    }
+
+    /**
+     * The garbage collector and the size of the young generation.
+     *
+     * <p>The parallel collector has the cheapest barriers and thus the best throughput. By default its young generation
+     * grows to a third of the heap, and each page must first be faulted in: gigabytes of memory that only make
+     * collections less frequent. docs/decisions.md has the measurements.
+     */
+    List<String> collector(long budgetBytes) {
+        if (hasCollector()) {
+            return List.of();
+        }
+        List<String> options = new ArrayList<>(List.of("-XX:+UseParallelGC"));
+        if (has("-Xmn") || has("-Xms") || has("-Xmx")) {
+            return options;
+        }
+        long youngMb = MemoryBudget.heapLimit(budgetBytes) / 3 >> 20;
+        options.add("-Xmn" + Math.min(youngMb, MAX_YOUNG_MB) + "m");
+        // Fix the sizes of the spaces: when they move, each collection copies to untouched pages. Objects that survive
+        // two collections are promoted. A small young generation needs adaptive survivor spaces, or the survivors fill
+        // the old generation.
+        if (youngMb >= MIN_FIXED_YOUNG_MB) {
+            options.addAll(List.of("-XX:-UseAdaptiveSizePolicy", "-XX:MaxTenuringThreshold=2"));
+            // The first collections still copy to new pages. Huge pages shorten them by a third, and cost about 90 MB.
+            String hugePages = MachineMemory.text(new File("/sys/kernel/mm/transparent_hugepage/enabled"));
+            if (hugePages.contains("[madvise]") || hugePages.contains("[always]")) {
+                options.add("-XX:+UseTransparentHugePages");
+            }
+        }
+        return options;
+    }
+
+    private boolean hasCollector() {
+        for (String option : custom) {
+            if (option.startsWith("-XX:+Use") && option.endsWith("GC")) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    private boolean has(String part) {
+        return String.join(" ", custom).contains(part);
+    }
+}

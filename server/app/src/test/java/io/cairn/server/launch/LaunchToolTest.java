@@ -1,0 +1,159 @@
+package io.cairn.server.launch;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.cairn.engine.rows.rocks.MachineMemory;
+import io.cairn.server.config.ConfigFile;
+import io.cairn.server.config.Configuration;
+import io.cairn.server.config.Directives;
+import io.cairn.server.config.PipedFiles;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class LaunchToolTest {
+    private static final long MIB = 1 << 20;
+    private static final MachineMemory CONTAINER = new MachineMemory(65_536 * MIB, 4096 * MIB);
+
+    @TempDir
+    Path dir;
+
+    private Path write(String name, String text) throws IOException {
+        Files.createDirectories(dir.resolve(name).getParent());
+        return Files.writeString(dir.resolve(name), text);
+    }
+
+    private static String script(String javaOptions, String... args) throws InterruptedException {
+        return new LaunchTool(Map.of("CAIRN_NO_ARCHIVE", "1", "CAIRN_JAVA_OPTS", javaOptions))
+                .script("cairn", List.of(args), CONTAINER);
+    }
+
+    private static void assertOptions(String script, String... options) {
+        for (String option : options) {
+            assertTrue(script.contains(" '" + option + "'"), option + " in " + script);
+        }
+    }
+
+    private static long budget(Path file, String... more) {
+        return Budget.configured(
+                Stream.concat(Stream.of(file.toString()), List.of(more).stream())
+                        .toList(),
+                new PipedFiles());
+    }
+
+    @Test
+    void findsTheBudgetInEveryFormThatTheServerReads() throws IOException {
+        assertEquals(1_000_000_000, budget(write("a", "memory-budget 1g")));
+        assertEquals(1024 * MIB, budget(write("a", "MEMORY-BUDGET '1GB'\r")));
+        assertEquals(1024 * MIB, budget(write("a", "\uFEFFmemory-budget \"1\\x67b\"")));
+        assertEquals(
+                300 * MIB,
+                budget(Files.writeString(dir.resolve("a"), "memory-budget 300mb", StandardCharsets.UTF_16)));
+        write("data/more.conf", "memory-budget 400mb");
+        assertEquals(400 * MIB, budget(write("a", "memory-budget 1gb\ninclude data/*.conf")));
+        assertEquals(400 * MIB, budget(write("a", "dir " + dir.resolve("data") + "\ninclude more.conf")));
+        assertEquals(500 * MIB, budget(write("a", "memory-budget 1gb"), "--memory-budget 500mb"));
+        assertEquals(0, budget(write("a", "# memory-budget 1gb"), "--requirepass", "--memory-budget 500mb"));
+    }
+
+    @Test
+    void agreesWithTheServerOnRandomFiles() throws IOException {
+        List<String> names = List.of("memory-budget", "Memory-Budget", "include", "dir", "port", "#", "\uFEFF", "");
+        List<String> values = List.of("1g", "2GB", "'3m'", "\"4kb", "5 6", "", "a", "b", "[", "\"\\x00\"", "-1", "\r");
+        Random random = new Random(1);
+        int found = 0;
+        for (int run = 0; run < 200; run++) {
+            for (String name : List.of("a", "b")) {
+                StringBuilder text = new StringBuilder();
+                for (int line = 0; line < 6; line++) {
+                    text.append(names.get(random.nextInt(names.size()))).append(' ');
+                    text.append(values.get(random.nextInt(values.size()))).append('\n');
+                }
+                write(name, text.toString());
+            }
+            Configuration server = new Configuration();
+            ConfigFile.load(server, List.of(dir.resolve("a").toString()), line -> {}, (line, reason) -> {});
+            assertEquals(server.number(Directives.MEMORY_BUDGET), budget(dir.resolve("a")), "run " + run);
+            found += server.number(Directives.MEMORY_BUDGET) > 0 ? 1 : 0;
+        }
+        assertTrue(found > 20, "files with a budget: " + found);
+    }
+
+    @Test
+    void dividesTheBudget() throws Exception {
+        String server = script("", "server", "--memory-budget", "1128mb");
+        assertOptions(server, "-Xmx300m", "-Xmn100m", "-XX:MaxDirectMemorySize=550m", "-Dcairn.budget.mb=1128", "-jar");
+        assertTrue(server.endsWith(" \"${2}\" \"${3}\"\n"), server);
+        assertOptions(script("", "server"), "-Dcairn.budget.mb=3072", "-XX:-UseAdaptiveSizePolicy");
+        assertOptions(script("", "server", "--memory-budget", "9000gb"), "-Dcairn.budget.mb=4096");
+    }
+
+    @Test
+    void toolsTakeTheBudgetOfTheirConfiguration() throws Exception {
+        String file = write("a", "memory-budget 1128mb").toString();
+        assertOptions(script("", "load", "--config=" + file), "-Xmx300m");
+        assertOptions(script("", "backup", "restore", "--config", file), "-Xmx300m");
+        assertOptions(script("", "config", "check", "--json", file), "-Xmx300m");
+        assertOptions(script("", "config", "check", file, "--", "--memory-budget", "628mb"), "-Xmx150m");
+        assertOptions(script("", "backup", "follow", "h", "1", "a"), "-Dcairn.budget.mb=512");
+        assertOptions(script("", "backup", "follow", "h", "1", "a", "--", "--include", file), "-Xmx300m");
+        assertOptions(script("", "rebalance"), "-Xmx256m", "-XX:+UseSerialGC");
+    }
+
+    @Test
+    void customOptionsReplaceTheDefaultsThatTheyConflictWith() throws Exception {
+        String script = script(" -Xmx1g\t-XX:+UseG1GC -Da='b ", "server");
+        assertOptions(script, "-Xmx1g", "-XX:+UseG1GC", "-Da='\\''b");
+        assertFalse(script.matches("(?s).*(-Xmx\\d+m|-Xmn|ParallelGC).*"), script);
+    }
+
+    @Test
+    void readsTheLowestLimitOfTheCgroupAndItsAncestors() throws IOException {
+        write("proc/meminfo", "MemTotal:        8388608 kB\nMemFree: 1 kB\n");
+        assertEquals(new MachineMemory(8192 * MIB, 8192 * MIB), MachineMemory.read(dir.toFile()));
+        write("proc/self/cgroup", "4:cpu,memory:/docker/id\n0::/slice/unit\n");
+        write("sys/fs/cgroup/slice/unit/memory.max", "max\n");
+        write("sys/fs/cgroup/slice/memory.max", 2048 * MIB + "\n");
+        write("sys/fs/cgroup/memory/docker/memory.limit_in_bytes", "9223372036854771712\n");
+        assertEquals(2048 * MIB, MachineMemory.read(dir.toFile()).limitBytes());
+        write("sys/fs/cgroup/memory/memory.limit_in_bytes", 1024 * MIB + "\n");
+        assertEquals(1024 * MIB, MachineMemory.read(dir.toFile()).limitBytes());
+    }
+
+    @Test
+    void sharesTheMachineWithOtherServers() throws IOException {
+        MachineMemory machine = new MachineMemory(8000 * MIB, 8000 * MIB);
+        write("etc/systemd/system/multi-user.target.wants/cairn.service", "");
+        write("etc/systemd/system/multi-user.target.wants/cairn@second.service", "");
+        write("etc/systemd/system/timers.target.wants/cairn-verify@backup.timer", "");
+        write("proc/1/cmdline", "grep\0-Dcairn.budget.mb=\0");
+        assertEquals(6000 * MIB, Budget.share(machine, dir.toFile(), false));
+        assertEquals(3000 * MIB, Budget.share(machine, dir.toFile(), true));
+        write("proc/2/cmdline", "java\0-Dcairn.budget.mb=6000\0-jar\0");
+        assertEquals(1500 * MIB, Budget.share(machine, dir.toFile(), false));
+        write("proc/3/cmdline", "java\0-Dcairn.budget.mb=6000\0-jar\0");
+        assertEquals(1000 * MIB, Budget.share(machine, dir.toFile(), false));
+        assertEquals(3072 * MIB, Budget.share(CONTAINER, dir.toFile(), true));
+    }
+
+    /** The training run takes more memory than a small server has. Here it fails, because the jar is empty. */
+    @Test
+    void triesToCreateTheClassArchiveOnlyWithEnoughMemory() throws Exception {
+        ClassArchive archive = new ClassArchive(write("cairn-server.jar", ""), 17, null);
+        assertEquals(List.of(), archive.options(List.of("-XX:+NoSuchFlag"), 256 * MIB));
+        assertFalse(Files.exists(dir.resolve("classes-java17.jsa")));
+        assertEquals(List.of(), archive.options(List.of("-XX:+NoSuchFlag"), 512 * MIB));
+        assertEquals(0, Files.size(dir.resolve("classes-java17.jsa")));
+        String option = "-XX:SharedArchiveFile=" + write("classes-java17.jsa", "classes");
+        assertTrue(archive.options(List.of(), 256 * MIB).contains(option));
+    }
+}
