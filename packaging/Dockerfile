@@ -11,7 +11,7 @@ RUN apt-get update \
 
 ADD cairn-@VERSION@.tar.gz /opt/
 # Access is controlled by how the port is published: publish it on 127.0.0.1, or set requirepass.
-RUN ln -s /opt/cairn-@VERSION@/bin/cairn-* /usr/bin/ \
+RUN ln -s /opt/cairn-@VERSION@/bin/cairn* /usr/bin/ \
     && mkdir /etc/cairn && echo 'protected-mode no' >/etc/cairn/cairn.conf
 
 USER 6379:6379
