@@ -143,7 +143,8 @@ class LauncherIT {
     void sizesTheHeapFromPipesAndPassesThemOn() throws Exception {
         int port = FreePort.find();
         String script = "exec \"$0\" server <(echo port $1) - --bind 127.0.0.1 < <(echo 'memory-budget 1g')";
-        Process server = start(List.of("bash", "-c", script, ROOT.resolve("bin/cairn").toString(), "" + port));
+        Process server =
+                start(List.of("bash", "-c", script, ROOT.resolve("bin/cairn").toString(), "" + port));
         try {
             assertEquals("$10 1000000000", ask(server, port, "CONFIG GET memory-budget", 3));
             String seen = Files.readString(Path.of("/proc", Long.toString(server.pid()), "cmdline"));

@@ -7,7 +7,9 @@ import io.cairn.server.config.Directives;
 import io.cairn.server.config.TlsDirectives;
 import io.cairn.server.net.Network;
 import java.io.IOException;
+import java.net.Inet4Address;
 import java.net.InetAddress;
+import java.net.NetworkInterface;
 import java.net.UnknownHostException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -107,7 +109,7 @@ final class Addresses {
 
     private int bind(int port, boolean isSecure) throws IOException {
         int bound = 0;
-        for (String word : addresses()) {
+        for (String word : addresses(configuration)) {
             boolean optional = word.startsWith("-");
             String name = optional ? word.substring(1) : word;
             try {
@@ -122,16 +124,58 @@ final class Addresses {
             }
         }
         if (bound == 0) {
-            throw new IOException("cannot listen on any address of '" + configuration.text(Directives.BIND) + "'");
+            throw noAddress(configuration);
         }
         return bound;
+    }
+
+    private static IOException noAddress(Configuration configuration) {
+        return new IOException("cannot listen on any address of '" + configuration.text(Directives.BIND) + "'");
+    }
+
+    /** Fails if {@link #listen} would fail because of an address in {@code bind}. It binds nothing. */
+    static void requireLocal(Configuration configuration) throws IOException {
+        if (port(configuration) == 0
+                && !configuration.text(Directives.UNIXSOCKET).isEmpty()) {
+            return;
+        }
+        boolean hasAddress = false;
+        for (String word : addresses(configuration)) {
+            boolean optional = word.startsWith("-");
+            try {
+                for (InetAddress address : resolve(optional ? word.substring(1) : word)) {
+                    requireLocal(address);
+                    hasAddress = true;
+                }
+            } catch (IOException e) {
+                if (!optional) {
+                    throw new IOException("cannot listen on " + word + ": " + e.getMessage(), e);
+                }
+            }
+        }
+        if (!hasAddress) {
+            throw noAddress(configuration);
+        }
+    }
+
+    private static void requireLocal(InetAddress address) throws IOException {
+        boolean isV4 = address instanceof Inet4Address;
+        Path anyAddress = Path.of("/proc/sys/net", isV4 ? "ipv4" : "ipv6", "ip_nonlocal_bind");
+        boolean isLocal = address.isAnyLocalAddress()
+                || isV4 && address.isLoopbackAddress()
+                || NetworkInterface.getByInetAddress(address) != null
+                || Files.exists(anyAddress) && Files.readAllLines(anyAddress).contains("1");
+        if (!isLocal) {
+            throw new IOException(
+                    "it is not an address of this machine; remove it, or make it optional with a leading -");
+        }
     }
 
     /**
      * The addresses of {@code bind}. The IPv4 wildcard socket also accepts IPv6, so a second wildcard would conflict
      * with it.
      */
-    private List<String> addresses() {
+    private static List<String> addresses(Configuration configuration) {
         List<String> addresses =
                 new ArrayList<>(List.of(configuration.text(Directives.BIND).split(" ")));
         if (addresses.contains("*")) {
@@ -151,7 +195,7 @@ final class Addresses {
     private void listen(Path path) throws IOException {
         Files.deleteIfExists(path);
         network.listen(path);
-        int bits = permissions(configuration.text(Directives.UNIXSOCKETPERM));
+        int bits = permissions(configuration);
         if (bits != 0) {
             Set<PosixFilePermission> permissions = EnumSet.noneOf(PosixFilePermission.class);
             PosixFilePermission[] all = PosixFilePermission.values(); // owner read first, others execute last
@@ -164,7 +208,9 @@ final class Addresses {
         }
     }
 
-    private static int permissions(String octal) {
+    /** The value of {@code unixsocketperm}. */
+    static int permissions(Configuration configuration) {
+        String octal = configuration.text(Directives.UNIXSOCKETPERM);
         try {
             return Integer.parseInt(octal, 8);
         } catch (NumberFormatException e) {

@@ -246,6 +246,9 @@ public final class Server implements AutoCloseable {
         network = new Network(
                 services, networkSettings.transport(), networkSettings.loops(), networkSettings.options(), tls);
         durability.attach(network);
+    }
+
+    private void listen() throws IOException {
         try {
             new Addresses(configuration, network).listen();
             monitoring.listen();
@@ -292,6 +295,7 @@ public final class Server implements AutoCloseable {
         try {
             settings.follow(engine);
             server = new Server(configuration, engine, executor, dump, broker, shutdown, cluster);
+            server.listen();
         } catch (IOException | RuntimeException e) {
             engine.close();
             throw e;
@@ -302,6 +306,17 @@ public final class Server implements AutoCloseable {
         } catch (IOException | RuntimeException e) {
             server.close();
             throw e;
+        }
+    }
+
+    /** Assembles a server that neither listens nor recovers, and returns its commands. */
+    static CommandTable commands(Configuration configuration) throws IOException {
+        StreamExecutor executor = new StreamExecutor(new CommandTable(List.of()), new Counters());
+        try (Engine engine = Engine.take(new EngineSettings(configuration).options(), executor, StepObserver.NONE)) {
+            DumpFile dump = new DumpFile(configuration);
+            Server server = new Server(configuration, engine, executor, dump, new Broker(), (save, force) -> {}, null);
+            server.stopServices();
+            return server.table();
         }
     }
 

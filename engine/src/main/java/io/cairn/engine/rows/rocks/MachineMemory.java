@@ -30,8 +30,11 @@ public record MachineMemory(long totalBytes, long limitBytes) {
     public static MachineMemory read(File root) {
         String info = text(new File(root, "proc/meminfo")); // starts with "MemTotal: N kB"
         long total = info.startsWith("MemTotal:")
-                ? Long.parseLong(info.substring("MemTotal:".length(), info.indexOf("kB")).strip()) << 10
-                : ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class).getTotalMemorySize();
+                ? Long.parseLong(info.substring("MemTotal:".length(), info.indexOf("kB"))
+                                .strip())
+                        << 10
+                : ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class)
+                        .getTotalMemorySize();
         long limit = total;
         for (String line : text(new File(root, "proc/self/cgroup")).split("\n")) {
             String[] fields = line.split(":", 3); // hierarchy, controllers, path

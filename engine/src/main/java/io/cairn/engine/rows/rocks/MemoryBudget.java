@@ -50,7 +50,11 @@ public record MemoryBudget(
      * @throws IllegalArgumentException if the budget exceeds the available memory or leaves too little beside the heap
      */
     public static MemoryBudget of(long configured) {
-        return of(configured, MachineMemory.read().limitBytes(), Runtime.getRuntime().maxMemory(), maxDirectBytes());
+        return of(
+                configured,
+                MachineMemory.read().limitBytes(),
+                Runtime.getRuntime().maxMemory(),
+                maxDirectBytes());
     }
 
     /** The default budget for an amount of available memory. The rest is left to the page cache. */

@@ -80,7 +80,8 @@ public final class RocksDatabase {
 
     /** Opens the live database in a directory. */
     static RocksDatabase open(Path directory, RocksOptions options) {
-        if (options.directReads() == DirectReads.AUTO && DirectReads.isLarger(directory, MachineMemory.read().limitBytes())) {
+        if (options.directReads() == DirectReads.AUTO
+                && DirectReads.isLarger(directory, MachineMemory.read().limitBytes())) {
             try {
                 return open(directory, options.withDirectReads(DirectReads.YES));
             } catch (StorageException e) {

@@ -1,8 +1,9 @@
 package io.cairn.server.cli;
 
-import io.cairn.server.launch.Secrets;
 import io.cairn.server.backup.tool.BackupTool;
+import io.cairn.server.launch.Secrets;
 import io.cairn.server.load.LoadTool;
+import io.cairn.server.preflight.ConfigCommand;
 import io.cairn.server.rdb.RdbCommand;
 import io.cairn.server.rebalance.RebalanceTool;
 import io.cairn.server.status.StatusCommand;
@@ -67,6 +68,7 @@ public final class Cairn {
         List<CommandLine> all = new ArrayList<>();
         all.add(ServerCommand.command());
         all.add(new CommandLine(new StatusCommand(console)));
+        all.add(ConfigCommand.commands(console));
         all.add(BackupTool.commands(console));
         all.add(new CommandLine(new LoadTool(console)));
         all.add(RdbCommand.commands(console));

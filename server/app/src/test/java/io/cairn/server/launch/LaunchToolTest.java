@@ -56,8 +56,7 @@ class LaunchToolTest {
         assertEquals(1024 * MIB, budget(write("a", "MEMORY-BUDGET '1GB'\r")));
         assertEquals(1024 * MIB, budget(write("a", "\uFEFFmemory-budget \"1\\x67b\"")));
         assertEquals(
-                300 * MIB,
-                budget(Files.writeString(dir.resolve("a"), "memory-budget 300mb", StandardCharsets.UTF_16)));
+                300 * MIB, budget(Files.writeString(dir.resolve("a"), "memory-budget 300mb", StandardCharsets.UTF_16)));
         write("data/more.conf", "memory-budget 400mb");
         assertEquals(400 * MIB, budget(write("a", "memory-budget 1gb\ninclude data/*.conf")));
         assertEquals(400 * MIB, budget(write("a", "dir " + dir.resolve("data") + "\ninclude more.conf")));

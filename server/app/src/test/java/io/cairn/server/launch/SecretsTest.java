@@ -1,7 +1,6 @@
 package io.cairn.server.launch;
 
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
-
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.cairn.server.config.Directive;

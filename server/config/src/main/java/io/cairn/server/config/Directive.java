@@ -217,7 +217,8 @@ public record Directive(
                 yield lower;
             }
             case INTEGER -> Long.toString(inRange(integer(word)));
-            case MEMORY -> Long.toString(inRange(min < 0 && word.startsWith("-") ? integer(word) : MemorySize.parse(word)));
+            case MEMORY ->
+                Long.toString(inRange(min < 0 && word.startsWith("-") ? integer(word) : MemorySize.parse(word)));
             case MEMORY_SHARE -> share(word);
             case EVENTS -> EventClasses.parse(word).letters();
             case FILE_NAME -> {

@@ -48,6 +48,23 @@ final class AclFile {
      * @throws AclException if the file has errors; the message names the file and the lines
      */
     static Map<String, User> read(Path path, KnownCommands known, boolean allChannels) {
+        AclFile file = parse(path, known, allChannels);
+        if (!file.errors.isEmpty()) {
+            throw new AclException(String.join(" ", file.errors) + " " + REFUSED);
+        }
+        return file.users;
+    }
+
+    /** The errors in a file. Those of a line start with {@code path:number}. */
+    static List<String> errors(Path path, KnownCommands known, boolean allChannels) {
+        try {
+            return parse(path, known, allChannels).errors;
+        } catch (AclException e) {
+            return List.of(e.reason());
+        }
+    }
+
+    private static AclFile parse(Path path, KnownCommands known, boolean allChannels) {
         AclFile file = new AclFile(known, allChannels);
         List<byte[]> lines;
         try {
@@ -58,10 +75,7 @@ final class AclFile {
         for (int i = 0; i < lines.size(); i++) {
             file.line(lines.get(i), path + ":" + (i + 1));
         }
-        if (!file.errors.isEmpty()) {
-            throw new AclException(String.join(" ", file.errors) + " " + REFUSED);
-        }
-        return file.users;
+        return file;
     }
 
     private void line(byte[] line, String where) {

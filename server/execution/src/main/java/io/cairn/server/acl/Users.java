@@ -105,6 +105,27 @@ public final class Users {
         configuration.users(this::configurationLines, this::password);
     }
 
+    /** Returns every error that {@link #begin} could stop at. Call it instead of {@link #begin}. */
+    public synchronized List<String> errors() {
+        commands = new KnownCommands(table.get());
+        List<String> errors = new ArrayList<>();
+        Map<String, String> sources = new HashMap<>();
+        for (UserLine line : configuration.userLines()) {
+            try {
+                add(line, sources);
+            } catch (ConfigException e) {
+                errors.add(String.valueOf(e.getMessage()));
+            }
+        }
+        if (haveFile()) {
+            if (!configuration.userLines().isEmpty()) {
+                errors.add(BOTH);
+            }
+            errors.addAll(AclFile.errors(file(), known(), opensChannels()));
+        }
+        return errors;
+    }
+
     private KnownCommands known() {
         return Objects.requireNonNull(commands, "users accessed before begin()");
     }

@@ -1,8 +1,8 @@
 package io.cairn.server.backup.tool;
 
-import io.cairn.server.launch.LaunchTool;
 import io.cairn.server.Main;
 import io.cairn.server.backup.Archive;
+import io.cairn.server.launch.LaunchTool;
 import io.cairn.server.tool.Examples;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -64,7 +64,8 @@ final class FollowCommand implements Callable<Integer> {
                 : directory.toAbsolutePath().normalize();
         List<String> all = new ArrayList<>(List.of("--replicaof", host + " " + port, "--archive-dir", archive));
         all.addAll(List.of("--dir", data.toString(), "--port", "0", "--unixsocket", "cairn.sock"));
-        all.addAll(List.of("--bind", "127.0.0.1", "--memory-budget", LaunchTool.FOLLOWER_BUDGET, "--replica-priority", "0"));
+        all.addAll(List.of(
+                "--bind", "127.0.0.1", "--memory-budget", LaunchTool.FOLLOWER_BUDGET, "--replica-priority", "0"));
         all.addAll(List.of("--backup-follower", "yes"));
         all.addAll(more);
         return all;

@@ -14,7 +14,6 @@ import io.cairn.server.cluster.node.NodeControl;
 import io.cairn.server.cluster.node.NodePorts;
 import io.cairn.server.cluster.node.NodeSettings;
 import io.cairn.server.config.ClusterDirectives;
-import io.cairn.server.config.ConfigException;
 import io.cairn.server.config.Configuration;
 import io.cairn.server.config.Directives;
 import io.cairn.server.config.TlsDirectives;
@@ -28,7 +27,6 @@ import io.cairn.server.tls.Tls;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.nio.ByteBuffer;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.BitSet;
 import java.util.List;
@@ -61,11 +59,10 @@ public final class ClusterService implements NodePorts, AutoCloseable {
     private static final long TICK_MILLIS = 100;
     private static final long DROP_PAUSE_MILLIS = 4;
     private static final long DROP_RETRY_MILLIS = 1_000;
-    private static final int BUS_PORT_OFFSET = 10_000;
-    private static final int MAX_PORT = 65_535;
     private static final long NEVER_MILLIS = Long.MAX_VALUE / 4;
 
     private final Configuration configuration;
+    private final ClusterSettings directives;
     private final Engine engine;
     private final Supplier<Replication> replication;
     private final Broker broker;
@@ -106,13 +103,9 @@ public final class ClusterService implements NodePorts, AutoCloseable {
         this.pause = pause;
         this.slots = new KeyspaceSlots(engine.context());
         commits = new CommitWatch(engine);
-        Path path =
-                Path.of(configuration.text(Directives.DIR)).resolve(configuration.text(ClusterDirectives.CONFIG_FILE));
-        if (!configuration.text(Directives.REPLICAOF).isEmpty() && !Files.exists(path)) {
-            throw new ConfigException(
-                    "replicaof directive not allowed in cluster mode: leave it out, have the node join the"
-                            + " cluster, and send it CLUSTER REPLICATE");
-        }
+        directives = new ClusterSettings(configuration);
+        directives.requireNoPrimary();
+        Path path = directives.nodesFile();
         configuration.note(Directives.REPLICAOF, ""); // Earlier versions wrote it to a replica's config file.
         file = new NodesFile(path);
         network = new BusNetwork(
@@ -157,7 +150,7 @@ public final class ClusterService implements NodePorts, AutoCloseable {
             try {
                 InetAddress address =
                         InetAddress.getByName(name.equals("*") ? "0.0.0.0" : name.equals("::*") ? "::" : name);
-                network.listen(address, busPort());
+                network.listen(address, directives.busPort());
                 listening++;
             } catch (IOException e) {
                 if (!isOptional) {
@@ -174,7 +167,7 @@ public final class ClusterService implements NodePorts, AutoCloseable {
         LOG.info(
                 "cluster node started id={} busPort={}",
                 control.topology().myself().id(),
-                busPort());
+                directives.busPort());
     }
 
     private void awaitData() {
@@ -189,16 +182,6 @@ public final class ClusterService implements NodePorts, AutoCloseable {
     public void loaded() {
         loading.countDown();
         network.execute(control::loaded);
-    }
-
-    private int busPort() throws IOException {
-        long configured = configuration.number(ClusterDirectives.PORT);
-        long port = configured > 0 ? configured : firstPort() + BUS_PORT_OFFSET;
-        if (port > MAX_PORT) {
-            throw new IOException("port " + firstPort()
-                    + " is too high for a cluster bus port 10000 above it: choose a lower port, or set cluster-port");
-        }
-        return (int) port;
     }
 
     private void run(Runnable work) {
@@ -252,7 +235,7 @@ public final class ClusterService implements NodePorts, AutoCloseable {
                 isSecure ? plain : secure,
                 (int) announced(
                         configuration.number(ClusterDirectives.ANNOUNCE_BUS_PORT),
-                        bus > 0 ? bus : firstPort() + BUS_PORT_OFFSET),
+                        bus > 0 ? bus : directives.firstPort() + ClusterSettings.BUS_PORT_OFFSET),
                 configuration.text(ClusterDirectives.ANNOUNCE_HOSTNAME),
                 configuration.isYes(ClusterDirectives.FULL_COVERAGE),
                 configuration.number(ClusterDirectives.VALIDITY_FACTOR),
@@ -264,10 +247,6 @@ public final class ClusterService implements NodePorts, AutoCloseable {
     }
 
     /** Returns the TLS client port if the cluster bus uses TLS, otherwise the plaintext client port. */
-    private long firstPort() {
-        return configuration.number(configuration.isYes(TlsDirectives.CLUSTER) ? TlsDirectives.PORT : Directives.PORT);
-    }
-
     private static long announced(long configured, long used) {
         return configured > 0 ? configured : used;
     }
