@@ -152,7 +152,9 @@ final class MissingReplicasIT {
         long before = pair.primary.context().keyspace().end();
         assertEquals(OK, call(pair.admin, write));
         long within = before + write.length(); // the logged form is longer, and no PING is this long
-        Await.await("the committed offset is logged", () -> Logged.lines(Logged.bytes(pair.primary)).stream()
-                .anyMatch(line -> line.matches("ping \\d+") && Long.parseLong(line.substring(5)) >= within));
+        Await.await(
+                "the committed offset is logged",
+                () -> Logged.lines(Logged.bytes(pair.primary)).stream()
+                        .anyMatch(line -> line.matches("ping \\d+") && Long.parseLong(line.substring(5)) >= within));
     }
 }
