@@ -184,6 +184,7 @@ public enum Comparing {
             BY_COMMAND.put(name + "_ro", DISTANCES);
         }
         BY_COMMAND.put("object encoding", ENCODING);
+        BY_COMMAND.put("object refcount", SHAPE); // Redis also counts references from the queue of a transaction.
         BY_COMMAND.put("hgetall", PAIRS);
         BY_COMMAND.put("spop", EFFECTS);
         BY_COMMAND.put("dump", SHAPE);
