@@ -44,6 +44,12 @@ public interface ClusterControl {
     /** Returns the number of links closed for exceeding {@code cluster-link-sendbuf-limit}. */
     long linksOverLimit();
 
+    /**
+     * Returns the IDs of the nodes that this replica waits for before it stands for election, because they may hold
+     * acknowledged writes. The list is empty unless a failover is blocked.
+     */
+    List<String> awaitedNodes();
+
     /** Starts a handshake with a node; {@code ip} must be an IP literal. */
     void meet(String ip, int port, int busPort);
 
@@ -96,6 +102,12 @@ public interface ClusterControl {
     /** Blocks until the migrating state of all slots marked so far is durable. */
     void persistMigrations();
 
+    /**
+     * Returns whether every possible successor of this primary will know its migrating slots and handovers, at the cost
+     * of one volatile read. It is always true without synchronous replication.
+     */
+    boolean areOpenSlotsReplicated();
+
     /** SETSLOT IMPORTING: marks the slot as being imported from the given node. */
     void importFrom(int slot, String nodeId);
 
@@ -130,7 +142,8 @@ public interface ClusterControl {
 
     /**
      * Claims slots that their owner has handed over to this node, under a new highest epoch and without an election.
-     * Writes to them block until the claim is durable and is being broadcast.
+     * Writes to them block until the claim is durable and is being broadcast. With synchronous replication, enough
+     * replicas must have stored it too.
      *
      * @param askedMillis when this node requested the slots, in Unix time; an old request is rejected, because the
      *     owner may have canceled the handover

@@ -112,6 +112,12 @@ public final class Topology {
         return nodes.get(id);
     }
 
+    /** Returns whether the node has been forgotten, or is now in another shard than this node. */
+    public boolean isOutsideShard(String id) {
+        ClusterNode node = nodes.get(id);
+        return node == null || !node.shardId().equals(myself.shardId());
+    }
+
     /** Returns the primary that owns the slot, or null if it is unassigned. */
     public @Nullable ClusterNode owner(int slot) {
         return owners[slot];

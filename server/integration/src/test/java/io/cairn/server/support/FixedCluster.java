@@ -199,6 +199,16 @@ public final class FixedCluster implements ClusterControl {
     }
 
     @Override
+    public boolean areOpenSlotsReplicated() {
+        return true;
+    }
+
+    @Override
+    public List<String> awaitedNodes() {
+        return List.of();
+    }
+
+    @Override
     public void persistMigrations() {
         areMigrationsPersisted = true;
     }

@@ -1,5 +1,6 @@
 package io.cairn.server.cluster.bus;
 
+import io.cairn.replication.quorum.Report;
 import java.nio.ByteBuffer;
 import java.util.BitSet;
 import java.util.List;
@@ -66,6 +67,21 @@ public sealed interface BusMessage {
         @Override
         public Type type() {
             return Type.UPDATE;
+        }
+    }
+
+    /**
+     * The replication state of a node, for the other nodes of a shard with synchronous replication. On the wire it is a
+     * MODULE message, which Redis and Valkey ignore.
+     *
+     * <p><i>Immutable.</i>
+     *
+     * @param isCandidate whether the sender asks the receiver to adopt the fence in its report
+     */
+    record ShardState(Header header, Report report, boolean isCandidate, OpenSlots openSlots) implements BusMessage {
+        @Override
+        public Type type() {
+            return Type.MODULE;
         }
     }
 

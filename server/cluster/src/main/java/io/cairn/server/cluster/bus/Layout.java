@@ -19,6 +19,8 @@ import java.util.regex.Pattern;
  * <p>The body follows, with sizes in bytes. A heartbeat has gossip entries of 104 bytes, then extensions (4 length
  * including this prefix, a multiple of 8; 2 type; 2 zeros; content). FAIL has a node ID. PUBLISH and PUBLISHSHARD have
  * 4 channel length, 4 message length, the channel and the message. UPDATE has 8 config epoch, 40 node ID, 2048 slots.
+ * MODULE has 8 module ID, 4 payload length, 1 subtype and the payload. Cairn's own module ID is "CairnShd": the subtype is
+ * 1 from a candidate and otherwise 0, and the payload is the text of a report, a newline, and the text of the open slots.
  */
 final class Layout {
     static final int MAGIC = 0x52436d62;
@@ -34,6 +36,8 @@ final class Layout {
     static final int UPDATE_BYTES = 8 + ID_BYTES + SLOTS_BYTES;
     static final int PUBLISH_HEAD_BYTES = 8;
     static final int EXTENSION_HEAD_BYTES = 8;
+    static final int MODULE_HEAD_BYTES = 13;
+    static final long MODULE_ID = 0x436169726e536864L;
 
     static final int HOSTNAME = 0;
     static final int FORGOTTEN = 2;

@@ -1,9 +1,11 @@
 package io.cairn.server.cluster.bus;
 
+import io.cairn.replication.quorum.Report;
 import io.cairn.server.cluster.bus.BusMessage.Fail;
 import io.cairn.server.cluster.bus.BusMessage.Heartbeat;
 import io.cairn.server.cluster.bus.BusMessage.Plain;
 import io.cairn.server.cluster.bus.BusMessage.Publish;
+import io.cairn.server.cluster.bus.BusMessage.ShardState;
 import io.cairn.server.cluster.bus.BusMessage.Update;
 import io.cairn.server.cluster.bus.Extensions.Forgotten;
 import java.nio.ByteBuffer;
@@ -61,8 +63,26 @@ final class MessageParser {
                 requireBytes(in, 0);
                 yield new Plain(type, header);
             }
-            case MODULE -> null;
+            case MODULE -> shardState(header, in);
         };
+    }
+
+    private static @Nullable ShardState shardState(Header header, ByteBuffer in) throws BadMessageException {
+        if (in.remaining() < Layout.MODULE_HEAD_BYTES || in.getLong() != Layout.MODULE_ID) {
+            return null;
+        }
+        int bytes = in.getInt();
+        int subtype = in.get();
+        requireBytes(in, bytes);
+        String[] lines = Layout.text(in, bytes).split("\n", -1);
+        if (subtype != 0 && subtype != 1 || lines.length != 2) {
+            throw new BadMessageException("shard state of subtype " + subtype + " with " + lines.length + " lines");
+        }
+        try {
+            return new ShardState(header, Report.parse(lines[0]), subtype == 1, OpenSlots.parse(lines[1]));
+        } catch (IllegalArgumentException e) {
+            throw new BadMessageException("invalid shard state");
+        }
     }
 
     private static void requireBytes(ByteBuffer in, int bytes) throws BadMessageException {

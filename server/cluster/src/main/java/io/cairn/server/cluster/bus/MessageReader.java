@@ -17,6 +17,9 @@ public final class MessageReader {
     /** The size limit for the extensions of one heartbeat; a thousand forgotten nodes take 56 kB. */
     private static final int MAX_EXTENSIONS_BYTES = 256 << 10;
 
+    /** The size limit for a module message from a known node; a shard state with all slots open takes 790 kB. */
+    private static final int MAX_MODULE_BYTES = 1 << 20;
+
     private static final int FIRST_BYTES = 4096;
 
     private final Receiver receiver;
@@ -143,11 +146,15 @@ public final class MessageReader {
         return switch (type) {
             case PING, PONG, MEET -> (header.getShort(14) & 0xffff) * (long) Layout.GOSSIP_BYTES + MAX_EXTENSIONS_BYTES;
             case FAIL -> Layout.ID_BYTES;
-            case PUBLISH, PUBLISHSHARD ->
-                receiver.maxPublishBytes(Layout.text(header.duplicate().position(40), Layout.ID_BYTES));
+            case PUBLISH, PUBLISHSHARD -> maxPublishBytes(header);
             case UPDATE -> Layout.UPDATE_BYTES;
-            case AUTH_REQUEST, AUTH_ACK, MFSTART, MODULE -> 0;
+            case MODULE -> maxPublishBytes(header) > 0 ? MAX_MODULE_BYTES : FIRST_BYTES;
+            case AUTH_REQUEST, AUTH_ACK, MFSTART -> 0;
         };
+    }
+
+    private int maxPublishBytes(ByteBuffer header) {
+        return receiver.maxPublishBytes(Layout.text(header.duplicate().position(40), Layout.ID_BYTES));
     }
 
     private void drop(BadMessageException reason, long rest) {

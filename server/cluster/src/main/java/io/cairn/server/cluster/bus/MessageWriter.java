@@ -3,6 +3,7 @@ package io.cairn.server.cluster.bus;
 import io.cairn.server.cluster.bus.BusMessage.Fail;
 import io.cairn.server.cluster.bus.BusMessage.Heartbeat;
 import io.cairn.server.cluster.bus.BusMessage.Publish;
+import io.cairn.server.cluster.bus.BusMessage.ShardState;
 import io.cairn.server.cluster.bus.BusMessage.Update;
 import io.cairn.server.cluster.bus.Extensions.Forgotten;
 import java.nio.ByteBuffer;
@@ -37,8 +38,16 @@ public final class MessageWriter {
             out.putLong(update.configEpoch());
             Layout.text(out, update.owner(), Layout.ID_BYTES);
             slots(out, update.slots());
+        } else if (message instanceof ShardState state) {
+            byte[] payload = payload(state);
+            out.putLong(Layout.MODULE_ID).putInt(payload.length);
+            out.put((byte) (state.isCandidate() ? 1 : 0)).put(payload);
         }
         return out.flip();
+    }
+
+    private static byte[] payload(ShardState state) {
+        return (state.report().encode() + "\n" + state.openSlots().encode()).getBytes(StandardCharsets.ISO_8859_1);
     }
 
     private static int bodyBytes(BusMessage message) {
@@ -52,6 +61,8 @@ public final class MessageWriter {
                     + publish.text().remaining());
         } else if (message instanceof Update) {
             return Layout.UPDATE_BYTES;
+        } else if (message instanceof ShardState state) {
+            return Layout.MODULE_HEAD_BYTES + payload(state).length;
         }
         return 0;
     }

@@ -7,10 +7,12 @@ import io.cairn.server.cluster.bus.BusMessage.Fail;
 import io.cairn.server.cluster.bus.BusMessage.Heartbeat;
 import io.cairn.server.cluster.bus.BusMessage.Plain;
 import io.cairn.server.cluster.bus.BusMessage.Publish;
+import io.cairn.server.cluster.bus.BusMessage.ShardState;
 import io.cairn.server.cluster.bus.BusMessage.Update;
 import io.cairn.server.cluster.bus.Header;
 import io.cairn.server.command.CommandException;
 import java.nio.ByteBuffer;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
@@ -45,6 +47,8 @@ public final class ClusterMachine {
     private final Heartbeats heartbeats;
     private final Votes votes;
     private final ManualFailover manualFailover;
+    private final ShardReports shard;
+    private final ElectionGuard guard;
     private final Election election;
     private final ReplicaMigration migration;
     private final Operator operator;
@@ -64,7 +68,9 @@ public final class ClusterMachine {
         heartbeats = new Heartbeats(members, ports, messenger, detector, claims);
         votes = new Votes(members, ports, messenger);
         manualFailover = new ManualFailover(members, ports, messenger);
-        election = new Election(members, ports, messenger, role, manualFailover);
+        shard = new ShardReports(members, ports, messenger, claims);
+        guard = new ElectionGuard(members, ports, messenger, shard);
+        election = new Election(members, ports, messenger, role, manualFailover, guard);
         migration = new ReplicaMigration(members, ports, role);
         operator = new Operator(members, ports, messenger, role, claims, manualFailover);
         describeMyself(); // Clients may ask for the address before the first tick.
@@ -80,6 +86,19 @@ public final class ClusterMachine {
 
     Map<String, Long> received() {
         return Map.copyOf(received);
+    }
+
+    boolean areOpenSlotsReplicated() {
+        return shard.areOpenSlotsReplicated();
+    }
+
+    List<String> awaitedNodes() {
+        return guard.awaited();
+    }
+
+    /** Runs the callback once all binding changes are durable, and every possible successor will know the slots. */
+    synchronized void whenReplicated(Runnable callback) {
+        messenger.whenBound(() -> shard.whenReplicated(callback));
     }
 
     /** Runs an administrative operation. */
@@ -128,7 +147,15 @@ public final class ClusterMachine {
     synchronized void resume(Runnable callback) {
         detectStall();
         callback.run();
+        continueCandidacy();
         settle(false);
+    }
+
+    /** Lets a candidate request votes as soon as its shard is fenced, rather than at the next tick. */
+    private void continueCandidacy() {
+        if (shard.candidacy() != null && !isSilent()) {
+            election.tick();
+        }
     }
 
     /**
@@ -145,8 +172,10 @@ public final class ClusterMachine {
     }
 
     private void settle(boolean reevaluates) {
-        boolean isBinding = members.takeBinding();
         boolean isChanged = members.takeChanged();
+        shard.settle(isChanged || reevaluates);
+        isChanged |= members.takeChanged();
+        boolean isBinding = members.takeBinding();
         if (isChanged || reevaluates) {
             detector.evaluate();
             isChanged |= members.takeChanged();
@@ -193,6 +222,7 @@ public final class ClusterMachine {
         role.followData();
         manualFailover.tick();
         election.tick();
+        shard.tick(isSecond);
         if (members.myself().isReplica()) {
             migration.tick();
         }
@@ -290,6 +320,9 @@ public final class ClusterMachine {
         Member sender = members.find(header.sender());
         if (sender != null && sender != members.myself()) {
             heard(link, sender, header);
+            if (!(message instanceof ShardState)) { // These are so frequent that they would hide a broken link.
+                sender.heardMillis = ports.nowMillis();
+            }
         }
         if (message instanceof Heartbeat heartbeat) {
             heartbeats.received(link, sender, heartbeat);
@@ -311,7 +344,6 @@ public final class ClusterMachine {
                 former.close();
             }
         }
-        sender.heardMillis = ports.nowMillis();
         sender.offset = header.offset();
         sender.knownEpoch = header.currentEpoch();
         if (header.currentEpoch() > members.currentEpoch()) {
@@ -334,6 +366,9 @@ public final class ClusterMachine {
             update(update);
         } else if (message instanceof Publish publish) {
             ports.deliver(publish.type() == BusMessage.Type.PUBLISHSHARD, publish.channel(), publish.text());
+        } else if (message instanceof ShardState state) {
+            shard.received(sender, state);
+            continueCandidacy();
         } else if (message instanceof Plain plain) {
             switch (plain.type()) {
                 case AUTH_REQUEST -> votes.asked(sender, plain.header());

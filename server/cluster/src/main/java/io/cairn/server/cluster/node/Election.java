@@ -21,6 +21,9 @@ import org.slf4j.LoggerFactory;
  * reachable again. It could not accept writes earlier anyway, and meanwhile the primary can continue, whereas after an
  * election it would accept writes alongside its successor.
  *
+ * <p>With synchronous replication, {@link ElectionGuard} decides which replica may request votes, and neither the rank nor
+ * the age of the data matters.
+ *
  * <p><i>Guarded by the node's {@link ClusterMachine}.</i>
  */
 final class Election {
@@ -36,6 +39,7 @@ final class Election {
     private final Messenger messenger;
     private final Role role;
     private final ManualFailover manualFailover;
+    private final ElectionGuard guard;
     private final Set<Member> votes = new HashSet<>();
     private boolean isPlanned;
     private boolean isManual;
@@ -46,10 +50,18 @@ final class Election {
     /** The epoch in which votes were requested; 0 before the request. */
     private long epoch;
 
+    private Promotion promotion = Promotion.Unelected.PLAIN;
     private boolean isWon;
     private String blockingBatch = "";
 
-    Election(Members members, NodePorts ports, Messenger messenger, Role role, ManualFailover manualFailover) {
+    Election(
+            Members members,
+            NodePorts ports,
+            Messenger messenger,
+            Role role,
+            ManualFailover manualFailover,
+            ElectionGuard guard) {
+        this.guard = guard;
         this.members = members;
         this.ports = ports;
         this.messenger = messenger;
@@ -62,6 +74,7 @@ final class Election {
         isWon = false;
         epoch = 0;
         votes.clear();
+        guard.end();
     }
 
     void tick() {
@@ -77,7 +90,7 @@ final class Election {
         if (isWon) {
             return;
         }
-        String reason = manual ? "" : tooOld();
+        String reason = manual || guard.applies() ? "" : tooOld();
         if (!reason.equals(blockingBatch)) {
             blockingBatch = reason;
             LOG.info(
@@ -104,8 +117,21 @@ final class Election {
             rank = nextRank;
         }
         if (epoch == 0 && now >= dueMillis && (manual || !isBehind(former, now))) {
-            ask();
+            Promotion grounds = grounds(former, manual);
+            if (grounds != null) {
+                promotion = grounds;
+                ask();
+            }
         }
+    }
+
+    /** Returns the grounds for a promotion, or null if this replica may not request votes yet. */
+    private @Nullable Promotion grounds(Member former, boolean manual) {
+        if (manual && manualFailover.mode() == ManualFailover.Mode.FORCED) {
+            return Promotion.Unelected.FORCED;
+        }
+        boolean isCoordinated = manual && manualFailover.mode() == ManualFailover.Mode.COORDINATED;
+        return isCoordinated || !guard.applies() ? Promotion.Unelected.PLAIN : guard.check(former);
     }
 
     private boolean isBehind(Member former, long now) {
@@ -144,6 +170,9 @@ final class Election {
     }
 
     private long rank(Member former) {
+        if (guard.applies()) {
+            return 0;
+        }
         long mine = ports.offset();
         return members.replicasOf(former).stream()
                 .filter(member -> member != members.myself() && !member.is(NodeFlag.NO_FAILOVER))
@@ -178,7 +207,7 @@ final class Election {
             long won = epoch;
             LOG.info("failover election won epoch={} votes={}", won, votes.size());
             @Nullable Member former = members.myself().primary();
-            role.lead(() -> {
+            role.lead(promotion, () -> {
                 if (isWon && epoch == won) { // A manual failover may have timed out meanwhile.
                     end();
                     role.replace(former, won);

@@ -73,6 +73,7 @@ final class Heartbeats {
             }
             if (message.type() == BusMessage.Type.PONG) {
                 expected.pongReceivedMillis = ports.nowMillis();
+                expected.answeredPingMillis = Math.max(expected.answeredPingMillis, expected.pingSentMillis);
                 expected.pingSentMillis = 0;
                 detector.answered(expected);
             }

@@ -17,6 +17,16 @@ final class ManualFailover {
     private static final Logger LOG = LoggerFactory.getLogger(ManualFailover.class);
     private static final long TIMEOUT_MILLIS = 5_000;
 
+    /** How the replica takes over. */
+    enum Mode {
+        /** After the primary has paused writes. */
+        COORDINATED,
+        /** Without the primary, which is shutting down. No acknowledged write may be lost. */
+        SUCCESSION,
+        /** Without the primary, even if acknowledged writes are lost. */
+        FORCED
+    }
+
     private final Members members;
     private final NodePorts ports;
     private final Messenger messenger;
@@ -30,7 +40,7 @@ final class ManualFailover {
     /** On the replica: the offset at which the primary paused, or -1 until it is reported. */
     private long offset = -1;
 
-    private boolean isForced;
+    private Mode mode = Mode.COORDINATED;
 
     ManualFailover(Members members, NodePorts ports, Messenger messenger) {
         this.members = members;
@@ -39,12 +49,12 @@ final class ManualFailover {
     }
 
     /** On the replica: starts the failover. */
-    void begin(Member primary, boolean force) {
+    void begin(Member primary, Mode how) {
         end();
         untilMillis = ports.nowMillis() + TIMEOUT_MILLIS;
-        isForced = force;
-        LOG.info("manual failover started primary={} forced={}", primary, force);
-        if (!force) {
+        mode = how;
+        LOG.info("manual failover started primary={} forced={}", primary, how != Mode.COORDINATED);
+        if (how == Mode.COORDINATED) {
             messenger.plain(primary, BusMessage.Type.MFSTART);
         }
     }
@@ -52,6 +62,10 @@ final class ManualFailover {
     /** On the primary: handles a replica's MFSTART. */
     void asked(Member by) {
         if (!members.myself().isPrimary() || by.primary() != members.myself()) {
+            return;
+        }
+        if (!members.replicated.targets().isEmpty()) {
+            LOG.warn("manual failover refused because a slot handover is in progress replica={}", by);
             return;
         }
         end();
@@ -71,7 +85,7 @@ final class ManualFailover {
     void heard(Member sender, Header header) {
         if (untilMillis != 0
                 && offset < 0
-                && !isForced
+                && mode == Mode.COORDINATED
                 && members.myself().primary() == sender
                 && header.marks().contains(Header.Mark.PAUSED)) {
             offset = header.offset();
@@ -83,7 +97,16 @@ final class ManualFailover {
     boolean isReady() {
         return untilMillis != 0
                 && members.myself().isReplica()
-                && (isForced || offset >= 0 && offset == ports.offset());
+                && (mode != Mode.COORDINATED || offset >= 0 && offset == ports.offset());
+    }
+
+    /** Returns whether this primary is handing over to a replica. */
+    boolean hasSuccessor() {
+        return successor != null;
+    }
+
+    Mode mode() {
+        return mode;
     }
 
     void tick() {
@@ -107,7 +130,7 @@ final class ManualFailover {
         }
         successor = null;
         messenger.isPaused = false;
-        isForced = false;
+        mode = Mode.COORDINATED;
         untilMillis = 0;
         offset = -1;
     }

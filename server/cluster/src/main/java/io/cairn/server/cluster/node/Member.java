@@ -3,6 +3,7 @@ package io.cairn.server.cluster.node;
 import io.cairn.server.cluster.ClusterNode;
 import io.cairn.server.cluster.NodeFlag;
 import io.cairn.server.cluster.Topology;
+import io.cairn.server.cluster.bus.BusMessage.ShardState;
 import java.util.BitSet;
 import java.util.EnumSet;
 import java.util.HashMap;
@@ -47,6 +48,15 @@ final class Member {
     long pingSentMillis;
     long pongReceivedMillis;
     long heardMillis;
+
+    /** When the last ping that it has answered was sent. */
+    long answeredPingMillis;
+
+    /** Its last message about its replication state, and when that arrived. */
+    @Nullable
+    ShardState state;
+
+    long stateMillis;
 
     /** The current epoch in its last message. */
     long knownEpoch;

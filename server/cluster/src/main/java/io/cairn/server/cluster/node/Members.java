@@ -3,6 +3,7 @@ package io.cairn.server.cluster.node;
 import io.cairn.server.cluster.ClusterNode;
 import io.cairn.server.cluster.NodeFlag;
 import io.cairn.server.cluster.Topology;
+import io.cairn.server.cluster.bus.OpenSlots;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.Collection;
@@ -10,6 +11,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
@@ -55,6 +57,9 @@ final class Members {
 
     /** Slots that this node has taken over but not yet announced. */
     final BitSet taken = new BitSet(Topology.SLOTS);
+
+    /** On a primary, the open slots as last sent to its replicas. On a replica, the newest ones that it has received. */
+    OpenSlots replicated = OpenSlots.NONE;
 
     /** The last epoch in which this node has voted. */
     long lastVoteEpoch;
@@ -271,6 +276,32 @@ final class Members {
         given.forEach((slot, to) ->
                 slots.computeIfAbsent(to.to().id(), id -> new BitSet()).set(slot));
         return slots;
+    }
+
+    /** Returns the current open slots of this primary, with the given version. */
+    OpenSlots openSlots(long version) {
+        return new OpenSlots(
+                myself.configEpoch(),
+                version,
+                ids(migrating),
+                ids(importing),
+                Set.copyOf(givenTo().keySet()));
+    }
+
+    /** Continues the key-by-key migrations of the former primary, after this node has taken over its slots. */
+    void inheritOpenSlots() {
+        replicated.migrating().forEach((slot, id) -> {
+            Member target = find(id);
+            if (target != null && owner(slot) == myself) {
+                migrating.put(slot, target);
+            }
+        });
+        replicated.importing().forEach((slot, id) -> {
+            Member source = find(id);
+            if (source != null && owner(slot) != myself) {
+                importing.put(slot, source);
+            }
+        });
     }
 
     private static Map<Integer, String> ids(Map<Integer, Member> slots) {

@@ -1,5 +1,6 @@
 package io.cairn.server.cluster.node;
 
+import io.cairn.replication.quorum.Report;
 import io.cairn.server.cluster.NodeFlag;
 import io.cairn.server.cluster.Topology;
 import io.cairn.server.cluster.bus.BusMessage;
@@ -7,6 +8,7 @@ import io.cairn.server.cluster.bus.BusMessage.Fail;
 import io.cairn.server.cluster.bus.BusMessage.Heartbeat;
 import io.cairn.server.cluster.bus.BusMessage.Plain;
 import io.cairn.server.cluster.bus.BusMessage.Publish;
+import io.cairn.server.cluster.bus.BusMessage.ShardState;
 import io.cairn.server.cluster.bus.BusMessage.Update;
 import io.cairn.server.cluster.bus.Extensions;
 import io.cairn.server.cluster.bus.Gossip;
@@ -199,6 +201,11 @@ final class Messenger {
     /** Sends an AUTH_ACK or MFSTART. */
     void plain(Member to, BusMessage.Type type) {
         send(to.link, new Plain(type, header(Set.of())));
+    }
+
+    void shardState(Report report, boolean isCandidate, Collection<Member> to) {
+        ShardState message = new ShardState(header(Set.of()), report, isCandidate, members.replicated);
+        to.forEach(member -> send(member.link, message));
     }
 
     void publish(BusMessage.Type type, ByteBuffer channel, ByteBuffer text, Collection<Member> to) {

@@ -206,7 +206,7 @@ public final class NodeControl implements ClusterControl {
         if (nodeId.equals(topology.myself().id())) {
             bus.execute(() -> {
                 try {
-                    machine.run(operator -> operator.failover(Failover.FORCE));
+                    machine.run(Operator::succeed);
                 } catch (CommandException e) {
                     LOG.warn("cannot take over from the primary that is shutting down reason={}", e.reply());
                 }
@@ -286,7 +286,17 @@ public final class NodeControl implements ClusterControl {
 
     @Override
     public void persistHandovers() {
-        step(operator -> {});
+        step(Operator::grantHandover);
+    }
+
+    @Override
+    public boolean areOpenSlotsReplicated() {
+        return machine.areOpenSlotsReplicated();
+    }
+
+    @Override
+    public List<String> awaitedNodes() {
+        return machine.awaitedNodes();
     }
 
     @Override
@@ -306,12 +316,11 @@ public final class NodeControl implements ClusterControl {
         CountDownLatch served = new CountDownLatch(1);
         synchronized (machine) {
             machine.run(operator -> operator.takeOver(slots, fromNodeId, askedMillis));
-            machine.messenger()
-                    .whenBound(() -> bus.execute(
-                            () -> { // Runs even if the caller has timed out waiting for the disk.
-                                machine.run(operator -> operator.serve(slots));
-                                served.countDown();
-                            }));
+            machine.whenReplicated(() -> bus.execute(
+                    () -> { // Runs even if the caller has timed out waiting for the disk.
+                        machine.run(operator -> operator.serve(slots));
+                        served.countDown();
+                    }));
         }
         await(served);
     }

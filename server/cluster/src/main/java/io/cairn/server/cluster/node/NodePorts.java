@@ -1,5 +1,7 @@
 package io.cairn.server.cluster.node;
 
+import io.cairn.replication.quorum.Epoch;
+import io.cairn.replication.quorum.Report;
 import io.cairn.server.cluster.SlotData;
 import java.nio.ByteBuffer;
 import java.util.BitSet;
@@ -65,7 +67,16 @@ public interface NodePorts {
     void follow(String ip, int port);
 
     /** Promotes the local replica to a primary, after applying everything that it has received. */
-    void promote(Runnable promoted);
+    void promote(Promotion promotion, Runnable promoted);
+
+    /** Returns this node's state in synchronous replication. */
+    Report report();
+
+    /** Returns whether this replica may lack committed writes, for example because it has never reached its primary. */
+    boolean mayLackCommittedWrites();
+
+    /** Durably stops acknowledging the primaries of earlier epochs. Afterwards {@link #report} shows the result. */
+    void fence(Epoch epoch, Runnable fenced);
 
     /** Deletes the keys of these slots. */
     void drop(BitSet slots, Runnable dropped);

@@ -3,6 +3,7 @@ package io.cairn.server.cluster.node;
 import io.cairn.engine.entry.SlotRanges;
 import io.cairn.server.cluster.NodeFlag;
 import io.cairn.server.cluster.Topology;
+import io.cairn.server.cluster.bus.OpenSlots;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.HashMap;
@@ -23,7 +24,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Slots are {@code n}, {@code a-b}, and on this node's line {@code [n->-id]} for a migrating slot and
  * {@code [n-<-id]} for an importing one. After the epochs, {@code lostSlots} lists the slots whose keys must be
- * deleted, and {@code givenSlots} lists pending handovers as {@code id:epoch:slots}; Redis ignores both. Nodes in
+ * deleted, {@code givenSlots} lists pending handovers as {@code id:epoch:slots}, and {@code openSlots} holds the
+ * replicated {@link OpenSlots}; Redis ignores all three. Nodes in
  * handshake are omitted. If the epochs are missing, the highest config epoch is used, and this node is assumed to have
  * voted in it.
  *
@@ -72,6 +74,9 @@ final class NodesText {
             List<String> words = new ArrayList<>();
             given.forEach((to, slots) -> words.add(to.to().id() + ":" + to.epoch() + ":" + ranges(slots)));
             out.append(" givenSlots ").append(String.join(";", words));
+        }
+        if (!members.replicated.equals(OpenSlots.NONE)) {
+            out.append(" openSlots ").append(members.replicated.encode());
         }
         return out.append('\n').toString();
     }
@@ -198,6 +203,13 @@ final class NodesText {
             }
             for (String given : variable("givenSlots")) {
                 given(given);
+            }
+            for (String open : variable("openSlots")) {
+                try {
+                    members.replicated = OpenSlots.parse(open);
+                } catch (IllegalArgumentException e) {
+                    throw corrupt("\"" + open + "\" is not a list of open slots");
+                }
             }
             return members;
         }

@@ -4,6 +4,7 @@ import io.cairn.server.cluster.ClusterControl.Failover;
 import io.cairn.server.cluster.NodeFlag;
 import io.cairn.server.cluster.Topology;
 import io.cairn.server.cluster.bus.BusMessage;
+import io.cairn.server.cluster.bus.OpenSlots;
 import io.cairn.server.command.CommandException;
 import java.util.BitSet;
 import java.util.Objects;
@@ -19,7 +20,9 @@ import org.slf4j.LoggerFactory;
 final class Operator {
     private static final Logger LOG = LoggerFactory.getLogger(Operator.class);
     private static final long BANNED_MILLIS = 60_000;
-    private static final long TAKEN_WITHIN_MILLIS = FailureDetector.WRITABLE_AFTER_MILLIS * 3 / 4;
+
+    /** How long after its request the target of a handover may take the slots. */
+    static final long TAKEN_WITHIN_MILLIS = FailureDetector.WRITABLE_AFTER_MILLIS * 3 / 4;
 
     private final Members members;
     private final NodePorts ports;
@@ -111,15 +114,23 @@ final class Operator {
                 "Master is down or failed, please use CLUSTER FAILOVER FORCE");
         if (way == Failover.TAKEOVER) {
             manualFailover.end();
-            role.lead(() -> {
+            role.lead(Promotion.Unelected.FORCED, () -> {
                 if (myself.primary() == former) {
                     members.currentEpoch(members.currentEpoch() + 1);
                     role.replace(former, members.currentEpoch());
                 }
             });
         } else {
-            manualFailover.begin(former, way == Failover.FORCE);
+            manualFailover.begin(
+                    former, way == Failover.FORCE ? ManualFailover.Mode.FORCED : ManualFailover.Mode.COORDINATED);
         }
+    }
+
+    /** Takes over from a primary that is shutting down and has named this node as its successor. */
+    void succeed() {
+        Member primary = members.myself().primary();
+        require(primary != null, "This node is not the replica of a known primary");
+        manualFailover.begin(Objects.requireNonNull(primary), ManualFailover.Mode.SUCCESSION);
     }
 
     /**
@@ -157,7 +168,8 @@ final class Operator {
     private void promoteAndFlush() {
         BitSet all = new BitSet(Topology.SLOTS);
         all.set(0, Topology.SLOTS);
-        role.lead(() -> claims.drop(all, () -> {}));
+        members.replicated = OpenSlots.NONE;
+        role.lead(Promotion.Unelected.DETACHED, () -> claims.drop(all, () -> {}));
     }
 
     /** Leaves the shard and becomes an empty primary. */
@@ -263,6 +275,9 @@ final class Operator {
         requirePrimary();
         Member next = target(to, "Unknown node ");
         requireOwner(slots, members.myself());
+        if (manualFailover.hasSuccessor() && ports.report().isSynchronous()) {
+            throw new CommandException("TRYAGAIN A manual failover is in progress");
+        }
         if (next.knownEpoch < members.myself().configEpoch()) { // Other nodes would reject the target's claim.
             throw new CommandException("TRYAGAIN Node " + to + " has not received this node's config epoch yet");
         }
@@ -273,6 +288,14 @@ final class Operator {
         Members.Given given = new Members.Given(next, members.myself().configEpoch());
         slots.stream().forEach(slot -> members.given.put(slot, given));
         members.bind(); // Otherwise, after a restart, this node could accept writes to slots that the target owns.
+    }
+
+    /** Starts a new version of the open slots, which tells the replicas that a handover is granted at about this time. */
+    void grantHandover() {
+        if (!members.replicated.equals(OpenSlots.NONE)) {
+            members.replicated = members.replicated.next();
+            members.bind();
+        }
     }
 
     private void requireOwner(BitSet slots, Member owner) {

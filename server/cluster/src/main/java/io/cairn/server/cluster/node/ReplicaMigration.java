@@ -1,5 +1,8 @@
 package io.cairn.server.cluster.node;
 
+import io.cairn.replication.quorum.Membership;
+import io.cairn.replication.quorum.Quorum;
+import io.cairn.replication.quorum.Report;
 import io.cairn.server.cluster.NodeFlag;
 import io.cairn.server.cluster.Topology;
 import java.util.Comparator;
@@ -10,7 +13,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Replica migration: an orphaned primary, whose last replica has failed, gets a replica from the primary that has the
- * most. Of all candidates, the replica with the smallest node ID migrates.
+ * most. Of all candidates, the replica with the smallest node ID migrates, unless its primary needs it for
+ * {@code min-replicas-to-ack}.
  *
  * <p><i>Guarded by the node's {@link ClusterMachine}.</i>
  */
@@ -33,6 +37,7 @@ final class ReplicaMigration {
         Member orphan = orphan();
         Member mine = members.myself().primary();
         if (orphan == null
+                || ports.isLoading()
                 || mine == null
                 || members.state() != Topology.State.OK
                 || !ports.settings().replicasMigrate()) {
@@ -44,7 +49,7 @@ final class ReplicaMigration {
                 .mapToInt(primary -> working(primary).size())
                 .max()
                 .orElse(0);
-        if (own < max || own < MIN_REPLICAS || own <= ports.settings().migrationBarrier()) {
+        if (own < max || own < MIN_REPLICAS || own <= ports.settings().migrationBarrier() || isNeeded(mine)) {
             return;
         }
         Member first = members.all().stream()
@@ -58,6 +63,24 @@ final class ReplicaMigration {
             LOG.info("this replica is migrating to a primary that has no replicas from={} to={}", mine, orphan);
             role.follow(orphan);
         }
+    }
+
+    /** Returns whether the primary could not commit writes without this replica. */
+    private boolean isNeeded(Member primary) {
+        Report own = ports.report();
+        Membership membership = own.membership();
+        if (!own.isSynchronous()) {
+            return false;
+        }
+        if (membership == null || membership.previous() != null || primary.isFailing()) {
+            return true;
+        }
+        Quorum quorum = membership.current();
+        return working(primary).stream()
+                        .filter(replica ->
+                                replica != members.myself() && quorum.members().contains(replica.id()))
+                        .count()
+                < quorum.acks();
     }
 
     private List<Member> working(Member primary) {

@@ -1,6 +1,7 @@
 package io.cairn.server.cluster.node;
 
 import io.cairn.server.cluster.NodeFlag;
+import io.cairn.server.cluster.bus.OpenSlots;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -36,6 +37,9 @@ final class Role {
         changes++;
         isLeading = false;
         members.ownAll(myself, null);
+        if (!myself.shard().equals(primary.shard())) {
+            members.replicated = OpenSlots.NONE;
+        }
         myself.shard(primary.shard());
         myself.beReplica(primary);
         members.migrating.clear();
@@ -79,11 +83,11 @@ final class Role {
      * Promotes the local replica and then runs {@code ready}, unless the role has changed meanwhile. If the node is
      * still a replica in the cluster afterwards, replication resumes.
      */
-    void lead(Runnable ready) {
+    void lead(Promotion promotion, Runnable ready) {
         long change = ++changes;
         isLeading = true;
         followed = "";
-        ports.promote(() -> {
+        ports.promote(promotion, () -> {
             if (change == changes) {
                 isLeading = false;
                 ready.run();
@@ -98,6 +102,7 @@ final class Role {
         if (former != null) {
             members.ownAll(former, myself);
         }
+        members.inheritOpenSlots();
         myself.configEpoch(epoch);
         members.bind();
         LOG.info("this node is now a primary epoch={} slots={} before={}", epoch, myself.slots.cardinality(), former);

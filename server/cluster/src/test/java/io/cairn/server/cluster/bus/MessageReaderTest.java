@@ -5,11 +5,17 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.cairn.replication.quorum.Eligibility;
+import io.cairn.replication.quorum.Epoch;
+import io.cairn.replication.quorum.Membership;
+import io.cairn.replication.quorum.Quorum;
+import io.cairn.replication.quorum.Report;
 import io.cairn.server.cluster.NodeFlag;
 import io.cairn.server.cluster.bus.BusMessage.Fail;
 import io.cairn.server.cluster.bus.BusMessage.Heartbeat;
 import io.cairn.server.cluster.bus.BusMessage.Plain;
 import io.cairn.server.cluster.bus.BusMessage.Publish;
+import io.cairn.server.cluster.bus.BusMessage.ShardState;
 import io.cairn.server.cluster.bus.BusMessage.Update;
 import io.cairn.server.cluster.bus.Extensions.Forgotten;
 import io.cairn.server.cluster.bus.MessageReader.NoBusException;
@@ -22,6 +28,7 @@ import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.EnumSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Random;
 import java.util.Set;
@@ -125,9 +132,48 @@ class MessageReaderTest {
                         ByteBuffer.wrap("news".getBytes(StandardCharsets.US_ASCII)),
                         ByteBuffer.allocate(random.nextInt(9000)));
             case UPDATE -> new Update(header, random.nextLong(1L << 40), SECOND, header.slots());
-            case AUTH_REQUEST, AUTH_ACK, MFSTART, MODULE ->
-                new Plain(type == BusMessage.Type.MODULE ? BusMessage.Type.MFSTART : type, header);
+            case AUTH_REQUEST, AUTH_ACK, MFSTART -> new Plain(type, header);
+            case MODULE -> shardState(header, random);
         };
+    }
+
+    private static ShardState shardState(Header header, Random random) {
+        Epoch epoch = new Epoch(random.nextInt(1000), SECOND);
+        Quorum quorum = new Quorum(1, Set.of(FIRST, SECOND));
+        Membership membership =
+                new Membership(epoch, random.nextInt(1000), quorum, random.nextBoolean() ? quorum : null);
+        Report report = new Report(
+                FIRST,
+                SECOND,
+                epoch,
+                membership,
+                random.nextLong(1L << 40),
+                random.nextBoolean(),
+                Eligibility.ELIGIBLE);
+        OpenSlots open = new OpenSlots(
+                random.nextInt(1000),
+                random.nextInt(1000),
+                Map.of(random.nextInt(Layout.SLOTS), SECOND),
+                Map.of(random.nextInt(Layout.SLOTS), FIRST),
+                Set.of(SECOND));
+        return new ShardState(header, report, random.nextBoolean(), random.nextBoolean() ? open : OpenSlots.NONE);
+    }
+
+    @Seeded(runs = 20)
+    void dropsOrAcceptsACorruptShardState(long seed) throws NoBusException {
+        Random random = new Random(seed);
+        for (int i = 0; i < 100; i++) {
+            byte[] bytes =
+                    MessageWriter.write(shardState(header(random), random)).array();
+            int from = Layout.HEADER_BYTES + Long.BYTES;
+            for (int changes = 1 + random.nextInt(3); changes > 0; changes--) {
+                bytes[from + random.nextInt(bytes.length - from)] =
+                        (byte) (random.nextBoolean() ? random.nextInt() : ",:/ \n<>=-09".charAt(random.nextInt(11)));
+            }
+            Found found = new Found();
+            found.reader.receive(ByteBuffer.wrap(bytes));
+            assertEquals(1, found.messages.size() + found.dropped.size());
+        }
     }
 
     @Seeded(runs = 100)

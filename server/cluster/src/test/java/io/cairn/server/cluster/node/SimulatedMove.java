@@ -4,7 +4,9 @@ import io.cairn.server.cluster.ClusterNode;
 import io.cairn.server.cluster.NodeFlag;
 import io.cairn.server.cluster.Topology;
 import java.util.BitSet;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -16,6 +18,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class SimulatedMove {
     private static final int ASKS_MILLIS = 200;
+    private static final int TIMEOUT_MILLIS = 5_000;
 
     private final SimulatedWorld world;
     private final SimulatedNode source;
@@ -26,7 +29,7 @@ final class SimulatedMove {
     private final long sourceLife;
     private final long targetLife;
     private List<SimulatedNode.Write> sent = List.of();
-    private final long askedMillis;
+    private long askedMillis;
     private Members.@Nullable Given given;
     private boolean isSent;
     private boolean isDecided;
@@ -79,11 +82,51 @@ final class SimulatedMove {
                     .filter(write -> slots.get(write.slot()))
                     .toList();
             given = given();
-            source.machine().messenger().whenBound(() -> {
-                isSent = true;
-                world.after(world.random.nextInt(20), this::arrive);
-            });
+            if (world.acks > 0) {
+                transfer();
+            } else {
+                source.machine().messenger().whenBound(this::grant);
+            }
             world.after(ASKS_MILLIS, this::ask);
+        }
+    }
+
+    private void grant() {
+        isSent = true;
+        world.after(world.random.nextInt(20), this::arrive);
+    }
+
+    /** With synchronous replication, both shards commit the data before the source grants the takeover. */
+    private void transfer() {
+        if (!target.replication.isAvailable()) {
+            isDecided = true;
+            return;
+        }
+        target.log().addAll(new LinkedHashSet<>(sent));
+        int end = target.log().size();
+        int sourceEnd = source.log().size();
+        await(() -> target.replication.isCommitted(end), () -> {
+            askedMillis = world.nowMillis();
+            SimulatedWorld.run(source, Operator::grantHandover);
+            await(
+                    () -> source.replication.isCommitted(sourceEnd)
+                            && source.machine().areOpenSlotsReplicated(),
+                    this::grant);
+        });
+    }
+
+    /** Continues once the condition holds, unless the migration fails first. */
+    private void await(BooleanSupplier condition, Runnable then) {
+        if (source.life() != sourceLife
+                || target.life() != targetLife
+                || !target.machine().members().myself().isPrimary()
+                || !isStillGiven()
+                || world.nowMillis() - askedMillis > TIMEOUT_MILLIS) {
+            isDecided = true;
+        } else if (isThere(source) && isThere(target) && condition.getAsBoolean()) {
+            then.run();
+        } else {
+            world.after(10, () -> await(condition, then));
         }
     }
 
@@ -102,15 +145,18 @@ final class SimulatedMove {
         if (!isAlive || !world.reach(source, target) || world.random.nextInt(5) == 0) {
             return;
         }
-        target.arriving.or(slots);
-        target.log().addAll(sent);
+        if (world.acks == 0) {
+            target.arriving.or(slots);
+            target.log().addAll(sent);
+        }
         if (SimulatedWorld.run(target, operator -> operator.takeOver(slots, sourceId, askedMillis)) == null) {
             target.machine()
-                    .messenger()
-                    .whenBound(() -> SimulatedWorld.run(target, operator -> {
-                        target.arriving.andNot(slots);
-                        operator.serve(slots);
-                    }));
+                    .whenReplicated(() -> target.later(
+                            0,
+                            () -> SimulatedWorld.run(target, operator -> {
+                                target.arriving.andNot(slots);
+                                operator.serve(slots);
+                            })));
         } else {
             target.giveUpArriving();
         }
@@ -148,7 +194,8 @@ final class SimulatedMove {
         for (SimulatedNode node : world.nodes) {
             ClusterNode known =
                     node == source || node == target ? null : source.topology().node(node.id());
-            if (known != null && !known.is(NodeFlag.FAILED)) {
+            boolean isWitness = world.acks > 0 && known != null && targetId.equals(known.primaryId());
+            if (known != null && (isWitness || !known.is(NodeFlag.FAILED))) {
                 boolean isAnswered = isThere(node) && world.reach(source, node);
                 if (!isAnswered || isTakenFor(node)) {
                     return false;

@@ -2,6 +2,10 @@ package io.cairn.server.cluster.node;
 
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.cairn.replication.quorum.Epoch;
+import io.cairn.replication.quorum.Report;
+import io.cairn.replication.quorum.Voter;
+import io.cairn.replication.quorum.VoterState;
 import io.cairn.server.cluster.SlotData;
 import io.cairn.server.cluster.Topology;
 import io.cairn.server.cluster.bus.BusMessage;
@@ -26,6 +30,7 @@ final class SimulatedNode implements NodePorts {
     record Write(int slot, long number) {}
 
     final int number;
+    final SimulatedReplication replication;
     private final SimulatedWorld world;
     private @Nullable ClusterMachine machine;
     private Topology topology;
@@ -63,12 +68,19 @@ final class SimulatedNode implements NodePorts {
     /** How long the data takes to read at a start. */
     int loadMillis;
 
+    /** The value of {@code cluster-replica-validity-factor}. */
+    int validityFactor;
+
+    /** The value of {@code cluster-replica-no-failover}. */
+    boolean neverFailsOver;
+
     /** How long the disk takes at most. */
     int slowMillis = 5;
 
     SimulatedNode(SimulatedWorld world, int number) {
         this.world = world;
         this.number = number;
+        replication = new SimulatedReplication(world, this);
         start();
     }
 
@@ -88,6 +100,7 @@ final class SimulatedNode implements NodePorts {
         isReplica = members.myself().isReplica();
         source = null;
         topology = members.topology();
+        replication.start();
         machine = new ClusterMachine(members, this, next -> topology = next);
         startedMillis = world.nowMillis();
         world.after(loadMillis, () -> load(mine));
@@ -101,6 +114,9 @@ final class SimulatedNode implements NodePorts {
             } else {
                 isLoading = false;
                 giveUpArriving();
+                if (isSynchronous() && !isReplica) {
+                    replication.leader.start();
+                }
                 machine.loaded();
             }
         }
@@ -120,8 +136,26 @@ final class SimulatedNode implements NodePorts {
     void crash() {
         machine = null;
         life++;
-        log = new ArrayList<>(log.subList(0, log.size() - Math.min(log.size(), world.random.nextInt(forgetsMost + 1))));
+        int lost = isSynchronous() ? 0 : world.random.nextInt(forgetsMost + 1);
+        log = new ArrayList<>(log.subList(0, log.size() - Math.min(log.size(), lost)));
         copiedMillis = 0;
+    }
+
+    /** Replaces the node with a new and empty one at the same address. */
+    void replace() {
+        crash();
+        saved = "";
+        replication.erase();
+        restart(0);
+    }
+
+    /** With synchronous replication the log only grows, so the keys of lost slots stay in it and are not counted. */
+    private boolean isSynchronous() {
+        return world.acks > 0;
+    }
+
+    boolean isServing() {
+        return isUp() && !isStopped() && !isLoading;
     }
 
     /** Starts again with all its data, which takes so long to read. */
@@ -190,16 +224,23 @@ final class SimulatedNode implements NodePorts {
                 || isReplica
                 || isPaused
                 || stuckSinceMillis != 0
+                || isSynchronous() && !replication.isAvailable()
                 || !topology.isPlain(slot)) {
             return false;
         }
-        log.add(new Write(slot, value));
+        Write write = new Write(slot, value);
+        log.add(write);
+        world.history.accepted(write);
         return true;
     }
 
     private void copy() {
         SimulatedNode from = source;
-        if (isReplica
+        if (isSynchronous()) {
+            if (!isLoading && stuckSinceMillis == 0) {
+                replication.tick(from);
+            }
+        } else if (isReplica
                 && !isLoading
                 && from != null
                 && stuckSinceMillis == 0
@@ -217,6 +258,7 @@ final class SimulatedNode implements NodePorts {
         if (message.type() == BusMessage.Type.AUTH_ACK) {
             assertTrue(message.header().currentEpoch() <= onDisk("lastVoteEpoch"), "the vote is on disk");
         }
+        assertTrue(isSynchronous() || message.type() != BusMessage.Type.MODULE, "no shard state is sent with N = 0");
         assertTrue(message.header().currentEpoch() <= onDisk("currentEpoch"), "the epoch is on disk");
     }
 
@@ -234,7 +276,7 @@ final class SimulatedNode implements NodePorts {
         return Long.parseLong(after.split("\\s", 2)[0]);
     }
 
-    private void later(long millis, Runnable callback) {
+    void later(long millis, Runnable callback) {
         later(millis, false, callback);
     }
 
@@ -273,8 +315,8 @@ final class SimulatedNode implements NodePorts {
                 port() + 10_000,
                 "",
                 true,
-                0,
-                false,
+                validityFactor,
+                neverFailsOver,
                 1,
                 true,
                 10_000,
@@ -319,7 +361,7 @@ final class SimulatedNode implements NodePorts {
         return new SlotData() {
             @Override
             public long keysIn(int slot) {
-                return isLoading
+                return isLoading || isSynchronous()
                         ? 0
                         : log.stream().filter(write -> write.slot == slot).count();
             }
@@ -336,7 +378,7 @@ final class SimulatedNode implements NodePorts {
 
             @Override
             public boolean isEmpty() {
-                return isLoading || log.isEmpty();
+                return isLoading || isSynchronous() || log.isEmpty();
             }
 
             @Override
@@ -373,6 +415,7 @@ final class SimulatedNode implements NodePorts {
         later(world.random.nextInt(50), true, () -> {
             if (change == roleChanges) {
                 isReplica = true;
+                replication.follow();
                 source = world.nodes.stream()
                         .filter(node -> node.ip().equals(ip))
                         .findFirst()
@@ -382,21 +425,42 @@ final class SimulatedNode implements NodePorts {
     }
 
     @Override
-    public void promote(Runnable promoted) {
+    public void promote(Promotion promotion, Runnable promoted) {
         long change = ++roleChanges;
         later(world.random.nextInt(50), true, () -> {
             if (change == roleChanges) {
                 isReplica = false;
                 source = null;
+                if (isSynchronous()) {
+                    replication.promote(promotion);
+                }
                 promoted.run();
             }
         });
     }
 
     @Override
+    public Report report() {
+        return (world.appliesElectionRule ? replication.voter : new Voter(replication, VoterState.NONE)).report();
+    }
+
+    @Override
+    public boolean mayLackCommittedWrites() {
+        return world.appliesElectionRule && replication.voter.mayLackCommittedWrites(world.acks);
+    }
+
+    @Override
+    public void fence(Epoch epoch, Runnable fenced) {
+        later(world.random.nextInt(slowMillis), true, () -> {
+            replication.voter.fence(epoch);
+            fenced.run();
+        });
+    }
+
+    @Override
     public void drop(BitSet slots, Runnable dropped) {
         later(world.random.nextInt(50), true, () -> {
-            log.removeIf(write -> slots.get(write.slot));
+            log.removeIf(write -> !isSynchronous() && slots.get(write.slot));
             dropped.run();
         });
     }

@@ -10,9 +10,11 @@ import io.cairn.server.cluster.bus.BusMessage;
 import io.cairn.server.command.CommandException;
 import java.util.ArrayList;
 import java.util.BitSet;
+import java.util.HashSet;
 import java.util.List;
 import java.util.PriorityQueue;
 import java.util.Random;
+import java.util.Set;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -41,6 +43,17 @@ final class SimulatedWorld {
 
     /** Nodes reach each other if they are on one side. */
     int[] sides = new int[0];
+
+    /** The pairs of node numbers in which the first cannot reach the second, but not necessarily vice versa. */
+    final Set<List<Integer>> blocked = new HashSet<>();
+
+    /** The value of {@code min-replicas-to-ack}. Above 0, nodes replicate with {@link SimulatedReplication}. */
+    int acks;
+
+    /** If false, replicas stand and are promoted without regard to the other members. */
+    boolean appliesElectionRule = true;
+
+    final CommittedHistory history = new CommittedHistory();
 
     SimulatedWorld(Random random) {
         this.random = random;
@@ -78,11 +91,13 @@ final class SimulatedWorld {
     }
 
     boolean reach(SimulatedNode one, SimulatedNode other) {
-        return sides[one.number] == sides[other.number];
+        return sides[one.number] == sides[other.number]
+                && (blocked.isEmpty() || !blocked.contains(List.of(one.number, other.number)));
     }
 
     void heal() {
         sides = new int[nodes.size()];
+        blocked.clear();
     }
 
     /** Makes the nodes, and a cluster of them. */

@@ -272,6 +272,10 @@ final class ClusterReplies {
         values.add("cluster_size", size);
         values.add("cluster_current_epoch", now.currentEpoch());
         values.add("cluster_my_epoch", epoch(now));
+        List<String> awaited = control.awaitedNodes();
+        if (!awaited.isEmpty()) {
+            values.add("cluster_failover_waiting_for", String.join(",", awaited));
+        }
         add(values, "sent", control.messagesSent());
         add(values, "received", control.messagesReceived());
         values.add("total_cluster_links_buffer_limit_exceeded", control.linksOverLimit());

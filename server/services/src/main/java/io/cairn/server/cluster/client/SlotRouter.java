@@ -182,9 +182,12 @@ public final class SlotRouter implements ClusterRouting {
     /**
      * Makes the slot's migrating state durable before keys are moved to or created on the target. Otherwise they would
      * appear to be missing after a crash. Migrating an empty slot that no client accesses thus never waits for the
-     * disk.
+     * disk. With synchronous replication, the state must also survive a failover.
      */
     private void persistMigrations(Keys keys) {
+        if (keys.look != Look.NOT && !control.areOpenSlotsReplicated()) {
+            throw new WouldBlockException((Need.Until) control::areOpenSlotsReplicated);
+        }
         if (keys.look == Look.NOT || control.areMigrationsPersisted()) {
             return;
         }

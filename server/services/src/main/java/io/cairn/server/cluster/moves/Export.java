@@ -3,6 +3,7 @@ package io.cairn.server.cluster.moves;
 import static io.cairn.server.command.TextBytes.ascii;
 
 import io.cairn.engine.directory.Checkpoint;
+import io.cairn.engine.keyspace.CommittedOffset;
 import io.cairn.engine.keyspace.EngineContext;
 import io.cairn.server.cluster.ClusterNode;
 import io.cairn.server.cluster.NodeFlag;
@@ -111,6 +112,7 @@ final class Export implements Runnable {
                 hold(target, changes);
             }
             node.control().persistHandovers();
+            awaitReplicas(target);
             grant();
             handover.await(target);
         } catch (MoveFailedException | CommandException e) {
@@ -341,5 +343,22 @@ final class Export implements Runnable {
             word = listen(link, POLL_MILLIS);
         }
         expectNothing(word.equals("REQUEST-FAILOVER") ? null : word);
+    }
+
+    /**
+     * With synchronous replication, waits until everything that was sent is committed, and until every possible
+     * successor of this node will know of the handover. The latter also proves that there is no successor yet.
+     */
+    private void awaitReplicas(TargetLink link) throws IOException {
+        CommittedOffset committed = node.engine().context().committed();
+        long untilMillis = now() + node.configuration().number(ClusterDirectives.MANUAL_FAILOVER_TIMEOUT);
+        while (committed.isActive() && committed.offset() < keptFrom
+                || !node.control().areOpenSlotsReplicated()) {
+            if (now() > untilMillis) {
+                throw new MoveFailedException("Timed out waiting for the source's replicas");
+            }
+            expectNothing(listen(link, 1));
+        }
+        requireMine(); // A demotion also ends the wait.
     }
 }

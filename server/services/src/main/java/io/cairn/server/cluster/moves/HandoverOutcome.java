@@ -50,13 +50,19 @@ enum HandoverOutcome {
         return ask(node, target, move, link -> ask(link, move));
     }
 
-    /** Queries all other reachable nodes. A target announces its takeover to them before it serves clients. */
+    /**
+     * Queries all other reachable nodes. A target announces its takeover to them before it serves clients. With
+     * synchronous replication it is only certain that some of its replicas know, so they must answer even if they have
+     * failed.
+     */
     static HandoverOutcome askOthers(MovingNode node, SlotMove move) {
         Topology now = node.control().topology();
+        boolean isSynchronous = node.engine().context().committed().isActive();
         for (ClusterNode other : now.nodes()) {
+            boolean isWitness = isSynchronous && move.target().equals(other.primaryId());
             boolean isAsked = !now.isMyself(other)
                     && !other.id().equals(move.target())
-                    && !other.is(NodeFlag.FAILED)
+                    && (isWitness || !other.is(NodeFlag.FAILED))
                     && !other.is(NodeFlag.NO_ADDRESS)
                     && !other.is(NodeFlag.HANDSHAKE);
             HandoverOutcome said = isAsked ? ask(node, other, move, link -> owner(link, move)) : LEFT;

@@ -1,6 +1,7 @@
 package io.cairn.server.cluster.moves;
 
 import io.cairn.engine.keyspace.CommandBatch;
+import io.cairn.engine.keyspace.CommittedOffset;
 import io.cairn.engine.keyspace.DbKey;
 import io.cairn.engine.keyspace.EngineContext;
 import io.cairn.engine.replay.CommandExecutor;
@@ -111,6 +112,8 @@ final class ImportedWrites {
             refusal = "The server is shutting down";
         } else if (!context.primary()) {
             refusal = "This node has become a replica";
+        } else if (context.committed().lacksReplicas()) {
+            refusal = CommittedOffset.NOREPLICAS;
         } else if (!context.keyspace().state().imports().arriving().containsKey(move.name())) {
             refusal = "Data was flushed";
         }

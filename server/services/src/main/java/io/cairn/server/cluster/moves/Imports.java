@@ -1,6 +1,7 @@
 package io.cairn.server.cluster.moves;
 
 import io.cairn.engine.keyspace.CommandBatch;
+import io.cairn.engine.keyspace.CommittedOffset;
 import io.cairn.engine.keyspace.EngineContext;
 import io.cairn.engine.keyspace.Outcome;
 import io.cairn.engine.replay.CommandExecutor;
@@ -47,6 +48,7 @@ import org.slf4j.LoggerFactory;
 public final class Imports implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Imports.class);
     private static final long TICK_MILLIS = 100;
+    private static final long POLL_MILLIS = 2;
     private static final long REST_MILLIS = 1000;
     private static final int ID_CHARS = 40;
 
@@ -116,6 +118,9 @@ public final class Imports implements AutoCloseable {
     public void establish(Call call, String source, String name, BitSet slots) {
         Topology now = control.topology();
         require(!now.myself().is(NodeFlag.REPLICA), "Slot migration can only be used on primary nodes.");
+        if (context.committed().lacksReplicas()) {
+            throw new CommandException(CommittedOffset.NOREPLICAS);
+        }
         require(now.node(source) != null, "Target node does not know the source node");
         require(!now.myself().id().equals(source), "Source node is target node itself");
         require(name.length() == ID_CHARS && moves.find(name) == null, "Invalid or duplicate slot migration name");
@@ -266,21 +271,42 @@ public final class Imports implements AutoCloseable {
 
     /**
      * Waits for the disk and the replicas. Writes that the source acknowledged or confirmed with WAIT must be equally
-     * safe here before this node takes over.
+     * safe here before this node takes over. With synchronous replication they must be committed, however many replicas
+     * are alive.
      */
     private void whenSafe(long maxMillis, Consumer<Boolean> then) {
         ReplicaFeeds feeds = replicas.get();
+        long end = context.keyspace().end();
         AckWaiters.Wanted all = new AckWaiters.Wanted(
-                context.keyspace().end(),
+                end,
                 false,
                 context.keyspace().wal() != null,
-                feeds.goodReplicas(REPLICA_LAG_MILLIS));
+                context.committed().isActive() ? 0 : feeds.goodReplicas(REPLICA_LAG_MILLIS));
+        long untilMillis = System.currentTimeMillis() + maxMillis;
         feeds.waiters()
-                .waiter(
-                        all,
-                        System.currentTimeMillis() + maxMillis,
-                        reached -> then.accept(feeds.waiters().suffices(reached, all)))
+                .waiter(all, untilMillis, reached -> {
+                    if (feeds.waiters().suffices(reached, all)) {
+                        whenCommitted(end, untilMillis, then);
+                    } else {
+                        then.accept(false);
+                    }
+                })
                 .begin();
+    }
+
+    private void whenCommitted(long offset, long untilMillis, Consumer<Boolean> then) {
+        CommittedOffset committed = context.committed();
+        if (!committed.isActive() || committed.offset() >= offset) {
+            then.accept(context.primary());
+        } else if (System.currentTimeMillis() > untilMillis || open.isEmpty()) {
+            then.accept(false);
+        } else {
+            try {
+                thread.schedule(() -> whenCommitted(offset, untilMillis, then), POLL_MILLIS, TimeUnit.MILLISECONDS);
+            } catch (RejectedExecutionException e) {
+                LOG.debug("server is shutting down, slot import not completed", e);
+            }
+        }
     }
 
     /** Stops the import thread. Unfinished imports are aborted at the next startup. */

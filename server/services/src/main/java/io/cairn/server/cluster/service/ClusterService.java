@@ -2,6 +2,8 @@ package io.cairn.server.cluster.service;
 
 import io.cairn.engine.Engine;
 import io.cairn.replication.Replication;
+import io.cairn.replication.quorum.Epoch;
+import io.cairn.replication.quorum.Report;
 import io.cairn.replication.replica.LinkState;
 import io.cairn.replication.replica.ReplicaLink;
 import io.cairn.server.cluster.ClusterControl;
@@ -13,6 +15,7 @@ import io.cairn.server.cluster.node.Link;
 import io.cairn.server.cluster.node.NodeControl;
 import io.cairn.server.cluster.node.NodePorts;
 import io.cairn.server.cluster.node.NodeSettings;
+import io.cairn.server.cluster.node.Promotion;
 import io.cairn.server.config.ClusterDirectives;
 import io.cairn.server.config.Configuration;
 import io.cairn.server.config.Directives;
@@ -180,6 +183,7 @@ public final class ClusterService implements NodePorts, AutoCloseable {
 
     /** Called once the data is loaded and replication has assumed the configured role. */
     public void loaded() {
+        replication.get().leader().departed(id -> control.topology().isOutsideShard(id));
         loading.countDown();
         network.execute(control::loaded);
     }
@@ -318,12 +322,49 @@ public final class ClusterService implements NodePorts, AutoCloseable {
     }
 
     @Override
-    public void promote(Runnable promoted) {
+    public void promote(Promotion promotion, Runnable promoted) {
         long change = roleChanges.incrementAndGet();
         run(() -> {
             if (change == roleChanges.get()) {
-                replication.get().promote();
+                promote(replication.get(), promotion);
                 done(promoted);
+            }
+        });
+    }
+
+    private static void promote(Replication node, Promotion promotion) {
+        if (promotion instanceof Promotion.Elected elected) {
+            node.promote(elected.epoch(), elected.reports());
+        } else if (promotion == Promotion.Unelected.FORCED) {
+            node.promoteByForce();
+        } else if (promotion == Promotion.Unelected.DETACHED) {
+            node.leaveGroup();
+            node.promote();
+        } else {
+            node.promote();
+        }
+    }
+
+    @Override
+    public Report report() {
+        return replication.get().voter().report();
+    }
+
+    @Override
+    public boolean mayLackCommittedWrites() {
+        return replication
+                .get()
+                .voter()
+                .mayLackCommittedWrites(engine.context().committed().required());
+    }
+
+    @Override
+    public void fence(Epoch epoch, Runnable fenced) {
+        run(() -> {
+            try {
+                replication.get().voter().fence(epoch);
+            } finally {
+                done(fenced);
             }
         });
     }

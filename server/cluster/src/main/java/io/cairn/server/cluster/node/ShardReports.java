@@ -1,0 +1,242 @@
+package io.cairn.server.cluster.node;
+
+import io.cairn.replication.quorum.Epoch;
+import io.cairn.replication.quorum.Membership;
+import io.cairn.replication.quorum.Report;
+import io.cairn.server.cluster.bus.BusMessage.ShardState;
+import io.cairn.server.cluster.bus.Header;
+import io.cairn.server.cluster.bus.OpenSlots;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Exchanges {@link ShardState} messages within a shard that replicates synchronously. They carry the reports that an
+ * election needs, a candidate's fence, and the primary's open slots.
+ *
+ * <p>A node sends them only to the members of its quorum and to nodes that have sent one, so Redis, Valkey and earlier
+ * Cairn releases never receive any.
+ *
+ * <p><i>Guarded by the node's {@link ClusterMachine}</i>, except for {@link #areOpenSlotsReplicated}.
+ */
+final class ShardReports {
+    /** A node sends its state every second, and is considered absent after this time. */
+    private static final long FRESH_MILLIS = 2_500;
+
+    private final Members members;
+    private final NodePorts ports;
+    private final Messenger messenger;
+    private final SlotClaims claims;
+    private final List<Runnable> waiting = new ArrayList<>();
+    private OpenSlots confirmed = OpenSlots.NONE;
+    private OpenSlots sent = OpenSlots.NONE;
+    private volatile boolean areOpenSlotsReplicated;
+    private long openSlotsMillis;
+    private long fencedMillis;
+    private boolean isFencing;
+
+    /** The epoch that this node stands for, or null. */
+    private @Nullable Epoch candidacy;
+
+    ShardReports(Members members, NodePorts ports, Messenger messenger, SlotClaims claims) {
+        this.members = members;
+        this.ports = ports;
+        this.messenger = messenger;
+        this.claims = claims;
+        openSlotsMillis = ports.nowMillis();
+        areOpenSlotsReplicated = members.replicated.equals(OpenSlots.NONE);
+    }
+
+    // ---- reports
+
+    /** Returns the recent reports of the other nodes in this shard. */
+    List<Report> recent() {
+        List<Report> reports = new ArrayList<>();
+        for (Member member : members.others()) {
+            ShardState state = recent(member);
+            if (state != null) {
+                reports.add(state.report());
+            }
+        }
+        return reports;
+    }
+
+    private @Nullable ShardState recent(Member member) {
+        return ports.nowMillis() - member.stateMillis <= FRESH_MILLIS && isInShard(member) ? member.state : null;
+    }
+
+    private boolean isInShard(Member member) {
+        return member.shard().equals(members.myself().shard());
+    }
+
+    /** Sends this node's state every second, and on every tick while a failover or a slot migration depends on it. */
+    void tick(boolean isSecond) {
+        Member primary = members.myself().primary();
+        if (isSecond || candidacy != null || !areOpenSlotsReplicated || primary != null && primary.isFailing()) {
+            send();
+        }
+    }
+
+    private void send() {
+        if (ports.isLoading()) {
+            return;
+        }
+        Report own = ports.report();
+        Membership membership = own.isSynchronous() ? own.membership() : null;
+        List<Member> to = new ArrayList<>();
+        for (Member member : members.others()) {
+            ShardState state = recent(member);
+            boolean isMember = membership != null && membership.contains(member.id()) && isInShard(member);
+            if (isMember || state != null && state.report().isSynchronous()) {
+                to.add(member);
+            }
+        }
+        sent = members.replicated;
+        if (!to.isEmpty()) {
+            messenger.shardState(own, own.fence().equals(candidacy), to);
+        }
+    }
+
+    void received(Member sender, ShardState state) {
+        if (ports.isLoading() || !state.report().node().equals(sender.id())) {
+            return;
+        }
+        sender.state = state;
+        sender.stateMillis = ports.nowMillis();
+        Report own = ports.report();
+        Member primary = members.myPrimary();
+        Header header = state.header();
+        if (primary == null
+                || !own.isSynchronous()
+                || !Objects.equals(own.group(), state.report().group())
+                || !primary.id().equals(Objects.requireNonNullElse(header.primary(), header.sender()))) {
+            return;
+        }
+        if (members.myself().isReplica()) {
+            learnSlots(primary, sender == primary, state);
+        }
+        if (state.isCandidate() && state.report().fence().isAfter(own.fence()) && !isFencing) {
+            fencedMillis = ports.nowMillis();
+            fence(state.report().fence());
+        }
+    }
+
+    // ---- fences
+
+    /** Fences this node at the epoch, and then asks the others to do the same. */
+    void stand(Epoch epoch) {
+        candidacy = epoch;
+        fence(epoch);
+    }
+
+    /** Returns the epoch that this node stands for, or null. */
+    @Nullable
+    Epoch candidacy() {
+        return candidacy;
+    }
+
+    void withdraw() {
+        candidacy = null;
+    }
+
+    /** Returns when another candidate last fenced this node. */
+    long fencedMillis() {
+        return fencedMillis;
+    }
+
+    private void fence(Epoch epoch) {
+        isFencing = true;
+        ports.fence(epoch, () -> {
+            isFencing = false;
+            send();
+        });
+    }
+
+    // ---- open slots
+
+    /** On a replica: stores the open slots of its primary, which another replica may know better. */
+    private void learnSlots(Member primary, boolean isFromPrimary, ShardState state) {
+        OpenSlots open = state.openSlots();
+        if (isFromPrimary ? open.equals(members.replicated) : !open.isNewerThan(members.replicated)) {
+            return;
+        }
+        Header header = state.header();
+        if (header.configEpoch() >= primary.configEpoch()) {
+            primary.configEpoch(header.configEpoch());
+            claims.claimed(primary, header.configEpoch(), header.slots());
+        }
+        members.replicated = open;
+        members.bind();
+        openSlotsMillis = ports.nowMillis();
+    }
+
+    /** Returns when this replica learned of the current open slots. */
+    long openSlotsMillis() {
+        return openSlotsMillis;
+    }
+
+    /** Called after every event, before the topology is published: replicates a change of the open slots. */
+    void settle(boolean isChanged) {
+        if (ports.isLoading() || !isChanged && areOpenSlotsReplicated && sent == members.replicated) {
+            return;
+        }
+        Report own = ports.report();
+        boolean isPrimary = members.myself().isPrimary();
+        OpenSlots before = members.replicated;
+        OpenSlots now =
+                !own.isSynchronous() ? OpenSlots.NONE : isPrimary ? members.openSlots(before.version()) : before;
+        if (!now.equals(before)) {
+            members.replicated = own.isSynchronous() ? now.next() : now;
+            members.bind();
+        }
+        if (sent != members.replicated) {
+            send();
+        }
+        if (!isPrimary || !own.isSynchronous() || isConfirmed(own)) {
+            confirmed = members.replicated;
+        }
+        areOpenSlotsReplicated = confirmed == members.replicated;
+        if (areOpenSlotsReplicated) {
+            List<Runnable> callbacks = List.copyOf(waiting);
+            waiting.clear();
+            callbacks.forEach(Runnable::run);
+        }
+    }
+
+    /** Returns whether a write quorum has stored the open slots before being fenced by any later candidate. */
+    private boolean isConfirmed(Report own) {
+        Membership membership = own.membership();
+        if (membership == null || !own.fence().equals(membership.epoch())) {
+            return false;
+        }
+        Set<String> stored = new HashSet<>(Set.of(own.node()));
+        for (Member member : members.others()) {
+            ShardState state = recent(member);
+            if (state != null
+                    && state.report().fence().equals(own.fence())
+                    && state.openSlots().equals(members.replicated)) {
+                stored.add(member.id());
+            }
+        }
+        return membership.quorums().stream()
+                .allMatch(quorum ->
+                        quorum.members().stream().filter(stored::contains).count() >= quorum.writeSize());
+    }
+
+    /** Returns whether every possible successor will know this primary's open slots. Callable from any thread. */
+    boolean areOpenSlotsReplicated() {
+        return areOpenSlotsReplicated;
+    }
+
+    /** Runs the callback once {@link #areOpenSlotsReplicated} is true. */
+    void whenReplicated(Runnable callback) {
+        if (areOpenSlotsReplicated) {
+            callback.run();
+        } else {
+            waiting.add(callback);
+        }
+    }
+}

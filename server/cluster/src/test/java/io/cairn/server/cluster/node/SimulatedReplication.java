@@ -1,0 +1,287 @@
+package io.cairn.server.cluster.node;
+
+import io.cairn.replication.quorum.Address;
+import io.cairn.replication.quorum.Eligibility;
+import io.cairn.replication.quorum.Epoch;
+import io.cairn.replication.quorum.Follower;
+import io.cairn.replication.quorum.Greeting;
+import io.cairn.replication.quorum.Leader;
+import io.cairn.replication.quorum.LocalNode;
+import io.cairn.replication.quorum.Report;
+import io.cairn.replication.quorum.Voter;
+import io.cairn.replication.quorum.VoterState;
+import io.cairn.server.cluster.node.SimulatedNode.Write;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Synchronous replication between simulated nodes. The server's {@link Voter} and {@link Leader} make all decisions.
+ * This class copies writes, and delays or drops acknowledgements.
+ *
+ * <p><i>Confined to the test's thread.</i>
+ */
+final class SimulatedReplication implements LocalNode, Leader.Host {
+    private static final long TIMEOUT_MILLIS = 3_000;
+
+    /** The connection of a replica to its primary. */
+    private static final class Feed {
+        final SimulatedNode primary;
+        final Leader leader;
+        final Follower follower;
+        final Epoch epoch;
+        long heardMillis;
+        boolean isClosed;
+
+        /** The report and the acknowledgement that are in transit. */
+        @Nullable
+        Report report;
+
+        long acknowledged = -1;
+
+        Feed(SimulatedNode primary, Follower follower, Epoch epoch) {
+            this.primary = primary;
+            this.leader = primary.replication.leader;
+            this.follower = follower;
+            this.epoch = epoch;
+        }
+    }
+
+    private final SimulatedWorld world;
+    private final SimulatedNode node;
+    private final List<Feed> feeds = new ArrayList<>();
+    private VoterState stored = VoterState.NONE;
+    private int synced;
+    private @Nullable Feed link;
+    private boolean isAvailable;
+    private int committed;
+    Voter voter = new Voter(this, stored);
+    Leader leader = new Leader(voter, this);
+
+    SimulatedReplication(SimulatedWorld world, SimulatedNode node) {
+        this.world = world;
+        this.node = node;
+    }
+
+    /** Starts a new process from the stored state. */
+    void start() {
+        voter = new Voter(this, stored);
+        leader = new Leader(voter, this);
+        leader.departed(id -> node.topology().isOutsideShard(id));
+        leader.require(world.acks);
+        link = null;
+        committed = 0;
+    }
+
+    /** Loses some of the writes that were not synced. */
+    void losePower() {
+        List<Write> log = node.log();
+        int kept = Math.min(log.size(), Math.max(synced, log.size() - world.random.nextInt(20)));
+        log.subList(kept, log.size()).clear();
+        stored = stored.withLostTail();
+    }
+
+    /** Empties the data directory of a node that is down. */
+    void erase() {
+        node.log().clear();
+        synced = 0;
+        stored = VoterState.NONE;
+    }
+
+    void follow() {
+        leader.stop();
+        disconnectReplicas("this node has a new primary");
+        disconnect();
+        committed = 0;
+    }
+
+    void promote(Promotion promotion) {
+        disconnect();
+        if (promotion instanceof Promotion.Elected elected) {
+            leader.start(elected.epoch(), elected.reports());
+        } else if (promotion == Promotion.Unelected.FORCED || !world.appliesElectionRule) {
+            leader.startByForce();
+        } else {
+            leader.start();
+        }
+    }
+
+    boolean isAvailable() {
+        return isAvailable;
+    }
+
+    /** Returns whether the log is committed up to an offset. */
+    boolean isCommitted(int offset) {
+        return committed >= offset;
+    }
+
+    private void disconnect() {
+        if (link != null) {
+            link.isClosed = true;
+            link = null;
+        }
+    }
+
+    /** Runs one round, with {@code source} as the primary if this node is a replica. */
+    void tick(@Nullable SimulatedNode source) {
+        for (Feed feed : List.copyOf(feeds)) {
+            if (feed.leader != leader || feed.isClosed || world.nowMillis() - feed.heardMillis > TIMEOUT_MILLIS) {
+                feed.isClosed = true;
+                feeds.remove(feed);
+                feed.leader.detach(feed.follower);
+            }
+        }
+        leader.tick();
+        Feed feed = link;
+        if (feed != null && (feed.isClosed || feed.leader != feed.primary.replication.leader)) {
+            disconnect();
+        } else if (source != null && source.isServing() && world.reach(node, source)) {
+            if (feed != null) {
+                exchange(feed);
+            } else if (world.reach(source, node)) {
+                connect(source);
+            }
+        }
+    }
+
+    private void connect(SimulatedNode source) {
+        Greeting greeting = voter.greeting(source.ip());
+        Greeting reply = source.replication.leader.greet(greeting, new Address(node.ip(), node.number));
+        if (reply == null) {
+            return;
+        }
+        List<Write> log = node.log();
+        int common = 0;
+        while (common < Math.min(log.size(), source.log().size())
+                && log.get(common).equals(source.log().get(common))) {
+            common++;
+        }
+        Voter.Relation relation = common == log.size() ? Voter.Relation.PREFIX : Voter.Relation.DIVERGED;
+        if (voter.meet(source.ip(), reply, relation) == Voter.Decision.FOLLOW) {
+            log.subList(common, log.size()).clear();
+            synced = Math.min(synced, common);
+            Follower follower = source.replication.leader.attach(voter.report());
+            link = new Feed(source, follower, reply.report().adopted());
+            link.heardMillis = world.nowMillis();
+            source.replication.feeds.add(link);
+        }
+    }
+
+    private void exchange(Feed feed) {
+        if (world.reach(feed.primary, node) && world.random.nextInt(4) > 0) {
+            feed.heardMillis = world.nowMillis();
+            feed.follower.heard(world.nowMillis());
+            if (feed.report != null && !feed.report.equals(feed.follower.report())) {
+                feed.leader.reported(feed.follower, feed.report);
+            }
+            if (feed.acknowledged >= 0 && !feed.isClosed) {
+                feed.leader.logged(feed.follower, feed.acknowledged);
+            }
+        }
+        if (feed.isClosed || world.random.nextInt(3) == 0) {
+            return;
+        }
+        List<Write> log = node.log();
+        List<Write> all = feed.primary.log();
+        Report announcement = feed.leader.announcement();
+        log.addAll(all.subList(log.size(), Math.min(all.size(), log.size() + 1 + world.random.nextInt(50))));
+        if (log.size() == all.size()) {
+            feed.leader.caughtUp(feed.follower);
+            if (announcement != null) {
+                voter.adopt(feed.primary.ip(), announcement);
+            }
+        }
+        feed.acknowledged = voter.acknowledgeable(feed.epoch);
+        feed.report = voter.report();
+    }
+
+    // ---- LocalNode
+
+    @Override
+    public String id() {
+        return node.id();
+    }
+
+    @Override
+    public long offset() {
+        return node.log().size();
+    }
+
+    @Override
+    public long logged() {
+        return offset();
+    }
+
+    @Override
+    public Eligibility eligibility() {
+        return node.neverFailsOver ? Eligibility.NO_FAILOVER : Eligibility.ELIGIBLE;
+    }
+
+    @Override
+    public void save(VoterState state) {
+        synced = node.log().size();
+        stored = state;
+    }
+
+    // ---- Leader.Host
+
+    @Override
+    public long millis() {
+        return world.nowMillis();
+    }
+
+    @Override
+    public String newId() {
+        return Members.newId(world.random);
+    }
+
+    @Override
+    public long silenceMillis() {
+        return TIMEOUT_MILLIS;
+    }
+
+    @Override
+    public long absenceMillis() {
+        return 60_000;
+    }
+
+    @Override
+    public void committed(long offset) {
+        for (; committed < offset; committed++) {
+            world.history.committed(node, committed);
+        }
+    }
+
+    @Override
+    public void available(boolean enough) {
+        isAvailable = enough;
+    }
+
+    @Override
+    public void announce() {} // Replicas poll the announcement.
+
+    @Override
+    public void disconnectReplicas(String reason) {
+        feeds.forEach(feed -> feed.isClosed = true);
+    }
+
+    @Override
+    public void fetch(Report donor, Address address) {
+        Leader asking = leader;
+        SimulatedNode from = world.nodes.get(address.port());
+        node.later(world.random.nextInt(200), () -> {
+            if (asking.status().phase() != Leader.Phase.FETCHING) {
+                return;
+            }
+            Report copied = from.isServing() && world.reach(node, from) ? from.replication.voter.report() : null;
+            if (copied == null || !copied.node().equals(donor.node()) || !copied.isAheadOf(voter.report())) {
+                asking.fetched(donor.node(), null);
+                return;
+            }
+            node.log().clear();
+            node.log().addAll(from.log());
+            committed = 0;
+            asking.fetched(donor.node(), copied);
+        });
+    }
+}
