@@ -12,6 +12,7 @@ public final class CorruptLogException extends IOException {
 
     private final String file;
     private final long position;
+    private final String reason;
 
     /**
      * Creates an exception whose message locates the corruption and tells the operator what to do.
@@ -26,6 +27,12 @@ public final class CorruptLogException extends IOException {
                 + " replicate the data from another node");
         this.file = file;
         this.position = position;
+        this.reason = reason;
+    }
+
+    /** What was found, without the location and the advice. */
+    public String reason() {
+        return reason;
     }
 
     /** The name of the corrupt file. */

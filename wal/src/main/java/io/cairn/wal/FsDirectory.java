@@ -31,6 +31,11 @@ public final class FsDirectory implements Directory {
         return new FsDirectory(path);
     }
 
+    /** Returns the directory at {@code path} without creating it, for a reader that must not change anything. */
+    public static FsDirectory existing(Path path) {
+        return new FsDirectory(path);
+    }
+
     /** The directory's path. */
     public Path path() {
         return path;

@@ -51,12 +51,17 @@ final class SideReader implements Closeable {
         return true;
     }
 
+    /** Makes the next move read the file again. */
+    void discardBuffer() {
+        chunkCount = 0;
+    }
+
     /** Moves to entry {@code index}, which must be an intact entry. */
     void entry(long index) throws IOException {
         if (slot(index) && isEntry()) {
             return;
         }
-        chunkCount = 0; // reread: the slot may have been read ahead while it was being written
+        discardBuffer(); // the slot may have been read ahead while it was being written
         if (!slot(index) || !isEntry()) {
             throw new CorruptLogException(file.name(), -1, "entry " + index + " is corrupt or missing");
         }
