@@ -84,12 +84,12 @@ public final class DataDirectory implements Closeable {
     }
 
     private final Path root;
-    private final FileChannel lockChannel;
+    private final Closeable lock;
     private volatile @Nullable FileStore fileSystem; // cached, since the lookup reads the whole mount table
 
-    private DataDirectory(Path root, FileChannel lockChannel) {
+    private DataDirectory(Path root, Closeable lock) {
         this.root = root;
-        this.lockChannel = lockChannel;
+        this.lock = lock;
     }
 
     /**
@@ -105,7 +105,7 @@ public final class DataDirectory implements Closeable {
         FileChannel channel =
                 FileChannel.open(file, StandardOpenOption.CREATE, StandardOpenOption.READ, StandardOpenOption.WRITE);
         try {
-            @Nullable FileLock lock = tryLock(channel);
+            @Nullable FileLock lock = tryLock(channel, false);
             if (lock == null) {
                 String owner =
                         Files.readString(file, StandardCharsets.ISO_8859_1).strip();
@@ -122,6 +122,31 @@ public final class DataDirectory implements Closeable {
         } catch (IOException | RuntimeException e) {
             channel.close();
             throw e;
+        }
+    }
+
+    /** Returns a directory for reading only, without a lock: a server may be using it. */
+    public static DataDirectory unlocked(Path root) {
+        return new DataDirectory(root, () -> {});
+    }
+
+    /**
+     * Takes a shared lock, which keeps servers out and changes no file. Returns null if the directory is in use.
+     */
+    public static @Nullable DataDirectory openReadOnly(Path root) throws IOException {
+        Path file = root.resolve("LOCK");
+        if (!Files.exists(file)) {
+            return unlocked(root);
+        }
+        FileChannel channel = FileChannel.open(file, StandardOpenOption.READ);
+        boolean isLocked = false;
+        try {
+            isLocked = tryLock(channel, true) != null;
+            return isLocked ? new DataDirectory(root, channel) : null;
+        } finally {
+            if (!isLocked) {
+                channel.close();
+            }
         }
     }
 
@@ -156,9 +181,9 @@ public final class DataDirectory implements Closeable {
         }
     }
 
-    private static @Nullable FileLock tryLock(FileChannel channel) throws IOException {
+    private static @Nullable FileLock tryLock(FileChannel channel, boolean shared) throws IOException {
         try {
-            return channel.tryLock();
+            return channel.tryLock(0, Long.MAX_VALUE, shared);
         } catch (OverlappingFileLockException e) {
             return null; // this process already holds the lock
         }
@@ -197,6 +222,13 @@ public final class DataDirectory implements Closeable {
 
     public Path wal(String generation) {
         return root.resolve(generation).resolve("wal");
+    }
+
+    /** Returns the WAL that a start would use. After a crash during its replacement, that is {@code wal.new}. */
+    public Path effectiveWal(String generation) {
+        Path wal = wal(generation);
+        Path renewed = wal.resolveSibling("wal.new");
+        return !Files.exists(wal) && Files.exists(renewed) ? renewed : wal;
     }
 
     /** Returns a path for a checkpoint and creates its parent directory. */
@@ -358,6 +390,6 @@ public final class DataDirectory implements Closeable {
 
     @Override
     public void close() throws IOException {
-        lockChannel.close();
+        lock.close();
     }
 }

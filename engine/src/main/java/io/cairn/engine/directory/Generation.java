@@ -282,18 +282,22 @@ public final class Generation implements Closeable {
     }
 
     /**
-     * Checks that the rows belong to the WAL. The ID comparison is skipped for an image, which can be older than any
-     * number of ID changes, and for an empty keyspace, which gets an unrelated ID at every start.
+     * Whether the rows belong to the WAL. The ID comparison is skipped for an image, which can be older than any number
+     * of ID changes, and for an empty keyspace, which gets an unrelated ID at every start.
      */
+    public static boolean continues(ExaminedLog wal, AppliedState state, boolean isImage) {
+        boolean isSameHistory = isImage
+                || state.offset() == 0
+                || wal.identity().isValid(state.identity().id(), Math.min(state.offset(), wal.end()));
+        return isSameHistory && state.offset() >= wal.start();
+    }
+
     private static void requireFit(
             DataDirectory data, EngineOptions options, String name, Path rows, AppliedState state) throws IOException {
         ExaminedLog wal = examineLog(data, options, name, state.offset());
         LogIdentity log = wal.identity();
         String rowsId = state.identity().id();
-        boolean isSameHistory = rows.equals(data.image(name))
-                || state.offset() == 0
-                || log.isValid(rowsId, Math.min(state.offset(), wal.end()));
-        if (!isSameHistory || state.offset() < wal.start()) {
+        if (!continues(wal, state, rows.equals(data.image(name)))) {
             throw new IOException("WAL " + data.wal(name) + " (id " + log.id() + ", positions " + wal.start() + " to "
                     + wal.end() + ") does not match row store " + rows + " (id " + rowsId + ", applied "
                     + state.offset()

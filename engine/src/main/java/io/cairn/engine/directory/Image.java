@@ -49,9 +49,9 @@ import java.util.zip.CheckedOutputStream;
 public final class Image implements Closeable {
     public static final String FILE = "image";
 
-    private static final int MAGIC = 0x43524E52;
-    private static final int VERSION = 1;
-    private static final int END = 0xFF;
+    static final int MAGIC = 0x43524E52;
+    static final int VERSION = 1;
+    static final int END = 0xFF;
     private static final Family[] FAMILIES = Family.values();
     private static final int BUFFER_BYTES = 1 << 20;
     private static final int BATCH_ROWS = 2048;

@@ -202,7 +202,7 @@ public final class AppliedState {
     }
 
     /** Returns the number of spaces: one per database, or one per slot. */
-    int spaces() {
+    public int spaces() {
         return keys.length();
     }
 
@@ -216,7 +216,8 @@ public final class AppliedState {
         return keys.get(space);
     }
 
-    long expiresOf(int space) {
+    /** Returns the number of keys with an expiry in a space. */
+    public long expiresOf(int space) {
         return expires.get(space);
     }
 

@@ -83,6 +83,11 @@ public interface RowCursor extends AutoCloseable {
         return value().length;
     }
 
+    /** The first {@code bytes} bytes of the current value, which must not be shorter. The rest need not be copied. */
+    default byte[] valuePrefix(int bytes) {
+        return Arrays.copyOf(value(), bytes);
+    }
+
     @Override
     void close();
 }

@@ -172,6 +172,20 @@ final class RocksCursor implements RowCursor {
         }
     }
 
+    @Override
+    public byte[] valuePrefix(int bytes) {
+        requireValid();
+        int stripe = database.gate.enter();
+        try {
+            requireOpen();
+            byte[] prefix = new byte[bytes];
+            iterator.value(prefix);
+            return prefix;
+        } finally {
+            database.gate.leave(stripe);
+        }
+    }
+
     private byte[] requireValid() {
         byte[] known = key;
         if (known == null) {

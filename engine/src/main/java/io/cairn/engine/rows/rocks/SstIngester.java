@@ -56,9 +56,9 @@ import org.rocksdb.WriteBatch;
  * <p>Only one memtable is flushed at a time. <i>Thread-safe.</i>
  */
 public final class SstIngester {
-    private static final byte[] INTENT = {-1, 'n', 0, 0, 0, 0, 0, 0, 0};
+    static final byte[] INTENT = {-1, 'n', 0, 0, 0, 0, 0, 0, 0};
     private static final byte[] FLUSHED = {-1, -1, 'f'};
-    private static final String FLUSH_PREFIX = "window-";
+    static final String FLUSH_PREFIX = "window-";
     private static final String INGEST_PREFIX = "run-";
 
     /**

@@ -1,0 +1,82 @@
+package io.cairn.engine.rows.rocks;
+
+import io.cairn.engine.rows.CorruptStoreException;
+import java.io.BufferedInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.zip.CRC32C;
+
+/**
+ * Verifies a RocksDB blob file. RocksDB itself checks a blob only when it reads the whole value into memory, and does
+ * not name the file when that fails.
+ *
+ * <pre>
+ *   file   := header(30) record* footer
+ *   record := key length(8) value length(8) expiration(8) crc of these(4) crc of key and value(4) key value
+ *   footer := magic(4) record count(8) expiration range(16) crc of these(4)
+ * </pre>
+ *
+ * <p>The header starts with the magic number. Integers are little-endian, and checksums are masked CRC32C.
+ *
+ * <p><i>Immutable.</i>
+ */
+final class BlobFile {
+    private static final int MAGIC = 0x00248F37;
+    private static final int HEADER_BYTES = 30;
+    private static final int RECORD_HEADER_BYTES = 32;
+    private static final int FOOTER_BYTES = 32;
+    private static final int MASK_DELTA = 0xA282EAD8;
+
+    private BlobFile() {}
+
+    /** Throws a {@link CorruptStoreException} with the file offset of the first defect. */
+    static void verify(Path file) throws IOException {
+        long end = Files.size(file) - FOOTER_BYTES;
+        require(end >= HEADER_BYTES, "the file is truncated", 0);
+        try (InputStream in = new BufferedInputStream(Files.newInputStream(file))) {
+            require(read(in, HEADER_BYTES).getInt(0) == MAGIC, "bad magic number", 0);
+            byte[] chunk = new byte[64 << 10];
+            long records = 0;
+            for (long at = HEADER_BYTES; at < end; records++) {
+                ByteBuffer header = read(in, RECORD_HEADER_BYTES);
+                require(isIntact(header, 24), "blob header fails its checksum", at);
+                long length = header.getLong(0) + header.getLong(8);
+                require(length >= 0 && length <= end - at - RECORD_HEADER_BYTES, "blob is truncated", at);
+                CRC32C crc = new CRC32C();
+                for (long left = length; left > 0; left -= chunk.length) {
+                    crc.update(chunk, 0, in.readNBytes(chunk, 0, (int) Math.min(left, chunk.length)));
+                }
+                require(masked(crc) == header.getInt(28), "blob fails its checksum", at);
+                at += RECORD_HEADER_BYTES + length;
+            }
+            ByteBuffer footer = read(in, FOOTER_BYTES);
+            require(isIntact(footer, 28) && footer.getLong(4) == records, "footer is corrupt or missing", end);
+        }
+    }
+
+    private static ByteBuffer read(InputStream in, int bytes) throws IOException {
+        return ByteBuffer.wrap(Arrays.copyOf(in.readNBytes(bytes), bytes)).order(ByteOrder.LITTLE_ENDIAN);
+    }
+
+    /** Whether the first {@code length} bytes are followed by their checksum. */
+    private static boolean isIntact(ByteBuffer bytes, int length) {
+        CRC32C crc = new CRC32C();
+        crc.update(bytes.array(), 0, length);
+        return masked(crc) == bytes.getInt(length);
+    }
+
+    private static int masked(CRC32C crc) {
+        return Integer.rotateRight((int) crc.getValue(), 15) + MASK_DELTA;
+    }
+
+    private static void require(boolean holds, String problem, long offset) {
+        if (!holds) {
+            throw new CorruptStoreException(problem + " at file offset " + offset);
+        }
+    }
+}

@@ -1,0 +1,171 @@
+package io.cairn.engine.rows.rocks;
+
+import io.cairn.engine.rows.CorruptStoreException;
+import io.cairn.engine.rows.Family;
+import io.cairn.engine.rows.MetaKey;
+import io.cairn.engine.rows.ReadOptions;
+import io.cairn.engine.rows.RowCursor;
+import io.cairn.engine.rows.RowView;
+import java.io.IOException;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+import org.rocksdb.Options;
+import org.rocksdb.RocksDBException;
+import org.rocksdb.SstFileReader;
+
+/**
+ * The flushed rows of a stopped store, opened without changing any of its files.
+ *
+ * <p>If a crash interrupted a flush, the rows are consistent only after the files of that flush are ingested. The flush
+ * is then completed in a temporary store, which has symbolic links to the SST and blob files and copies of the rest.
+ *
+ * <p><i>Confined to the calling thread.</i>
+ */
+public final class InspectedStore implements RowView {
+    private static final RocksOptions OPTIONS = new RocksOptions(
+            8 << 20,
+            0,
+            1 << 20,
+            1,
+            0,
+            16 << 10,
+            RocksOptions.Compression.LZ4,
+            DirectReads.NO,
+            64,
+            "disable_auto_compactions=true",
+            "");
+
+    private final Path directory;
+    private RocksDatabase database;
+    private @Nullable Path temporary;
+
+    private InspectedStore(Path directory, RocksDatabase database) {
+        this.directory = directory;
+        this.database = database;
+    }
+
+    /**
+     * Opens a store directory, which must exist.
+     *
+     * @throws CorruptStoreException if files are missing or corrupt
+     * @throws StorageException if a newer release created the store, or it cannot be read
+     */
+    public static InspectedStore open(Path directory) {
+        if (!Files.exists(directory.resolve("CURRENT"))) {
+            throw new CorruptStoreException("the file CURRENT, which names the manifest, is missing");
+        }
+        RocksDirectory.validate(directory);
+        return new InspectedStore(directory, openReadOnly(directory));
+    }
+
+    private static RocksDatabase openReadOnly(Path directory) {
+        RocksTuning tuning = new RocksTuning(OPTIONS, RocksTuning.Purpose.CHECKPOINT);
+        // Hides any RocksDB WAL that an earlier release left, which a start deletes.
+        tuning.databaseOptions().setWalDir(directory.resolve("..").toString());
+        return RocksDatabase.open(directory, tuning, true);
+    }
+
+    /** Returns the SST and blob files that hold data, including those of an interrupted flush. */
+    public List<Path> files() {
+        List<Path> files = new ArrayList<>(flushFiles());
+        database.work("list its files", db -> db.getLiveFiles(false).files.stream()
+                .filter(name -> name.endsWith(".sst") || name.endsWith(".blob"))
+                .sorted()
+                .forEach(name -> files.add(directory.resolve(name.substring(name.lastIndexOf('/') + 1)))));
+        return files;
+    }
+
+    private List<Path> flushFiles() {
+        byte[] intent = database.get(Family.SYSTEM, SstIngester.INTENT, ReadOptions.DISK);
+        List<Path> files = new ArrayList<>();
+        for (int i = 0; intent != null && i < intent.length; i++) {
+            files.add(directory.resolve(SstIngester.FLUSH_PREFIX + Family.values()[intent[i]].columnFamily() + ".sst"));
+        }
+        return files;
+    }
+
+    /**
+     * Verifies all checksums in one of the {@link #files}.
+     *
+     * @throws CorruptStoreException if the file is corrupt or missing
+     */
+    public static void verify(Path file) throws IOException {
+        if (!Files.exists(file)) {
+            throw new CorruptStoreException("the file is missing");
+        }
+        if (file.toString().endsWith(".blob")) {
+            BlobFile.verify(file);
+            return;
+        }
+        try (Options options = new Options();
+                SstFileReader reader = new SstFileReader(options)) {
+            reader.open(file.toString());
+            reader.verifyChecksum();
+        } catch (RocksDBException e) {
+            if (RocksFailures.of("verify " + file, e) instanceof CorruptStoreException) {
+                throw new CorruptStoreException(String.valueOf(e.getMessage()), e);
+            }
+            throw new IOException("cannot read " + file + ": " + e.getMessage(), e);
+        }
+    }
+
+    /** Makes the rows of an interrupted flush visible. Returns false if no flush was interrupted. */
+    public boolean completeFlush() throws IOException {
+        List<Path> unfinished = flushFiles();
+        if (unfinished.isEmpty()) {
+            return false;
+        }
+        Path copy = Files.createDirectory(Files.createTempDirectory("cairn-check").resolve("store"));
+        temporary = copy;
+        for (Path file : files()) {
+            if (unfinished.contains(file)) {
+                Files.copy(file, copy.resolve(file.getFileName()));
+            } else {
+                Files.createSymbolicLink(copy.resolve(file.getFileName()), file.toAbsolutePath());
+            }
+        }
+        try (DirectoryStream<Path> manifests = Files.newDirectoryStream(directory, "{CURRENT,MANIFEST-*}")) {
+            for (Path file : manifests) {
+                Files.copy(file, copy.resolve(file.getFileName()));
+            }
+        }
+        database.close();
+        RocksDatabase writable = RocksDatabase.open(copy, OPTIONS);
+        try (RocksWriter writer = new RocksWriter(writable, copy)) {
+            SstIngester unused = new SstIngester(writable, writer, copy); // its constructor completes the flush
+        }
+        database = openReadOnly(copy);
+        return true;
+    }
+
+    @Override
+    public byte @Nullable [] get(Family family, byte[] key, ReadOptions mode) {
+        return database.get(family, key, mode);
+    }
+
+    @Override
+    public byte @Nullable [] meta(int hash, int namespace, byte[] key, ReadOptions mode) {
+        return database.get(Family.META, MetaKey.of(namespace, key), mode);
+    }
+
+    @Override
+    public RowCursor cursor(Family family, byte[] from, byte @Nullable [] to, ReadOptions mode) {
+        return database.cursor(family, from, to, mode);
+    }
+
+    @Override
+    public void close() {
+        database.close();
+        Path copy = temporary;
+        temporary = null;
+        if (copy != null) {
+            RocksCheckpoint.remove(copy);
+            RocksCheckpoint.remove(Objects.requireNonNull(copy.getParent()));
+        }
+    }
+}
