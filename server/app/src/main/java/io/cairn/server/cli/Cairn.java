@@ -2,6 +2,8 @@ package io.cairn.server.cli;
 
 import io.cairn.server.backup.tool.BackupTool;
 import io.cairn.server.launch.Secrets;
+import io.cairn.server.inspect.CheckCommand;
+import io.cairn.server.inspect.LogCommand;
 import io.cairn.server.load.LoadTool;
 import io.cairn.server.preflight.ConfigCommand;
 import io.cairn.server.rdb.RdbCommand;
@@ -69,6 +71,8 @@ public final class Cairn {
         all.add(ServerCommand.command());
         all.add(new CommandLine(new StatusCommand(console)));
         all.add(ConfigCommand.commands(console));
+        all.add(new CommandLine(new CheckCommand(console)));
+        all.add(new CommandLine(new LogCommand(console)));
         all.add(BackupTool.commands(console));
         all.add(new CommandLine(new LoadTool(console)));
         all.add(RdbCommand.commands(console));

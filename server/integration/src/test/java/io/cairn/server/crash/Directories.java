@@ -40,6 +40,16 @@ final class Directories {
         }
     }
 
+    /** The modification time and a hash of the contents of every file and directory, by path. */
+    static Map<String, String> snapshot(Path directory) throws IOException {
+        Map<String, String> all = new TreeMap<>();
+        for (Path file : files(directory)) {
+            int hash = Files.isDirectory(file) ? 0 : Arrays.hashCode(Files.readAllBytes(file));
+            all.put(directory.relativize(file).toString(), Files.getLastModifiedTime(file) + " " + hash);
+        }
+        return all;
+    }
+
     /** Path to a hash of the contents, of every file but locks. */
     static Map<String, Integer> fingerprint(Path directory) throws IOException {
         Map<String, Integer> prints = new TreeMap<>();
