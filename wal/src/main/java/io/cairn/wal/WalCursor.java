@@ -101,7 +101,8 @@ public final class WalCursor implements Closeable {
             throw new LogTruncatedException(end, first);
         }
         OpenSegment open = segment;
-        boolean isInvalid = open != null && open.entries.slot(index) && !open.entries.isEntry() && !open.entries.isFooter();
+        boolean isInvalid =
+                open != null && open.entries.slot(index) && !open.entries.isEntry() && !open.entries.isFooter();
         if (isInvalid || Math.max(extent.durable(), extent.lastBase()) > end) {
             long base = open == null ? end : open.base;
             requireTornTail(SideFormat.sideName(base), end, "the entry of the next record is corrupt or missing");

@@ -172,7 +172,8 @@ public final class ImageView implements RowView {
                     throw malformed();
                 }
                 key = bytes(at + 1 + Integer.BYTES, keyBytes);
-                valueBytes = ByteBuffer.wrap(bytes(valueStart() - Integer.BYTES, Integer.BYTES)).getInt();
+                valueBytes = ByteBuffer.wrap(bytes(valueStart() - Integer.BYTES, Integer.BYTES))
+                        .getInt();
                 if (valueBytes < 0 || end() > rowsEnd) {
                     throw malformed();
                 }

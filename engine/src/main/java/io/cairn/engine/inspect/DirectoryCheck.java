@@ -95,7 +95,8 @@ public final class DirectoryCheck {
         }
         boolean hasRows = Files.exists(store) || Files.exists(image);
         if (!hasRows && !Files.exists(wal)) {
-            report.note("The directory holds neither rows nor a WAL, which is correct only for engine memory with wal no.");
+            report.note(
+                    "The directory holds neither rows nor a WAL, which is correct only for engine memory with wal no.");
             return;
         }
         // A directory has both after a change of the engine. The newer rows are those of the last run.
@@ -111,9 +112,11 @@ public final class DirectoryCheck {
         if (log != null && state != null) {
             checkContinuity(wal, log, state, isImage);
         } else if (log != null && !hasRows && log.version() == 1) {
-            report.note("An early build with engine memory left only a WAL. A start takes the rows from it or from the RDB file.");
+            report.note(
+                    "An early build with engine memory left only a WAL. A start takes the rows from it or from the RDB file.");
         } else if (!hasRows) {
-            report.add(Finding.Kind.CORRUPT_FILE, name(data.generation(generation)), "both store and image are missing");
+            report.add(
+                    Finding.Kind.CORRUPT_FILE, name(data.generation(generation)), "both store and image are missing");
         }
         Path diverged = data.generation(generation).resolve(Divergence.FILE);
         Divergence.First first = new Divergence(diverged).first();
@@ -164,7 +167,10 @@ public final class DirectoryCheck {
     }
 
     private static String problem(CorruptStoreException e) {
-        return String.valueOf(e.getMessage()).replace(CorruptStoreException.ADVICE, "").replaceAll("\\s+", " ").strip();
+        return String.valueOf(e.getMessage())
+                .replace(CorruptStoreException.ADVICE, "")
+                .replaceAll("\\s+", " ")
+                .strip();
     }
 
     private RowView openImage(Path image) throws IOException {
@@ -262,12 +268,14 @@ public final class DirectoryCheck {
                     Finding.Kind.CORRUPT_FILE,
                     name(path),
                     "the WAL (ID " + log.identity().id() + ", offsets " + log.start() + " to " + log.end()
-                            + ") does not continue the rows (ID " + state.identity().id() + ", offset " + state.offset() + ")");
+                            + ") does not continue the rows (ID "
+                            + state.identity().id() + ", offset " + state.offset() + ")");
         } else if (state.offset() > log.end()) {
             report.note("The rows are ahead of the WAL, whose end was lost. The next start begins a new WAL at offset "
                     + state.offset() + ".");
         } else if (state.offset() < log.end()) {
-            report.note("The keys were checked as of offset " + state.offset() + ". The next start replays the WAL from there.");
+            report.note("The keys were checked as of offset " + state.offset()
+                    + ". The next start replays the WAL from there.");
         }
     }
 }

@@ -22,7 +22,9 @@ public final class Escapes {
                 if (b >= ' ' && b <= '~') {
                     text.append((char) b);
                 } else {
-                    text.append("\\x").append(Character.forDigit(b >> 4 & 15, 16)).append(Character.forDigit(b & 15, 16));
+                    text.append("\\x")
+                            .append(Character.forDigit(b >> 4 & 15, 16))
+                            .append(Character.forDigit(b & 15, 16));
                 }
             }
         }
@@ -34,6 +36,7 @@ public final class Escapes {
         for (int i = 0; i < Math.min(key.length, MAX_QUOTED_BYTES); i++) {
             append(text, key[i]);
         }
-        return text.append(key.length > MAX_QUOTED_BYTES ? "\"... (" + key.length + " bytes)" : "\"").toString();
+        return text.append(key.length > MAX_QUOTED_BYTES ? "\"... (" + key.length + " bytes)" : "\"")
+                .toString();
     }
 }

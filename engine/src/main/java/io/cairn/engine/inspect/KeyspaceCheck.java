@@ -141,7 +141,10 @@ final class KeyspaceCheck {
                 }
                 long orphans = ValueCheck.check(meta, rows);
                 if (orphans > 0) {
-                    report.add(Finding.Kind.ORPHANED, name(space, key), "the value does not use " + orphans + " of its rows");
+                    report.add(
+                            Finding.Kind.ORPHANED,
+                            name(space, key),
+                            "the value does not use " + orphans + " of its rows");
                 }
             }
         } catch (StorageException e) {
@@ -157,7 +160,10 @@ final class KeyspaceCheck {
 
     private void checkCount(int space, String what, long stored, long found) {
         if (stored != found) {
-            report.add(Finding.Kind.INCONSISTENT, name(space), "the " + what + " is " + stored + ", but " + found + " are stored");
+            report.add(
+                    Finding.Kind.INCONSISTENT,
+                    name(space),
+                    "the " + what + " is " + stored + ", but " + found + " are stored");
         }
     }
 

@@ -48,7 +48,11 @@ public final class WalFollower implements Closeable {
     private record Location(Path path, @Nullable Object fileKey) {}
 
     private record OpenWal(
-            Location location, Directory directory, WalCursor.Extent extent, WalCursor records, LoggedCommand command) {}
+            Location location,
+            Directory directory,
+            WalCursor.Extent extent,
+            WalCursor records,
+            LoggedCommand command) {}
 
     private static final int LOCATE_ATTEMPTS = 3;
 
@@ -62,7 +66,8 @@ public final class WalFollower implements Closeable {
     private boolean isInRecord;
     private boolean isFinished;
 
-    private WalFollower(DataDirectory data, Range range, Consumer<String> notices, Location location) throws IOException {
+    private WalFollower(DataDirectory data, Range range, Consumer<String> notices, Location location)
+            throws IOException {
         this.data = data;
         this.range = range;
         this.notices = notices;
@@ -83,8 +88,8 @@ public final class WalFollower implements Closeable {
         DataDirectory data = DataDirectory.unlocked(root);
         Location location = locate(data);
         if (location == null) {
-            throw new IOException("data directory " + root + " has no WAL: either it holds no data yet, or its server runs"
-                    + " with wal no");
+            throw new IOException("data directory " + root
+                    + " has no WAL: either it holds no data yet, or its server runs" + " with wal no");
         }
         ReadableDirectory.requireFiles(location.path, "*");
         WalFollower follower = new WalFollower(data, range, notices, location);
@@ -123,7 +128,8 @@ public final class WalFollower implements Closeable {
         } else if (from > wal.extent.lastBase()) {
             long end = end(wal);
             if (range.fromOffset() > end) {
-                throw new IOException("offset " + from + " is beyond the end of the WAL: give one from " + start + " to " + end);
+                throw new IOException(
+                        "offset " + from + " is beyond the end of the WAL: give one from " + start + " to " + end);
             }
             from = Math.min(from, end);
         }
@@ -146,7 +152,9 @@ public final class WalFollower implements Closeable {
                     return null;
                 }
                 Path path = data.effectiveWal(current.generation());
-                return new Location(path, Files.readAttributes(path, BasicFileAttributes.class).fileKey());
+                return new Location(
+                        path,
+                        Files.readAttributes(path, BasicFileAttributes.class).fileKey());
             } catch (IOException e) {
                 // The server may have switched the generation or renamed the WAL between two of these steps.
                 if (attempt == LOCATE_ATTEMPTS && e instanceof NoSuchFileException) {
@@ -197,7 +205,8 @@ public final class WalFollower implements Closeable {
                 }
             } catch (LogTruncatedException e) {
                 if (!switchWal()) {
-                    notices.accept("retention deleted offsets " + e.requested() + " to " + e.start() + " before they were read");
+                    notices.accept("retention deleted offsets " + e.requested() + " to " + e.start()
+                            + " before they were read");
                     reopen(wal.location, e.start());
                 }
             } catch (IOException e) {
@@ -257,7 +266,8 @@ public final class WalFollower implements Closeable {
         long common = Math.min(readTo, identity.commonEnd(extent.identity()));
         long position = Math.max(extent.start(), common);
         if (position != common || position != readTo) {
-            notices.accept("a full resync or a rollback replaced the WAL after offset " + readTo + "; continuing at offset " + position);
+            notices.accept("a full resync or a rollback replaced the WAL after offset " + readTo
+                    + "; continuing at offset " + position);
             from = position;
         }
         reopen(location, position);

@@ -63,7 +63,8 @@ public final class ValueCheck {
             CheckedRows.require(PackedScores.count(meta) < meta.length, "the member count exceeds the stored members");
             PackedScores members = new PackedScores(meta);
             CheckedRows.require(
-                    members.at(members.count() - 1).end() == meta.length, "the member count does not match the members");
+                    members.at(members.count() - 1).end() == meta.length,
+                    "the member count does not match the members");
         } else if (type != ValueType.STRING) {
             CheckedRows.require(type != ValueType.STREAM, "the stream has no rows");
             int stride = type != ValueType.HASH ? 1 : PackedFields.is(meta) ? PackedFields.STRIDE : 2;

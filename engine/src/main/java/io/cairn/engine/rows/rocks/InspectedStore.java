@@ -73,10 +73,12 @@ public final class InspectedStore implements RowView {
     /** Returns the SST and blob files that hold data, including those of an interrupted flush. */
     public List<Path> files() {
         List<Path> files = new ArrayList<>(flushFiles());
-        database.work("list its files", db -> db.getLiveFiles(false).files.stream()
-                .filter(name -> name.endsWith(".sst") || name.endsWith(".blob"))
-                .sorted()
-                .forEach(name -> files.add(directory.resolve(name.substring(name.lastIndexOf('/') + 1)))));
+        database.work(
+                "list its files",
+                db -> db.getLiveFiles(false).files.stream()
+                        .filter(name -> name.endsWith(".sst") || name.endsWith(".blob"))
+                        .sorted()
+                        .forEach(name -> files.add(directory.resolve(name.substring(name.lastIndexOf('/') + 1)))));
         return files;
     }
 
@@ -120,7 +122,8 @@ public final class InspectedStore implements RowView {
         if (unfinished.isEmpty()) {
             return false;
         }
-        Path copy = Files.createDirectory(Files.createTempDirectory("cairn-check").resolve("store"));
+        Path copy =
+                Files.createDirectory(Files.createTempDirectory("cairn-check").resolve("store"));
         temporary = copy;
         for (Path file : files()) {
             if (unfinished.contains(file)) {

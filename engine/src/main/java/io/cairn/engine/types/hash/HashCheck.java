@@ -36,7 +36,8 @@ public final class HashCheck {
             }
             CheckedRows.requireCount("field count", ElementRows.count(meta), count);
             if (index.valid()) {
-                CheckedRows.require(FieldTimes.rowOf(index.key()) == null, "a field that does not exist has an expiry time");
+                CheckedRows.require(
+                        FieldTimes.rowOf(index.key()) == null, "a field that does not exist has an expiry time");
                 requireEarliest(meta, FieldTimes.timeOf(index.key()));
             }
             for (; index.valid(); index.next()) {

@@ -50,7 +50,8 @@ public final class ListCheck {
 
     private static void requireItem(boolean exists, long index, long length) {
         if (!exists) {
-            throw new CorruptStoreException("the length is " + length + ", but the item at index " + index + " is missing");
+            throw new CorruptStoreException(
+                    "the length is " + length + ", but the item at index " + index + " is missing");
         }
     }
 }

@@ -40,11 +40,13 @@ public final class StreamCheck {
         }
         CheckedRows.requireCount("length", check.state.length(), check.entries);
         CheckedRows.requireCount("number of consumer groups", check.state.groups(), check.groups);
-        CheckedRows.require(check.claims.isEmpty(), "the pending entries of a group do not match those of its consumers");
+        CheckedRows.require(
+                check.claims.isEmpty(), "the pending entries of a group do not match those of its consumers");
         CheckedRows.require(
                 check.counts.isEmpty(), "a consumer group has a wrong count of consumers or of pending entries");
         CheckedRows.require(
-                check.messages.isEmpty() && check.producers <= StreamMeta.producers(meta).producers(),
+                check.messages.isEmpty()
+                        && check.producers <= StreamMeta.producers(meta).producers(),
                 "the messages of an idempotent producer do not match their index");
         rows.expectNone(Family.SCORES);
     }
@@ -67,13 +69,15 @@ public final class StreamCheck {
             case StreamRows.PRODUCER -> {
                 producers++;
                 ByteBuffer value = ByteBuffer.wrap(cursor.value());
-                messages.add(value.getLong(Long.BYTES) - value.getLong(0), StreamRows.PRODUCER, StreamRows.groupName(key));
+                messages.add(
+                        value.getLong(Long.BYTES) - value.getLong(0), StreamRows.PRODUCER, StreamRows.groupName(key));
             }
-            default -> scopedRow(
-                    key[StreamRows.KIND_AT],
-                    StreamRows.scopeName(key),
-                    Arrays.copyOfRange(key, StreamRows.scopeEnd(key), key.length),
-                    cursor.value());
+            default ->
+                scopedRow(
+                        key[StreamRows.KIND_AT],
+                        StreamRows.scopeName(key),
+                        Arrays.copyOfRange(key, StreamRows.scopeEnd(key), key.length),
+                        cursor.value());
         }
     }
 
@@ -102,8 +106,8 @@ public final class StreamCheck {
                 counts.add(-1, StreamRows.CLAIMED, scope, consumer);
                 claims.add(-1, StreamRows.CLAIMED, scope, consumer, Arrays.copyOfRange(rest, idStart, rest.length));
             }
-            case StreamRows.MESSAGE -> messages.add(
-                    1, StreamRows.MESSAGE, scope, StreamProducers.order(StreamRows.id(value), rest));
+            case StreamRows.MESSAGE ->
+                messages.add(1, StreamRows.MESSAGE, scope, StreamProducers.order(StreamRows.id(value), rest));
             case StreamRows.ORDER -> {
                 messages.add(-1, StreamRows.MESSAGE, scope, value);
                 messages.add(-1, StreamRows.PRODUCER, scope);

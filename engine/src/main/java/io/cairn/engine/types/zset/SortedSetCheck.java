@@ -97,7 +97,10 @@ public final class SortedSetCheck {
     }
 
     private byte[] scoreKey(byte[] start) {
-        return ByteBuffer.allocate(Long.BYTES + start.length).putLong(rows.version()).put(start).array();
+        return ByteBuffer.allocate(Long.BYTES + start.length)
+                .putLong(rows.version())
+                .put(start)
+                .array();
     }
 
     /** Reads the score index up to a key, and returns the number of members that it passed. */
@@ -110,7 +113,9 @@ public final class SortedSetCheck {
                     "a member is outside the score bounds that the key records");
             byte[] rowKey = LongMemberKey.isIn(key, MEMBER_START)
                     ? ScoreRows.rowKey(
-                            rows.version(), Arrays.copyOfRange(key, MEMBER_START, MEMBER_START + STUB_BYTES), scores.value())
+                            rows.version(),
+                            Arrays.copyOfRange(key, MEMBER_START, MEMBER_START + STUB_BYTES),
+                            scores.value())
                     : ElementRows.key(rows.version(), Arrays.copyOfRange(key, MEMBER_START, key.length));
             add(-1, ScoreRows.scoreOf(key), rowKey);
         }

@@ -1,9 +1,9 @@
 package io.cairn.server.cli;
 
 import io.cairn.server.backup.tool.BackupTool;
-import io.cairn.server.launch.Secrets;
 import io.cairn.server.inspect.CheckCommand;
 import io.cairn.server.inspect.LogCommand;
+import io.cairn.server.launch.Secrets;
 import io.cairn.server.load.LoadTool;
 import io.cairn.server.preflight.ConfigCommand;
 import io.cairn.server.rdb.RdbCommand;

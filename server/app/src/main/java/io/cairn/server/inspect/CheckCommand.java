@@ -64,7 +64,8 @@ public final class CheckCommand implements Callable<Integer> {
 
     private void printText(CheckReport report) {
         List<Finding> findings = report.findings();
-        for (Finding.Kind kind : findings.stream().map(Finding::kind).distinct().sorted().toList()) {
+        for (Finding.Kind kind :
+                findings.stream().map(Finding::kind).distinct().sorted().toList()) {
             findings.stream().filter(finding -> finding.kind() == kind).forEach(finding -> console.line("%s", finding));
             console.line("  What to do: %s", kind.remedy());
         }

@@ -16,7 +16,6 @@ import java.util.Set;
 import java.util.function.IntPredicate;
 import java.util.stream.Collectors;
 
-
 /**
  * Selects logged commands by name, database and key. The command table tells which arguments are keys, so a value that
  * looks like a key does not match.
@@ -37,7 +36,8 @@ final class CommandFilter {
     /** No stored key is longer. A command that names a longer one is matched by this prefix. */
     private static final int MAX_KEY_BYTES = 1 << 20;
 
-    private final CommandTable table = new CommandTable(ReplicatedCommands.stream(new Broker(), FunctionEngine.TRUSTING));
+    private final CommandTable table =
+            new CommandTable(ReplicatedCommands.stream(new Broker(), FunctionEngine.TRUSTING));
     private final List<Glob> patterns;
     private final Set<String> names;
     private final long db;
@@ -47,7 +47,8 @@ final class CommandFilter {
         this.patterns = keyPatterns.stream()
                 .map(pattern -> new Glob(pattern.getBytes(StandardCharsets.UTF_8)))
                 .toList();
-        this.names = commandNames.stream().map(name -> name.toUpperCase(Locale.ROOT)).collect(Collectors.toSet());
+        this.names =
+                commandNames.stream().map(name -> name.toUpperCase(Locale.ROOT)).collect(Collectors.toSet());
         this.db = db;
     }
 
@@ -93,7 +94,9 @@ final class CommandFilter {
             IntPredicate isKey = keyPositions(spec, head, command.count());
             command.rewind();
             for (int i = 0; command.nextArgument(); i++) {
-                if (isKey.test(i) && !spec.access().contains(KeySpec.Access.NOT_KEY) && matches(command.read(MAX_KEY_BYTES))) {
+                if (isKey.test(i)
+                        && !spec.access().contains(KeySpec.Access.NOT_KEY)
+                        && matches(command.read(MAX_KEY_BYTES))) {
                     return true;
                 }
             }

@@ -42,16 +42,26 @@ final class CommandPrinter {
         }
         if (isJson) {
             text.append("{\"time\":\"").append(time).append("\",\"unix_ms\":").append(formattedMillis);
-            text.append(",\"offset\":").append(command.offset()).append(",\"db\":").append(command.db());
+            text.append(",\"offset\":")
+                    .append(command.offset())
+                    .append(",\"db\":")
+                    .append(command.db());
             text.append(",\"command\":\"");
         } else {
-            text.append(time).append(' ').append(command.offset()).append(" db").append(command.db()).append(' ');
+            text.append(time)
+                    .append(' ')
+                    .append(command.offset())
+                    .append(" db")
+                    .append(command.db())
+                    .append(' ');
         }
         append(command.name().getBytes(StandardCharsets.ISO_8859_1));
         text.append(isJson ? "\",\"args\":[" : "");
         command.rewind();
         command.nextArgument();
-        for (String separator = isJson ? "" : " "; !hasFailed && command.nextArgument(); separator = isJson ? "," : " ") {
+        for (String separator = isJson ? "" : " ";
+                !hasFailed && command.nextArgument();
+                separator = isJson ? "," : " ") {
             text.append(separator).append('"');
             do {
                 append(command.read(CHUNK_BYTES));

@@ -116,10 +116,12 @@ public final class LogCommand implements Callable<Integer> {
         }
         CommandFilter filter = new CommandFilter(keys, commands, db);
         for (String name : filter.unknownCommands()) {
-            console.say("Cairn does not write " + name + " to the WAL; run without --command to see what it writes instead");
+            console.say("Cairn does not write " + name
+                    + " to the WAL; run without --command to see what it writes instead");
         }
         boolean isFromEnd = follow && since == 0 && fromOffset == WalFollower.Range.START;
-        WalFollower.Range range = new WalFollower.Range(isFromEnd ? WalFollower.Range.END : fromOffset, toOffset, since, until);
+        WalFollower.Range range =
+                new WalFollower.Range(isFromEnd ? WalFollower.Range.END : fromOffset, toOffset, since, until);
         CommandPrinter printer = new CommandPrinter(console.out(), json.isSet());
         try (WalFollower wal = WalFollower.open(directory, range, notice -> {
             printer.flush();
@@ -128,7 +130,8 @@ public final class LogCommand implements Callable<Integer> {
             print(wal, filter, printer);
         } catch (CorruptLogException e) {
             throw new ToolException(
-                    "the WAL is corrupt in " + e.file() + (e.position() < 0 ? "" : " at offset " + e.position()) + ": " + e.reason(),
+                    "the WAL is corrupt in " + e.file() + (e.position() < 0 ? "" : " at offset " + e.position()) + ": "
+                            + e.reason(),
                     "run cairn check on the stopped directory, or continue after it with --from-offset",
                     e);
         } finally {
@@ -141,7 +144,8 @@ public final class LogCommand implements Callable<Integer> {
         return ExitStatus.SUCCESS;
     }
 
-    private void print(WalFollower wal, CommandFilter filter, CommandPrinter printer) throws IOException, InterruptedException {
+    private void print(WalFollower wal, CommandFilter filter, CommandPrinter printer)
+            throws IOException, InterruptedException {
         boolean isLastRound = !follow;
         while (!printer.hasFailed()) {
             LoggedCommand command = wal.next();

@@ -9,6 +9,7 @@ import io.cairn.wal.simulation.Seeded;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Random;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
@@ -23,6 +24,11 @@ final class ArchivingCrashIT {
 
     @TempDir
     Path path;
+
+    @AfterEach
+    void directoriesAreSound() throws IOException {
+        Soundness.requireAll(path);
+    }
 
     @Seeded(runs = 1, longRuns = 30)
     void leavesNoGap(long seed) throws Exception {

@@ -63,7 +63,8 @@ class CheckIT {
             String directory = originals.resolve(engine).toString();
             try (RunningServer server = engine.equals("cluster")
                             ? RunningServer.clusterNode("--dir", directory)
-                            : RunningServer.start("--dir", directory, "--engine", engine, "--wal-segment-bytes", "60000");
+                            : RunningServer.start(
+                                    "--dir", directory, "--engine", engine, "--wal-segment-bytes", "60000");
                     RespClient client = new RespClient(server.port())) {
                 if (engine.equals("cluster")) {
                     client.succeed("CLUSTER", "ADDSLOTSRANGE", 0, 16383);
@@ -107,7 +108,8 @@ class CheckIT {
     /** Runs the command, and requires that it changes no file. */
     private CommandRun check(String... options) throws IOException {
         Map<String, String> before = Directories.snapshot(data);
-        CommandRun run = CommandRun.of(Stream.concat(Stream.of("check", data), Stream.of(options)).toArray());
+        CommandRun run = CommandRun.of(
+                Stream.concat(Stream.of("check", data), Stream.of(options)).toArray());
         assertEquals(before, Directories.snapshot(data));
         return run;
     }
@@ -132,7 +134,9 @@ class CheckIT {
 
     private Path file(String directory, String suffix, boolean isLast) throws IOException {
         try (Stream<Path> files = Files.list(data.resolve("gen-000001").resolve(directory))) {
-            List<Path> found = files.filter(file -> file.toString().endsWith(suffix)).sorted().toList();
+            List<Path> found = files.filter(file -> file.toString().endsWith(suffix))
+                    .sorted()
+                    .toList();
             return found.get(isLast ? found.size() - 1 : 0);
         }
     }
@@ -166,7 +170,8 @@ class CheckIT {
                 case 1 -> truncate(file, 5);
                 default -> Files.delete(file);
             }
-            requireReport(3, file.getFileName().toString().replace(".side", "."), "What to do: ", "is corrupt: errors=1 ");
+            requireReport(
+                    3, file.getFileName().toString().replace(".side", "."), "What to do: ", "is corrupt: errors=1 ");
         }
     }
 
@@ -211,7 +216,9 @@ class CheckIT {
     void refusesWhatItCannotCheck() throws IOException {
         CommandRun.of("check", path.resolve("none")).exited(1).assertOneLine("does not exist", "give the directory");
         assertFalse(Files.exists(path.resolve("none")));
-        CommandRun.of("check", originals.resolve("rocksdb/gen-000001/store")).exited(1).assertOneLine("not a Cairn data directory");
+        CommandRun.of("check", originals.resolve("rocksdb/gen-000001/store"))
+                .exited(1)
+                .assertOneLine("not a Cairn data directory");
         try (RunningServer server = RunningServer.start()) {
             CommandRun.of("check", server.directory()).exited(1).assertOneLine("is in use", "stop it");
         }
@@ -237,7 +244,8 @@ class CheckIT {
 
         byte[] meta(String key) {
             byte[] metaKey = MetaKey.of(namespace(key), key.getBytes(StandardCharsets.UTF_8));
-            return Objects.requireNonNull(store.get(Family.META, metaKey, ReadOptions.DISK)).clone();
+            return Objects.requireNonNull(store.get(Family.META, metaKey, ReadOptions.DISK))
+                    .clone();
         }
 
         void putMeta(int namespace, String key, byte[] row) {
@@ -253,7 +261,8 @@ class CheckIT {
         byte[] row(Family family, String key, int... from) {
             ByteBuffer start = ByteBuffer.allocate(Long.BYTES + from.length).putLong(version(key));
             IntStream.of(from).forEach(b -> start.put((byte) b));
-            try (RowCursor cursor = store.cursor(family, start.array(), SystemRows.versionStart(version(key) + 1), ReadOptions.DISK)) {
+            try (RowCursor cursor =
+                    store.cursor(family, start.array(), SystemRows.versionStart(version(key) + 1), ReadOptions.DISK)) {
                 cursor.seekToFirst();
                 return cursor.key();
             }
@@ -264,7 +273,8 @@ class CheckIT {
         }
 
         void flipValue(Family family, byte[] rowKey, int at) {
-            byte[] value = Objects.requireNonNull(store.get(family, rowKey, ReadOptions.DISK)).clone();
+            byte[] value = Objects.requireNonNull(store.get(family, rowKey, ReadOptions.DISK))
+                    .clone();
             value[at] ^= 1;
             batch.put(family, rowKey, value);
         }
@@ -294,7 +304,8 @@ class CheckIT {
         copy("rocksdb");
         change(change);
         CommandRun run = check();
-        List<String> found = run.out().lines()
+        List<String> found = run.out()
+                .lines()
                 .filter(line -> line.matches("(error|warning): .*"))
                 .map(line -> line.replace(" in database 0", ""))
                 .sorted()
@@ -385,7 +396,8 @@ class CheckIT {
     void namesKeyInWrongSlot() throws IOException {
         copy("cluster");
         change(rows -> rows.putMeta(rows.state.namespace(5), "packed", rows.meta("packed")));
-        requireReport(3, "key \"packed\" in slot 5: it belongs to slot ", "slot 5: the key count is 0, but 1 are stored");
+        requireReport(
+                3, "key \"packed\" in slot 5: it belongs to slot ", "slot 5: the key count is 0, but 1 are stored");
     }
 
     @Test

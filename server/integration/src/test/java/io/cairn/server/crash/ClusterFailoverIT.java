@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -41,6 +42,11 @@ class ClusterFailoverIT {
     private final List<String> confirmed = Collections.synchronizedList(new ArrayList<>());
     private final AtomicInteger written = new AtomicInteger();
     private volatile boolean isOver;
+
+    @AfterEach
+    void directoriesAreSound() throws IOException {
+        Soundness.requireAll(path);
+    }
 
     @Test
     void cairnAlone() throws Exception {

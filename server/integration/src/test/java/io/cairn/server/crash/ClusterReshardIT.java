@@ -8,6 +8,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -28,6 +29,11 @@ class ClusterReshardIT {
 
     @TempDir
     Path path;
+
+    @AfterEach
+    void directoriesAreSound() throws IOException {
+        Soundness.requireAll(path);
+    }
 
     @Test
     void betweenCairnAndRealNodes() throws Exception {

@@ -70,6 +70,7 @@ class CrashIT {
                 }
                 int status = child.awaitEnd();
                 assertTrue(status == CrashChild.HALTED || status == 137, "status " + status + "\n" + child.messages());
+                Soundness.require(data);
                 Path copy = path.resolve("copy");
                 Directories.copy(data, copy);
                 Aftermath after = Aftermath.of(copy, memory);

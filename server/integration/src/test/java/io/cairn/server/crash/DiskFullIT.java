@@ -230,6 +230,7 @@ class DiskFullIT {
             client.succeed("SET", "more", "room");
             server.kill();
         }
+        Soundness.require(data);
         Aftermath.of(data, false);
     }
 

@@ -4,16 +4,25 @@ import static io.cairn.snapshot.peer.Await.awaitText;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.cairn.engine.inspect.CheckReport;
+import io.cairn.engine.inspect.DirectoryCheck;
+import io.cairn.engine.inspect.Finding;
+import io.cairn.engine.keyspace.Keyspace;
+import io.cairn.engine.rows.disk.RocksRowStore;
+import io.cairn.engine.rows.rocks.RocksOptions;
 import io.cairn.server.support.RunningServer;
 import io.cairn.snapshot.RdbFile;
 import io.cairn.snapshot.digest.DumpDigest;
 import io.cairn.snapshot.peer.RespClient;
 import io.cairn.snapshot.rdb.RdbEvents;
 import io.cairn.snapshot.rdb.RdbReadOptions;
+import io.cairn.wal.BootId;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipInputStream;
@@ -32,6 +41,9 @@ import org.junit.jupiter.params.provider.ValueSource;
  * The other two were made by killing a server that had run {@link #COMMANDS}.
  */
 class FormerVersionIT {
+    /** Has 300 databases, and was killed during a flush: after the flush marker, with later writes in the journal. */
+    private static final String RELEASED = "ec3e8b22-rocksdb-killed";
+
     private static final String COMMANDS = """
             SET text value
             SET number 42 PXAT 4102444800000
@@ -79,7 +91,8 @@ class FormerVersionIT {
                 "04c4528-rocksdb-killed",
                 "04c4528-memory-closed",
                 "04c4528-memory-killed",
-                "04c4528-cluster-killed"
+                "04c4528-cluster-killed",
+                RELEASED
             })
     void whatAReleasedVersionLeft(String name) throws IOException {
         unpack("former/" + name + ".zip", directory);
@@ -87,7 +100,13 @@ class FormerVersionIT {
         assertTrue(expected.keys() >= 18, name + " " + expected);
         Path data = directory.resolve("data");
         boolean isNode = name.contains("cluster");
-        String[] options = {"--engine", name.contains("memory") ? "memory" : "rocksdb", "--dir", data.toString()};
+        requireSound(data);
+        String engine = name.contains("memory") ? "memory" : "rocksdb";
+        String databases = name.equals(RELEASED) ? "300" : "16";
+        String[] options = {"--engine", engine, "--databases", databases, "--dir", data.toString()};
+        if (name.equals(RELEASED)) {
+            keepJournal(data);
+        }
         for (int start = 0; start < 2; start++) {
             try (RunningServer server = isNode ? RunningServer.clusterNode(options) : RunningServer.start(options);
                     RespClient client = new RespClient(server.port())) {
@@ -100,6 +119,50 @@ class FormerVersionIT {
             }
             Files.delete(data.resolve("dump.rdb"));
         }
+        requireSound(data);
+    }
+
+    @Test
+    void interruptedFlushAndJournalOfReleasedVersionAreRead() throws IOException {
+        unpack("former/" + RELEASED + ".zip", directory);
+        Path data = directory.resolve("data");
+        CheckReport report = new DirectoryCheck(data).run();
+        assertTrue(
+                report.notes().get(0).contains("interrupted a flush"),
+                report.notes().toString());
+        assertTrue(report.appliedOffset() < report.walEnd());
+
+        Path store = keepJournal(data);
+        Path flushFile = store.resolve("window-rows.sst");
+        Files.move(flushFile, directory.resolve("away"));
+        assertEquals(
+                List.of(new Finding(
+                        Finding.Kind.CORRUPT_FILE, data.relativize(flushFile).toString(), "the file is missing")),
+                new DirectoryCheck(data).run().findings());
+        Files.move(directory.resolve("away"), flushFile);
+
+        try (RocksRowStore rows = RocksRowStore.open(store, RocksOptions.small())) {
+            assertEquals(
+                    report.walEnd(),
+                    Objects.requireNonNull(Keyspace.readState(rows, 300)).offset());
+        }
+    }
+
+    /** A start deletes the journal in a copy of a directory, unless the file BOOT describes the copy. */
+    private static Path keepJournal(Path data) throws IOException {
+        Path store = data.resolve("gen-000001/store");
+        Path current = store.resolve("CURRENT");
+        Map<String, Object> file = Files.readAttributes(current, "unix:ino,ctime");
+        Files.writeString(
+                store.resolve("BOOT"),
+                BootId.current() + " " + file.get("ino") + " " + file.get("ctime") + " " + Files.readString(current));
+        return store;
+    }
+
+    private static void requireSound(Path data) throws IOException {
+        Map<String, String> before = Directories.snapshot(data);
+        Soundness.require(data);
+        assertEquals(before, Directories.snapshot(data));
     }
 
     private void opensWhole(String engine) throws IOException {
@@ -114,6 +177,7 @@ class FormerVersionIT {
             expected = saved(client, directory.resolve("fresh"));
         }
         Path data = directory.resolve("data");
+        requireSound(data);
         for (int start = 0; start < 2; start++) {
             try (RunningServer server = RunningServer.start("--engine", engine, "--dir", data.toString());
                     RespClient client = new RespClient(server.port())) {
@@ -130,7 +194,7 @@ class FormerVersionIT {
 
     private static DumpDigest.Sum digest(Path dump) throws IOException {
         DumpDigest digest = new DumpDigest();
-        RdbFile.load(dump, digest, RdbEvents.NONE, RdbReadOptions.DEFAULT);
+        RdbFile.load(dump, digest, RdbEvents.NONE, RdbReadOptions.DEFAULT.withDatabases(300));
         return digest.sum();
     }
 

@@ -12,6 +12,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -41,6 +42,11 @@ class HistoriesIT {
     /** How often everything was sent, and how often a replica went on. */
     private static String synchronizations(RespClient primary) throws IOException {
         return field(primary, "sync_full") + " full, " + field(primary, "sync_partial_ok") + " partial";
+    }
+
+    @AfterEach
+    void directoriesAreSound() throws IOException {
+        Soundness.requireAll(path);
     }
 
     /** Both have written as many bytes since, so offsets tell nothing. */

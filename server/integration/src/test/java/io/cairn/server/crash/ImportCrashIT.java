@@ -5,10 +5,12 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import io.cairn.engine.keyspace.Step;
 import io.cairn.snapshot.peer.RespClient;
 import java.io.BufferedWriter;
+import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -22,6 +24,11 @@ final class ImportCrashIT {
 
     @TempDir
     private Path path;
+
+    @AfterEach
+    void directoriesAreSound() throws IOException {
+        Soundness.requireAll(path);
+    }
 
     @ParameterizedTest
     @EnumSource(names = {"STAGED", "BEFORE_CURRENT", "AFTER_CURRENT", "BEFORE_DELETE"})

@@ -38,9 +38,13 @@ class LogIT {
 
     /** Returns the lines without time and offset. */
     private static List<String> commands(Path data, Object... options) {
-        CommandRun run = CommandRun.of(Stream.concat(Stream.of("log", data), Stream.of(options)).toArray());
+        CommandRun run = CommandRun.of(
+                Stream.concat(Stream.of("log", data), Stream.of(options)).toArray());
         assertEquals(0, run.status(), run.toString());
-        return run.out().lines().map(line -> line.replaceFirst("^.{23} UTC [0-9]+ ", "")).toList();
+        return run.out()
+                .lines()
+                .map(line -> line.replaceFirst("^.{23} UTC [0-9]+ ", ""))
+                .toList();
     }
 
     private static long offset(RespClient client) throws IOException {
@@ -92,7 +96,10 @@ class LogIT {
                     commands(data, "--json", "--command", "set"));
             CommandRun.of("log", data, "--from-offset", 1 << 20).exited(1).assertOneLine("beyond the end");
             assertEquals(2, CommandRun.of("log", data, "--since", "soon").status());
-            assertEquals(2, CommandRun.of("log", data, "--from-offset", 9, "--to-offset", 8).status());
+            assertEquals(
+                    2,
+                    CommandRun.of("log", data, "--from-offset", 9, "--to-offset", 8)
+                            .status());
         }
     }
 
@@ -100,7 +107,9 @@ class LogIT {
     void findsKeyAtEndOfLongCommand() throws IOException {
         try (RunningServer server = RunningServer.start();
                 RespClient client = new RespClient(server.port())) {
-            client.succeed(Stream.concat(Stream.of("MSET"), IntStream.range(0, 20_000).mapToObj(i -> "word" + i)).toArray());
+            client.succeed(
+                    Stream.concat(Stream.of("MSET"), IntStream.range(0, 20_000).mapToObj(i -> "word" + i))
+                            .toArray());
             assertEquals(1, commands(server.directory(), "--key", "word19998").size());
             assertEquals(List.of(), commands(server.directory(), "--key", "word19999"));
         }
@@ -120,7 +129,9 @@ class LogIT {
             Files.write(file, Arrays.copyOf(bytes, bytes.length - 3));
             Map<String, String> before = Directories.snapshot(data);
             CommandRun run = CommandRun.of("log", data);
-            assertLinesMatch(List.of(".*" + file.getFileName() + " at offset 58: .*run cairn check.*"), run.exited(1).messages().lines().toList());
+            assertLinesMatch(
+                    List.of(".*" + file.getFileName() + " at offset 58: .*run cairn check.*"),
+                    run.exited(1).messages().lines().toList());
             assertTrue(run.out().endsWith("SET \"first\" \"value\"\n"), run.out());
             assertEquals(before, Directories.snapshot(data));
             Files.write(file, bytes);
@@ -192,7 +203,9 @@ class LogIT {
                 write(client, "missed", 10);
                 client.succeed("CONFIG", "SET", "wal-retention-bytes", 1);
                 client.succeed("SAVE");
-                Await.await("retention", () -> Long.parseLong(Await.field(client.text("INFO"), "wal_start")) > read + 150_000);
+                Await.await(
+                        "retention",
+                        () -> Long.parseLong(Await.field(client.text("INFO"), "wal_start")) > read + 150_000);
                 List<String> rest = drain(follower);
                 assertEquals("missed9", rest.get(rest.size() - 1));
                 assertTrue(notices.get(0).startsWith("retention deleted offsets "), notices.toString());
@@ -219,7 +232,9 @@ class LogIT {
             new Random(1).nextBytes(large);
             client.succeed("HSET", "hash", "field", large);
             client.succeed("ZADD", "zset", 1, large);
-            Object[] members = IntStream.range(0, 60_000).mapToObj(i -> i + "m".repeat(400)).toArray();
+            Object[] members = IntStream.range(0, 60_000)
+                    .mapToObj(i -> i + "m".repeat(400))
+                    .toArray();
             members[0] = "SADD";
             members[1] = "set";
             client.succeed(members);
@@ -230,7 +245,9 @@ class LogIT {
             arguments.add(data.toString());
             Path output = path.resolve("output");
             Process process = new ProcessBuilder(JavaCommand.of(
-                            List.of("-Xmx" + heapMegabytes + "m", "-XX:+UseSerialGC"), Cairn.class.getName(), arguments))
+                            List.of("-Xmx" + heapMegabytes + "m", "-XX:+UseSerialGC"),
+                            Cairn.class.getName(),
+                            arguments))
                     .redirectOutput(output.toFile())
                     .start();
             String messages = new String(process.getErrorStream().readAllBytes(), StandardCharsets.UTF_8);

@@ -18,6 +18,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
@@ -30,6 +31,11 @@ final class PeersUnderLoadIT {
 
     @TempDir
     Path path;
+
+    @AfterEach
+    void directoriesAreSound() throws IOException {
+        Soundness.requireAll(path);
+    }
 
     @Seeded(runs = 1, longRuns = 20)
     void redis70(long seed) throws Exception {

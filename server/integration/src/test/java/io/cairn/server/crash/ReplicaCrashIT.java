@@ -18,6 +18,7 @@ import java.util.SplittableRandom;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
@@ -39,6 +40,11 @@ class ReplicaCrashIT {
 
     @TempDir
     Path path;
+
+    @AfterEach
+    void directoriesAreSound() throws IOException {
+        Soundness.requireAll(path);
+    }
 
     @Seeded(runs = 2, longRuns = 20)
     void replicaComesBackWithWholeData(long seed) throws Exception {
@@ -65,6 +71,7 @@ class ReplicaCrashIT {
                     }
                     replica.awaitEnd();
                 }
+                Soundness.require(data);
             }
             try (ServerChild replica = follow(data, primary, null, 0);
                     RespClient reads = replica.connect()) {

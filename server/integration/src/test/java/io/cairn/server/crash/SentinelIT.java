@@ -1,10 +1,12 @@
 package io.cairn.server.crash;
 
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -30,6 +32,11 @@ class SentinelIT {
 
     @TempDir
     Path path;
+
+    @AfterEach
+    void directoriesAreSound() throws IOException {
+        Soundness.requireAll(path);
+    }
 
     @Test
     void threeCairns() throws Exception {
