@@ -18,6 +18,7 @@ import io.cairn.snapshot.peer.RespClient;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -136,6 +137,20 @@ class StatusIT {
             assertLine("127.0.0.1:" + low.port() + " +" + lowId.substring(0, 8) + " +primary +\\w+ +100 +0 .*", run);
             assertLine("  127.0.0.1:" + replica.port() + " +\\w{8} +replica +down( +-)+", run);
             assertLine("critical on 127.0.0.1:" + replica.port() + " \\(unreachable\\): .*no server at.*", run);
+        }
+    }
+
+    @Test
+    void showsSynchronousReplication() throws IOException {
+        try (RunningServer primary = RunningServer.start("--port", freePort(), "--min-replicas-to-ack", "1");
+                RunningServer replica =
+                        RunningServer.start("--port", freePort(), "--replicaof", "127.0.0.1 " + primary.port());
+                RespClient client = new RespClient(primary.port())) {
+            awaitInfo(client, "quorum_state:ok");
+            String counts = "127.0.0.1:" + replica.port() + ", online, lag .*, counts for the quorum";
+            String quorum = "Quorum +ok, 1 of 1 counting replica must acknowledge, committed offset [0-9]+, .*";
+            Pattern expected = Pattern.compile(counts + "\n" + quorum);
+            await("the replica counts", () -> expected.matcher(status("-p", primary.port()).out()).find());
         }
     }
 
