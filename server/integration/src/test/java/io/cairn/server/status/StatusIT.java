@@ -150,7 +150,9 @@ class StatusIT {
             String counts = "127.0.0.1:" + replica.port() + ", online, lag .*, counts for the quorum";
             String quorum = "Quorum +ok, 1 of 1 counting replica must acknowledge, committed offset [0-9]+, .*";
             Pattern expected = Pattern.compile(counts + "\n" + quorum);
-            await("the replica counts", () -> expected.matcher(status("-p", primary.port()).out()).find());
+            await(
+                    "the replica counts",
+                    () -> expected.matcher(status("-p", primary.port()).out()).find());
         }
     }
 
