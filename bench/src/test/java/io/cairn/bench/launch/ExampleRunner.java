@@ -56,7 +56,7 @@ final class ExampleRunner implements AutoCloseable {
 
     /** Any other program fails the test, so that a new example is either executed or excluded deliberately. */
     private static final Pattern PROGRAMS = Pattern.compile(
-            "(until )?((bin/)?cairn[- ](server|status|config|check|log|backup|load|rdb|rebalance)|redis-(cli|server)|cp|chmod|mkdir)( .*)?");
+            "(until )?((bin/)?cairn[- ](server|status|config|check|log|backup|load|rdb|rebalance)|redis-(cli|server)|cp|chmod|chown|mkdir)( .*)?");
 
     private static final Pattern SERVER =
             Pattern.compile("(bin/)?(cairn[- ]server|redis-server|cairn[- ]backup follow) .*");
@@ -174,6 +174,13 @@ final class ExampleRunner implements AutoCloseable {
         }
         if (line.equals("kill -9 %1")) {
             servers.remove(DEFAULT_PORT).kill();
+            return "";
+        }
+        if (line.startsWith("export ")) {
+            Matcher variable = Pattern.compile("(\\w+)=(\\S+)").matcher(line);
+            while (variable.find()) {
+                shell.export(variable.group(1), variable.group(2));
+            }
             return "";
         }
         assertTrue(PROGRAMS.matcher(line).matches(), "no rule executes or excludes this example: " + line);

@@ -9,7 +9,9 @@ import io.cairn.server.tls.TestAuthority;
 import io.cairn.snapshot.peer.Await;
 import io.cairn.snapshot.peer.PeerProgram;
 import io.cairn.snapshot.peer.RespClient;
+import io.cairn.snapshot.peer.S3Server;
 import java.io.IOException;
+import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -193,8 +195,8 @@ class ManualIT {
 
     @Test
     void backup() throws IOException {
-        examples.before("cairn-backup list", () -> awaitBaseBackup("redis-cli"));
-        examples.before("cairn-backup flush -p", () -> {
+        examples.before("cairn backup list", () -> awaitBaseBackup("redis-cli"));
+        examples.before("cairn backup flush -p", () -> {
             examples.run("redis-cli set cart:7 boots");
             examples.run("redis-cli flushall");
         });
@@ -202,12 +204,40 @@ class ManualIT {
             assertEquals("\"boots\"\n", examples.run("redis-cli -p 6380 get cart:7"));
             examples.stop(6380);
         });
-        examples.before("cairn-backup follow", () -> {
+        examples.before("cairn backup follow", () -> {
             assertEquals("\"boots\"\n", examples.run("redis-cli get cart:7"));
             examples.run(REDIS + " --requirepass secret");
         });
         examples.before("flush --socket", () -> awaitBaseBackup("redis-cli -s /backup/redis.replica/cairn.sock"));
-        examples.runPage("docs/backup.md");
+        try (S3Server s3 = new S3Server(directory.resolve("s3"))) {
+            prepareLostMachine(s3);
+            examples.runPage("docs/backup.md");
+        }
+    }
+
+    /** The server archives to a bucket, and then loses its data directory. */
+    private void prepareLostMachine(S3Server s3) throws IOException {
+        examples.mapPort(9000, URI.create(s3.endpoint()).getPort());
+        examples.substitute("https://", "http://");
+        examples.substitute("=KEY", "=" + S3Server.ACCESS_KEY);
+        examples.substitute("=SECRET", "=" + S3Server.SECRET_KEY);
+        examples.substitute("-R cairn:", "-R " + Files.getAttribute(directory, "unix:uid"));
+        examples.before("restore https:", () -> {
+            examples.run("redis-cli set cart:8 rope");
+            awaitFlush();
+            examples.run("kill -9 %1");
+            Files.move(directory.resolve("var/lib/cairn"), directory.resolve("lost"));
+        });
+        examples.before("exists cart:7", () -> {
+            assertEquals("\"rope\"\n", examples.run("redis-cli get cart:8"));
+            awaitFlush();
+        });
+    }
+
+    private void awaitFlush() throws IOException {
+        try (RespClient client = examples.connect(6379)) {
+            Await.await("a base backup and its WAL", () -> client.call("BACKUP", "FLUSH") instanceof Long);
+        }
     }
 
     private void awaitBaseBackup(String client) throws IOException {

@@ -9,6 +9,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -26,6 +27,7 @@ final class Shell implements AutoCloseable {
 
     private final Path directory;
     private final List<Job> jobs = new ArrayList<>();
+    private final Map<String, String> exported = new HashMap<>();
 
     /** A command that has been started, with the file that receives its output. */
     record Job(String command, Process process, Path log) {
@@ -58,6 +60,11 @@ final class Shell implements AutoCloseable {
         }
     }
 
+    /** Sets an environment variable for the commands that follow. */
+    void export(String name, String value) {
+        exported.put(name, value);
+    }
+
     Job start(String command) throws IOException {
         Path log = Files.createTempFile(directory, "output", ".log");
         ProcessBuilder builder = new ProcessBuilder("bash", "-c", command)
@@ -70,6 +77,7 @@ final class Shell implements AutoCloseable {
         environment.put("CAIRN_NO_BUILD", "1");
         environment.put("CAIRN_JAVA_OPTS", "-XX:TieredStopAtLevel=1"); // these processes are short-lived
         environment.put("REDISCLI_CLUSTER_YES", "1");
+        environment.putAll(exported);
         Job job = new Job(command, builder.start(), log);
         jobs.add(job);
         job.process().getOutputStream().close();
