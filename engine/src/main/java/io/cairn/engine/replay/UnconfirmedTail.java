@@ -45,6 +45,11 @@ public final class UnconfirmedTail implements CommittedOffset.Tail {
         };
     }
 
+    /** Returns whether a command has the form of a {@link #marker}. */
+    public static boolean isMarker(byte[][] args) {
+        return args.length == 2 && ControlCommand.of(args) == ControlCommand.PING;
+    }
+
     @Override
     public int @Nullable [] keyHashes(Keyspace keyspace) {
         Wal wal = keyspace.wal();
@@ -89,7 +94,7 @@ public final class UnconfirmedTail implements CommittedOffset.Tail {
 
     /** Returns the offset in a PING that ends at {@code end}, or 0 if it has none. */
     private static long offsetIn(byte[][] ping, long end) {
-        String text = ping.length == 2 ? new String(ping[1], StandardCharsets.US_ASCII) : "";
+        String text = isMarker(ping) ? new String(ping[1], StandardCharsets.US_ASCII) : "";
         long offset = text.matches("[0-9]{1,18}") ? Long.parseLong(text) : 0;
         return offset < end ? offset : 0;
     }

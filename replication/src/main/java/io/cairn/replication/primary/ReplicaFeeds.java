@@ -452,7 +452,8 @@ public final class ReplicaFeeds {
         }
         waiters.tick(now);
         ping(now, current.pingPeriodMillis());
-        long committed = quiet ? -1 : engine.context().committed().takeUnrecorded();
+        boolean keepsOffset = quiet || engine.context().isPaused(); // a replica may be catching up with a fixed offset
+        long committed = keepsOffset ? -1 : engine.context().committed().takeUnrecorded();
         if (committed >= 0) {
             log(UnconfirmedTail.marker(committed));
         }
@@ -496,7 +497,8 @@ public final class ReplicaFeeds {
             boolean asks = false;
             boolean asksSynced = false;
             for (byte[][] next = outOfBand.poll(); next != null; next = outOfBand.poll()) {
-                if (mayLog) {
+                // A pause may have begun since a marker was queued. The check is conclusive within a batch.
+                if (mayLog && !(UnconfirmedTail.isMarker(next) && engine.context().isPaused())) {
                     batch.logOutOfBand(next);
                     asksSynced |= next == GETACK_SYNCED;
                     asks |= next == GETACK || asksSynced;
