@@ -81,6 +81,10 @@ public final class StartupRules {
     private void engine() {
         require(() -> only(Directives.MEMORY_BUDGET).options(), Directives.MEMORY_BUDGET);
         require(() -> only(Directives.WAL, Directives.ENGINE).options(), Directives.WAL, Directives.ENGINE);
+        require(
+                () -> only(Directives.WAL).replicasToAck(configuration.text(Directives.MIN_REPLICAS_TO_ACK)),
+                Directives.MIN_REPLICAS_TO_ACK,
+                Directives.WAL);
         require(() -> only(Directives.ROCKS_BLOCK_CACHE).options(), Directives.ROCKS_BLOCK_CACHE);
         require(() -> only(Directives.ROCKS_MEMTABLE).options(), Directives.ROCKS_MEMTABLE);
         require(() -> new EngineSettings(configuration).options());

@@ -119,13 +119,8 @@ public final class EngineSettings {
     public void follow(Engine engine) {
         EngineContext context = engine.context();
         configuration.follow(Directives.LAZY_EXPIRE, value -> context.lazyExpire(value.equals("yes")));
-        configuration.follow(Directives.MIN_REPLICAS_TO_ACK, value -> {
-            int replicas = Integer.parseInt(value);
-            if (replicas > 0 && !configuration.isYes(Directives.WAL)) {
-                throw new ConfigException("min-replicas-to-ack requires the WAL, but this node runs with 'wal no'");
-            }
-            context.committed().require(replicas);
-        });
+        configuration.follow(
+                Directives.MIN_REPLICAS_TO_ACK, value -> context.committed().require(replicasToAck(value)));
         configuration.follow(Directives.IMPORT_MODE, value -> context.importMode(value.equals("yes")));
         for (Directive eviction : new Directive[] {
             Directives.MAXMEMORY,
@@ -163,6 +158,15 @@ public final class EngineSettings {
             configuration.follow(limit, value -> context.limits(limits()));
         }
         configuration.follow(Directives.MIN_FREE, value -> engine.janitor().minFreeBytes(Long.parseLong(value)));
+    }
+
+    /** Parses a value of {@code min-replicas-to-ack}, and refuses one that this node cannot fulfill. */
+    public int replicasToAck(String value) {
+        int replicas = Integer.parseInt(value);
+        if (replicas > 0 && !configuration.isYes(Directives.WAL)) {
+            throw new ConfigException("min-replicas-to-ack requires the WAL, but this node runs with 'wal no'");
+        }
+        return replicas;
     }
 
     /** Applies the directives of the WAL, now and whenever they change. The WAL must be open. */

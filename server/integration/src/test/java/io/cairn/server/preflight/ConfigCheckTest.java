@@ -133,6 +133,7 @@ class ConfigCheckTest {
             strings = {
                 "memory-budget 64mb",
                 "wal no",
+                "min-replicas-to-ack 1\nengine memory\nwal no",
                 "dir $DIR/base.conf",
                 "rocksdb-write-buffer-bytes 1",
                 "archive-dir a\narchive-command true",
