@@ -25,13 +25,17 @@ public final class Dependency {
         }
     }
 
-    /** Returns the ticket if it is pending or abandoned, and otherwise 0. */
+    /** Returns the ticket, or 0 if it is known to be committed. */
     public long unconfirmed(CommittedOffset committed) {
+        forgetIfCommitted(committed);
+        return ticket.get();
+    }
+
+    /** Removes the ticket if it is committed. */
+    public void forgetIfCommitted(CommittedOffset committed) {
         long own = ticket.get();
-        if (own == 0 || committed.isPending(own) || committed.isAbandoned(own)) {
-            return own;
+        if (own != 0 && !committed.isPending(own) && !committed.isAbandoned(own)) {
+            ticket.compareAndSet(own, 0);
         }
-        ticket.compareAndSet(own, 0);
-        return 0;
     }
 }

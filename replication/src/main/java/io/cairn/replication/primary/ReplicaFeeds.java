@@ -498,7 +498,8 @@ public final class ReplicaFeeds {
             boolean asksSynced = false;
             for (byte[][] next = outOfBand.poll(); next != null; next = outOfBand.poll()) {
                 // A pause may have begun since a marker was queued. The check is conclusive within a batch.
-                if (mayLog && !(UnconfirmedTail.isMarker(next) && engine.context().isPaused())) {
+                if (mayLog
+                        && !(UnconfirmedTail.isMarker(next) && engine.context().isPaused())) {
                     batch.logOutOfBand(next);
                     asksSynced |= next == GETACK_SYNCED;
                     asks |= next == GETACK || asksSynced;

@@ -52,7 +52,7 @@ final class ReplicaWait {
     void send(ReplyQueue queue, long ticket, Queue<ReplyBuffer.Chunk> chunks) {
         UnconfirmedOutput output = queue.unconfirmed();
         if (output.isEmpty() && !committed.isPending(ticket) && !committed.isAbandoned(ticket)) {
-            queue.send(chunks);
+            sendNow(queue, chunks);
             return;
         }
         if (queue.isClosed()) {
@@ -124,10 +124,16 @@ final class ReplicaWait {
                 && !committed.isAbandoned(output.firstTicket())) {
             counters.replicaAckWaits.increment();
             counters.replicaAckWaitMicros.add(Math.max(0, nowNanos - output.firstNanos()) / 1000);
-            output.passFirst(queue::send);
+            output.passFirst(chunks -> sendNow(queue, chunks));
             hasSent = true;
         }
         return hasSent;
+    }
+
+    /** Also forgets a committed ticket, which after two more role changes could be mistaken for an abandoned one. */
+    private void sendNow(ReplyQueue queue, Queue<ReplyBuffer.Chunk> chunks) {
+        queue.owner().session().dependency().forgetIfCommitted(committed);
+        queue.send(chunks);
     }
 
     /** The outcome of the write is unknown, so neither success nor an error can be reported. */

@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.cairn.engine.keyspace.EngineContext;
 import io.cairn.server.config.ConfigException;
 import io.cairn.server.support.Logged;
 import io.cairn.server.support.RawClient;
@@ -98,6 +99,40 @@ final class MissingReplicasIT {
     }
 
     @Test
+    void keepsAnIdleClientThroughRepeatedChangesOfHistory() throws IOException {
+        try (SynchronousPair pair = new SynchronousPair()) {
+            pair.stall();
+            RawClient idle = pair.held("SET k v");
+            pair.resume();
+            assertEquals(OK, idle.reply());
+            pair.stall();
+            RawClient writer = pair.held("SET k w");
+            EngineContext context = pair.primary.context();
+            for (int i = 0; i < 2; i++) {
+                context.exclusively(() -> context.keyspace(context.keyspace())); // as after a storage failure
+            }
+            assertEquals("", writer.readAll());
+            assertEquals("+PONG\r\n", call(idle, "PING"));
+        }
+    }
+
+    @Test
+    void recordsNoCommittedOffsetWhileWritesArePaused() throws IOException {
+        try (SynchronousPair pair = new SynchronousPair()) {
+            pair.stall();
+            RawClient writer = pair.held("SET k v");
+            call(pair.admin, "CLIENT PAUSE " + LONG + " WRITE");
+            List<Long> before = markers(pair);
+            pair.resume();
+            assertEquals(OK, writer.reply());
+            call(pair.admin, "XREAD BLOCK 300 STREAMS absent $"); // lets several ticks pass
+            assertEquals(before, markers(pair));
+            call(pair.admin, "CLIENT UNPAUSE");
+            Await.await("the marker is logged", () -> markers(pair).size() > before.size());
+        }
+    }
+
+    @Test
     void holdsOnlyReadsOfTheTailAfterAPromotion() throws IOException {
         try (SynchronousPair pair = new SynchronousPair();
                 RawClient promoted = pair.replica.connect();
@@ -146,15 +181,20 @@ final class MissingReplicasIT {
         }
     }
 
+    /** Returns the committed offsets that the primary has recorded in its WAL. */
+    private static List<Long> markers(SynchronousPair pair) throws IOException {
+        return Logged.lines(Logged.bytes(pair.primary)).stream()
+                .filter(line -> line.matches("ping \\d+"))
+                .map(line -> Long.parseLong(line.substring("ping ".length())))
+                .toList();
+    }
+
     /** Sets the key {@code old}, and waits until the WAL records that the write is committed. */
     private static void writeAndAwaitMarker(SynchronousPair pair) throws IOException {
         String write = "MSET old v padding " + "x".repeat(1000);
         long before = pair.primary.context().keyspace().end();
         assertEquals(OK, call(pair.admin, write));
         long within = before + write.length(); // the logged form is longer, and no PING is this long
-        Await.await(
-                "the committed offset is logged",
-                () -> Logged.lines(Logged.bytes(pair.primary)).stream()
-                        .anyMatch(line -> line.matches("ping \\d+") && Long.parseLong(line.substring(5)) >= within));
+        Await.await("the marker is logged", () -> markers(pair).stream().anyMatch(offset -> offset >= within));
     }
 }

@@ -115,7 +115,7 @@ final class SynchronousPair implements AutoCloseable {
 
     /** Returns a field of the primary's INFO. */
     long number(String field) throws IOException {
-        return Long.parseLong(Await.field(admin.call("INFO", "clients", "stats", "replication"), field));
+        return Long.parseLong(Await.field(admin.call("INFO", "everything"), field));
     }
 
     void closeClients() throws IOException {
