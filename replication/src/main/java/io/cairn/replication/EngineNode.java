@@ -11,6 +11,7 @@ import io.cairn.wal.Wal;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
+import java.util.Set;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -44,7 +45,7 @@ public final class EngineNode implements LocalNode {
         this.id = engine.options().newId().get();
     }
 
-    /** Reads the stored state. The engine must have been recovered and put into its role. */
+    /** Reads the stored state. The engine must have been recovered. */
     synchronized VoterState load() throws IOException {
         Wal wal = engine.wal();
         QuorumFile file = wal == null ? null : QuorumFile.read(directory);
@@ -52,14 +53,14 @@ public final class EngineNode implements LocalNode {
             return state;
         }
         state = file.state();
-        boolean isOriginal = file.isOriginal(directory);
         Membership membership = state.membership();
-        boolean isCopyOfPrimary = !isOriginal
-                && engine.isReplica()
-                && membership != null
-                && membership.epoch().node().equals(file.node());
-        id = isCopyOfPrimary ? id : file.node();
-        String loss = isOriginal ? lossOf(file, wal.recovery()) : "the data directory was copied or restored";
+        if (!file.isCopy(directory)) {
+            id = file.node(); // a copy gets a new ID, so that it cannot answer for the original in an election
+        } else if (membership != null && membership.current().members().equals(Set.of(file.node()))) {
+            state = VoterState.NONE; // there is no member that the copy could hear from
+        }
+        String loss =
+                file.isOriginal(directory) ? lossOf(file, wal.recovery()) : "the data directory was copied or restored";
         if (loss != null && state.group() != null) {
             LOG.warn("this node may lack writes that it has acknowledged reason=\"{}\" offset={}", loss, offset());
             state = wal.recovery().created() ? state.withoutProgress() : state.withLostTail();

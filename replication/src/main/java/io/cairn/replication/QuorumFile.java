@@ -111,9 +111,15 @@ record QuorumFile(String node, String stamp, @Nullable String bootId, long offse
         DataDirectory.syncDirectory(directory);
     }
 
-    /** Whether the directory is the one that this file was written in, rather than a copy. */
+    /** Whether the marker is unchanged, which rules out that the directory was restored in place. */
     boolean isOriginal(Path directory) throws IOException {
         return Files.exists(directory.resolve(MARKER)) && stamp.equals(stampOf(directory));
+    }
+
+    /** Whether the marker is another file than it was, so that the original directory may still be in use. */
+    boolean isCopy(Path directory) throws IOException {
+        Path marker = directory.resolve(MARKER);
+        return Files.exists(marker) && !stamp.startsWith(Files.getAttribute(marker, "unix:ino") + "@");
     }
 
     /** Returns the stamp of a directory, and creates the marker if it is missing. */

@@ -2,6 +2,7 @@ package io.cairn.replication;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -95,6 +96,16 @@ class EngineNodeTest {
         node.close();
         Files.delete(directory.resolve("quorum.id"));
         assertTrue(restart("first").mayHaveLostTail());
+    }
+
+    @Test
+    void givesACopyOfTheDirectoryANewId() throws IOException {
+        String id = node.id();
+        node.close();
+        Path marker = directory.resolve("quorum.id");
+        Files.copy(Files.move(marker, directory.resolve("original")), marker);
+        assertEquals(STATE.withLostTail(), restart("first"));
+        assertNotEquals(id, node.id());
     }
 
     @Seeded(runs = 1, longRuns = 20)

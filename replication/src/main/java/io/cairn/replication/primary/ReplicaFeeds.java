@@ -163,16 +163,32 @@ public final class ReplicaFeeds {
         if (!hello.rdbOnly()) {
             engine.context().followed();
         }
-        Leader primary = leader;
-        Greeting greeting = hello.greeting();
-        if (primary != null && greeting != null && !hello.isFetching() && !hello.rdbOnly() && !engine.isReplica()) {
-            feed.quorum(new FeedQuorum(primary, greeting.report(), peer, wal));
-        }
         feeds.add(feed);
+        if (!attach(feed, wal)) {
+            feed.drop("this primary needs a new epoch");
+            return null;
+        }
         if (!resync.partial() || !startPartialResync(feed, resync, identity, wal)) {
             snapshots.execute(() -> fullResync(feed, id != null));
         }
         return feed;
+    }
+
+    /**
+     * Lets a Cairn replica take part in the failover protocol. Returns false if this node has just become a candidate.
+     * The feed must be listed already, so that it is dropped if that happens later.
+     */
+    private boolean attach(ReplicaFeed feed, Wal wal) {
+        Leader primary = leader;
+        Greeting greeting = feed.hello().greeting();
+        if (primary == null || greeting == null || feed.hello().isFetching() || feed.hello().rdbOnly()) {
+            return true;
+        }
+        Leader.Phase phase = primary.phase();
+        if (phase == Leader.Phase.LEADING) {
+            feed.quorum(new FeedQuorum(primary, greeting.report(), feed.peer(), wal));
+        }
+        return phase == Leader.Phase.LEADING || phase == Leader.Phase.STOPPED;
     }
 
     /** Returns why a primary that may lack committed writes must not serve a replica, or null if it may. */

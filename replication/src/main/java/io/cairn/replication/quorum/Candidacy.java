@@ -47,7 +47,8 @@ final class Candidacy {
             return;
         }
         reports.put(report.node(), report);
-        latest = latest.max(report.fence());
+        // A node that was restored from a copy may have held its epoch before, and must not use it again.
+        latest = latest.max(report.fence()).max(report.adopted().equals(epoch) ? epoch.next(epoch.node()) : epoch);
         if (address != null) {
             addresses.put(report.node(), address);
         }

@@ -182,6 +182,7 @@ public final class Leader {
             enter(Phase.LEADING, null);
             unconfirmedStart = own.offset();
             resume(own);
+            warnOfLowerAcks();
         } else {
             stand(own.fence().next(own.node()), List.of());
         }
@@ -250,12 +251,15 @@ public final class Leader {
         }
         if (group.equals(voter.state().group())) {
             boolean isFirst = unconfirmedStart >= 0 && greeted.add(other.node());
-            if (isFirst && other.adopted().equals(now.epoch()) && other.offset() > unconfirmedStart) {
+            Membership theirs = other.membership();
+            boolean isSameEpoch = theirs != null && theirs.epoch().equals(now.epoch());
+            boolean hasMore = (isFirst && other.offset() > unconfirmedStart) || (theirs != null && theirs.isNewerThan(now));
+            if (isSameEpoch && hasMore) {
                 LOG.warn(
                         "a replica has writes that this primary has lost replica={} offset={}",
                         other.node(),
                         other.offset());
-                voter.loseTail(unconfirmedStart);
+                voter.loseTail(unconfirmedStart < 0 ? voter.node().offset() : unconfirmedStart);
                 stand(now.epoch().next(voter.node().id()), List.of());
             } else {
                 noteFence(other, now);
@@ -271,12 +275,11 @@ public final class Leader {
     /** A replica that is pointed at an unrelated primary must not replace that primary's data with its own. */
     private boolean isFormerReplica(Greeting greeting) {
         Membership theirs = greeting.report().membership();
-        if (theirs == null) {
-            return false;
+        if (!reconfiguration.isInCluster()) {
+            return greeting.role() == Greeting.Role.RETURNING || (theirs != null && unconfirmedStart == 0);
         }
-        return reconfiguration.isInCluster()
-                ? theirs.contains(voter.node().id())
-                : greeting.role() == Greeting.Role.RETURNING || unconfirmedStart == 0;
+        String self = voter.node().id();
+        return theirs == null ? greeting.report().fence().node().equals(self) : theirs.contains(self);
     }
 
     /** Registers a replica that is about to be sent data, with the report from its greeting. */
@@ -308,7 +311,7 @@ public final class Leader {
     public synchronized void logged(Follower follower, long offset) {
         boolean isFirst = follower.logged() < 0;
         follower.log(offset);
-        if (isFirst || !status.isAvailable()) {
+        if (isFirst || (!status.isAvailable() && !cannotSave)) {
             step();
         } else {
             commit();
@@ -413,7 +416,8 @@ public final class Leader {
     private void elect(Candidacy running) {
         Election election = running.evaluate();
         Membership newest = election.membership();
-        hasCompleteWal = election.verdict() == Election.Verdict.WON;
+        hasCompleteWal =
+                election.verdict() == Election.Verdict.WON && (!election.isBestEffort() || running.hasHeardAnother());
         if (isForced || acks == 0) {
             LOG.warn(
                     "becoming the primary without an election; acknowledged writes may be lost epoch={} acks={}"
@@ -424,7 +428,7 @@ public final class Leader {
             win(running, new Membership(running.epoch(), 1, alone(), null));
         } else if (election.verdict() == Election.Verdict.BEHIND) {
             fetch(running, election.mostAdvanced());
-        } else if (hasCompleteWal && newest != null && (running.hasHeardAnother() || isAlone(newest))) {
+        } else if (hasCompleteWal && newest != null && running.hasHeardAnother()) {
             if (election.isBestEffort()) {
                 LOG.warn(
                         "too few members are known to have their whole WAL, continuing with the most advanced one;"
@@ -474,6 +478,16 @@ public final class Leader {
         if (voter.lead(running.group(), first, false)) {
             enter(Phase.LEADING, null);
             resume(voter.report());
+            warnOfLowerAcks();
+        }
+    }
+
+    private void warnOfLowerAcks() {
+        if (membership != null && acks < membership.current().acks()) {
+            LOG.warn(
+                    "min-replicas-to-ack on this node is lower than its group had, and now takes effect from={} to={}",
+                    membership.current().acks(),
+                    acks);
         }
     }
 
@@ -504,6 +518,7 @@ public final class Leader {
 
     /** Starts to wait for replicas. A node that had N at 0 has acknowledged its WAL already, so it need not recover. */
     private void found() {
+        unconfirmedStart = hasCompleteWal ? -1 : unconfirmedStart;
         Epoch epoch = voter.state().fence().next(voter.node().id());
         change(new Membership(epoch, 0, alone(), null), !hasCompleteWal);
     }

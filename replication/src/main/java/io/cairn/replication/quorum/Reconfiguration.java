@@ -14,9 +14,10 @@ import org.slf4j.LoggerFactory;
  *
  * <ul>
  *   <li>A replica joins once it has caught up and can be promoted.
- *   <li>In a cluster, a member leaves when it has left the shard. Otherwise it leaves when it has been absent for a
- *       long time, or when a newcomer can take its place. A member that cannot be promoted leaves in both cases. Unless
- *       it has left the shard, a member stays while fewer than N replicas would remain.
+ *   <li>A member leaves when it cannot be promoted, unless fewer than N replicas would remain.
+ *   <li>In a cluster, a member leaves when it has left the shard.
+ *   <li>Outside a cluster, an absent member leaves when a newcomer takes its place. It also leaves after a long time if
+ *       2N + 1 members remain. With fewer, its return could complete a change without a write quorum.
  *   <li>A lower N takes effect without the old quorum if that does not respond.
  * </ul>
  *
@@ -122,12 +123,16 @@ final class Reconfiguration {
         Set<String> ineligible = followers.nodes(follower -> follower.report().eligibility() != Eligibility.ELIGIBLE);
         ineligible.removeAll(followers.nodes(follower -> follower.confirmsIn(now.epoch())));
         for (String member : old) {
+            if (member.equals(now.epoch().node())) {
+                continue;
+            }
             boolean isAbsent = !present.contains(member);
             if (departed != null && isAbsent && departed.test(member)) {
                 members.remove(member);
-            } else if (members.size() - 1 > acks && !member.equals(now.epoch().node())) {
-                boolean isOverdue = lastPresentMillis.getOrDefault(member, Long.MAX_VALUE) < absentSinceMillis;
-                if (ineligible.contains(member) || (departed == null && isAbsent && (isOverdue || newcomers-- > 0))) {
+            } else if (members.size() - 1 > acks) {
+                boolean isOverdue = lastPresentMillis.getOrDefault(member, Long.MAX_VALUE) < absentSinceMillis
+                        && members.size() - 1 > 2L * acks;
+                if (ineligible.contains(member) || (departed == null && isAbsent && (newcomers-- > 0 || isOverdue))) {
                     members.remove(member);
                 }
             }

@@ -47,6 +47,7 @@ public final class Voter {
     private final LocalNode node;
     private volatile VoterState state; // written under this object's monitor
     private volatile boolean followsAsynchronously;
+    private volatile boolean isChained;
 
     /** @param stored the state that the node last saved, marked if the WAL may have lost its tail since */
     public Voter(LocalNode node, VoterState stored) {
@@ -127,7 +128,7 @@ public final class Voter {
         if (!own.isSynchronous()) {
             return acks > 0 && !followsAsynchronously;
         }
-        return !own.isMember() || own.mayHaveLostTail() || own.eligibility() != Eligibility.ELIGIBLE;
+        return isChained || !own.isMember() || own.mayHaveLostTail() || own.eligibility() != Eligibility.ELIGIBLE;
     }
 
     // ---- as a replica
@@ -167,11 +168,16 @@ public final class Voter {
         if (reply.role() == Greeting.Role.CANDIDATE) {
             return change(joined.withFence(other.fence())) ? Decision.REPORT : Decision.WAIT;
         }
-        if (reply.role() != Greeting.Role.PRIMARY) {
-            if (!mayLeave && !other.adopted().isAfter(own.adopted())) {
+        isChained = reply.role() != Greeting.Role.PRIMARY;
+        if (isChained) {
+            boolean keepsProgress = isSameGroup && own.isSynchronous() && continues(other, own, relation);
+            if (!keepsProgress && !mayLeave && other.membership() != null) {
                 return Decision.REFUSE;
             }
-            change(joined.withoutProgress().withSource(address)); // a chained replica learns of no epochs
+            // A chained replica is sent no announcements, so it cannot adopt the epoch of the bytes that it receives.
+            change((keepsProgress ? joined : joined.withoutProgress())
+                    .withFence(other.fence())
+                    .withSource(address));
             return Decision.FOLLOW;
         }
         if (isSameGroup && own.isSynchronous() && !continues(other, own, relation)) {
@@ -181,11 +187,11 @@ public final class Voter {
         return Decision.FOLLOW;
     }
 
-    /** Whether a primary's WAL has every committed write that this node has. */
-    private static boolean continues(Report primary, Report own, Relation relation) {
-        return primary.adopted().equals(own.adopted())
-                ? relation != Relation.DIVERGED && !own.isAheadOf(primary)
-                : primary.adopted().isAfter(own.adopted());
+    /** Whether another node's WAL has every committed write that this node has. */
+    private static boolean continues(Report other, Report own, Relation relation) {
+        return other.adopted().equals(own.adopted())
+                ? relation != Relation.DIVERGED && !own.isAheadOf(other)
+                : other.adopted().isAfter(own.adopted());
     }
 
     /**

@@ -86,6 +86,10 @@ final class ModelLink {
         return isOpen;
     }
 
+    boolean isOnline() {
+        return isOpen && isOnline;
+    }
+
     void close() {
         if (isOpen) {
             isOpen = false;
@@ -112,24 +116,26 @@ final class ModelLink {
             common = world.random().nextInt(common + 1);
         }
         replica.truncate(common);
+        replica.disconnectReplicas("the history has changed");
         int position = common;
         up.send(() -> psync(hello, position));
     }
 
     private void psync(Report hello, int position) {
-        if (primary.leader.phase() != Leader.Phase.LEADING) {
+        boolean isLeading = primary.leader.phase() == Leader.Phase.LEADING;
+        if (!isLeading && !primary.isLinkUp()) {
             close();
             return;
         }
         leader = primary.leader;
-        follower = leader.attach(hello);
+        follower = isLeading ? leader.attach(hello) : null;
         sent = position;
         down.send(() -> isOnline = true);
         pump();
     }
 
     void pump() {
-        if (!isOpen || follower == null) {
+        if (!isOpen || leader == null) {
             return;
         }
         while (sent < primary.logged()) {
@@ -142,7 +148,7 @@ final class ModelLink {
             });
         }
         Report latest = leader.announcement();
-        if (sent == primary.wal.size() && latest != null && !latest.equals(announced)) {
+        if (follower != null && sent == primary.wal.size() && latest != null && !latest.equals(announced)) {
             announced = latest;
             down.send(() -> {
                 epoch = replica.voter.adopt(address, latest) ? latest.adopted() : null;
@@ -157,7 +163,7 @@ final class ModelLink {
     }
 
     void tick() {
-        if (!isOnline) {
+        if (!isOnline || follower == null) {
             return;
         }
         Report now = replica.voter.report();

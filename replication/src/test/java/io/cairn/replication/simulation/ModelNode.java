@@ -29,6 +29,7 @@ final class ModelNode implements LocalNode, Leader.Host {
     ModelNode source; // null on a primary
     boolean isUp;
     boolean isAvailable;
+    Eligibility eligibility = Eligibility.ELIGIBLE;
 
     private final ModelGroup group;
     private final World world;
@@ -156,7 +157,12 @@ final class ModelNode implements LocalNode, Leader.Host {
 
     Greeting greet(Greeting greeting, ModelNode from) {
         Greeting reply = leader.greet(greeting, new Address("", from.port));
-        return reply != null ? reply : new Greeting(Greeting.Role.DISCONNECTED, voter.report());
+        Greeting.Role role = isLinkUp() ? Greeting.Role.REPLICA : Greeting.Role.DISCONNECTED;
+        return reply != null ? reply : new Greeting(role, voter.report());
+    }
+
+    boolean isLinkUp() {
+        return link != null && link.isOnline();
     }
 
     // ---- LocalNode
@@ -178,7 +184,7 @@ final class ModelNode implements LocalNode, Leader.Host {
 
     @Override
     public Eligibility eligibility() {
-        return Eligibility.ELIGIBLE;
+        return eligibility;
     }
 
     @Override

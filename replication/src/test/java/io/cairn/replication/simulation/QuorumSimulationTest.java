@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import io.cairn.replication.quorum.Election;
+import io.cairn.replication.quorum.Eligibility;
 import io.cairn.replication.quorum.Epoch;
 import io.cairn.replication.quorum.Leader;
 import io.cairn.replication.quorum.Report;
@@ -23,12 +24,13 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Simulates the failover protocol with partitions, crashes, lost tails, emptied and restored directories, added and
- * removed replicas, and changes of N. Any node is promoted at any time and any node is pointed at any primary, which
+ * removed replicas, and changes of N. Any node is promoted at any time and any node is pointed at any other, which
  * covers whatever Sentinel, FAILOVER, FAILOVER ABORT or an operator does. Everything committed must be in the history
  * of every later primary, and once the faults stop, writes must be committed again.
  */
 class QuorumSimulationTest {
     private static final int STEPS = 80;
+    private static final int MAX_NODES = 5;
     private static final Logger QUORUM_LOG = (Logger) LoggerFactory.getLogger(Election.class.getPackageName());
 
     private final Map<ModelNode, ModelNode.Copy> backups = new HashMap<>();
@@ -50,7 +52,7 @@ class QuorumSimulationTest {
         QUORUM_LOG.setLevel(null);
     }
 
-    @Seeded(runs = 40, longRuns = 5000)
+    @Seeded(runs = 30, longRuns = 5000)
     void everyLaterPrimaryHasWhatWasCommitted(long seed) throws InterruptedException {
         simulate(seed, true);
     }
@@ -70,7 +72,7 @@ class QuorumSimulationTest {
         group = new ModelGroup(random.nextBoolean(), 1 + random.nextInt(2));
         holdsElections = withElections;
         ModelNode first = add(null);
-        for (int i = group.acks + random.nextInt(maxNodes(group.acks) - group.acks); i > 0; i--) {
+        for (int i = group.acks + random.nextInt(MAX_NODES - group.acks); i > 0; i--) {
             add(first);
         }
         run(2000);
@@ -90,11 +92,6 @@ class QuorumSimulationTest {
         for (ModelNode node : group.nodes) {
             assertEquals(group.committed, node.wal, () -> "WAL of " + node.port + " under " + primary.port + group);
         }
-    }
-
-    /** Outside a cluster the promise needs a group that cannot split into two write quorums. */
-    private int maxNodes(int acks) {
-        return group.isCluster ? 5 : 2 * acks + 1;
     }
 
     private ModelNode add(ModelNode primary) {
@@ -144,7 +141,7 @@ class QuorumSimulationTest {
             case 8 -> elect(node);
             case 9, 10 -> {
                 ModelNode other = any();
-                if (other != node && other.source == null) {
+                if (other != node && (other.source == null || random.nextBoolean())) {
                     node.follow(other);
                 }
             }
@@ -211,15 +208,14 @@ class QuorumSimulationTest {
         int size = group.nodes.size();
         switch (random.nextInt(6)) {
             case 0 -> {
-                if (size < maxNodes(group.acks) && group.mayDamage()) {
+                if (size < MAX_NODES && group.mayDamage()) {
                     add(primary);
+                    awaitNewcomer();
                 }
             }
             case 1 -> {
                 if (node != primary && size > group.acks + 1 && group.mayDamage()) {
-                    node.crash();
-                    group.nodes.remove(node);
-                    group.departed.add(node.id());
+                    remove(node);
                 }
             }
             case 2 -> changeAcks(size);
@@ -229,6 +225,7 @@ class QuorumSimulationTest {
                     node.empty();
                     // A cluster treats it as a new node.
                     node.source = group.isCluster && node == primary ? other(node) : node.source;
+                    awaitNewcomer();
                 }
             }
             case 4 -> {
@@ -241,13 +238,34 @@ class QuorumSimulationTest {
         }
     }
 
+    /**
+     * Outside a cluster, a newcomer can take the place of a member that is merely cut off. That is safe only if the
+     * group is too small for both sides to proceed.
+     */
+    private void awaitNewcomer() throws InterruptedException {
+        if (!group.isCluster && group.nodes.size() > group.acks + 2) {
+            group.nodes.stream().filter(node -> !node.isUp).forEach(ModelNode::start);
+            run(4000);
+        }
+    }
+
+    private void remove(ModelNode node) throws InterruptedException {
+        if (!group.isCluster) {
+            node.eligibility = Eligibility.PRIORITY_0;
+            run(4000);
+        }
+        node.crash();
+        group.nodes.remove(node);
+        group.departed.add(node.id());
+    }
+
     private ModelNode other(ModelNode node) {
         return group.nodes.get((group.nodes.indexOf(node) + 1) % group.nodes.size());
     }
 
     private void changeAcks(int size) throws InterruptedException {
         int acks = 3 - group.acks;
-        if (size <= acks || size > maxNodes(acks) || !group.mayDamage()) {
+        if (size <= acks || !group.mayDamage()) {
             return;
         }
         boolean lowers = acks < group.acks;

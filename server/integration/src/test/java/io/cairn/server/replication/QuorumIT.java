@@ -71,6 +71,7 @@ class QuorumIT {
 
             passive.call("CONFIG", "SET", "replica-priority", "7");
             primary.awaitCounting(1);
+            assertEquals(0L, primary.call("EXISTS", "key"));
             write(primary, "1");
             passive.awaitInfo("slave_priority:7");
             awaitValue(chained, "1");
