@@ -181,7 +181,10 @@ public final class ReplicaFeeds {
     private boolean attach(ReplicaFeed feed, Wal wal) {
         Leader primary = leader;
         Greeting greeting = feed.hello().greeting();
-        if (primary == null || greeting == null || feed.hello().isFetching() || feed.hello().rdbOnly()) {
+        if (primary == null
+                || greeting == null
+                || feed.hello().isFetching()
+                || feed.hello().rdbOnly()) {
             return true;
         }
         Leader.Phase phase = primary.phase();

@@ -253,7 +253,8 @@ public final class Leader {
             boolean isFirst = unconfirmedStart >= 0 && greeted.add(other.node());
             Membership theirs = other.membership();
             boolean isSameEpoch = theirs != null && theirs.epoch().equals(now.epoch());
-            boolean hasMore = (isFirst && other.offset() > unconfirmedStart) || (theirs != null && theirs.isNewerThan(now));
+            boolean hasMore =
+                    (isFirst && other.offset() > unconfirmedStart) || (theirs != null && theirs.isNewerThan(now));
             if (isSameEpoch && hasMore) {
                 LOG.warn(
                         "a replica has writes that this primary has lost replica={} offset={}",

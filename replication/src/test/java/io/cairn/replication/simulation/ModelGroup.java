@@ -70,7 +70,9 @@ final class ModelGroup {
 
     /** Whether one more node may lose data. The promise holds while some copy of each write survives. */
     boolean mayDamage() {
-        boolean may = isSettled() || (!isDamaged && nodes.stream().noneMatch(node -> node.voter.state().mayHaveLostTail()));
+        boolean may = isSettled()
+                || (!isDamaged
+                        && nodes.stream().noneMatch(node -> node.voter.state().mayHaveLostTail()));
         isDamaged = true;
         return may;
     }
