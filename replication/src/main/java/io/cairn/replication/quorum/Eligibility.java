@@ -15,6 +15,8 @@ public enum Eligibility {
     PRIORITY_0,
     NO_FAILOVER,
     BACKUP_FOLLOWER,
+    /** The replica is about to migrate to another shard. */
+    LEAVING,
 
     // Determined by the primary.
     /** The replica is Redis, Valkey or an earlier Cairn. */

@@ -48,6 +48,7 @@ public final class Voter {
     private volatile VoterState state; // written under this object's monitor
     private volatile boolean followsAsynchronously;
     private volatile boolean isChained;
+    private volatile boolean isLeaving;
 
     /** @param stored the state that the node last saved, marked if the WAL may have lost its tail since */
     public Voter(LocalNode node, VoterState stored) {
@@ -78,9 +79,14 @@ public final class Voter {
                         before.membership(),
                         Math.min(offset, before.maxOffset()),
                         before.mayHaveLostTail(),
-                        node.eligibility());
+                        isLeaving ? Eligibility.LEAVING : node.eligibility());
             }
         }
+    }
+
+    /** Sets whether this replica asks to be removed from the membership. It does not block. */
+    public void leaving(boolean leaves) {
+        isLeaving = leaves;
     }
 
     /** Stops acknowledging and committing in all epochs before the given one, and returns the report after that. */

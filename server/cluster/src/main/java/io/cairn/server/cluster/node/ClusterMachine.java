@@ -68,7 +68,7 @@ public final class ClusterMachine {
         heartbeats = new Heartbeats(members, ports, messenger, detector, claims);
         votes = new Votes(members, ports, messenger);
         manualFailover = new ManualFailover(members, ports, messenger);
-        shard = new ShardReports(members, ports, messenger, claims);
+        shard = new ShardReports(members, ports, messenger, claims, role);
         guard = new ElectionGuard(members, ports, messenger, shard);
         election = new Election(members, ports, messenger, role, manualFailover, guard);
         migration = new ReplicaMigration(members, ports, role);
@@ -223,9 +223,7 @@ public final class ClusterMachine {
         manualFailover.tick();
         election.tick();
         shard.tick(isSecond);
-        if (members.myself().isReplica()) {
-            migration.tick();
-        }
+        migration.tick();
         settle(true);
     }
 

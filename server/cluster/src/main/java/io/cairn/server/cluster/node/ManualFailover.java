@@ -40,6 +40,9 @@ final class ManualFailover {
     /** On the replica: the offset at which the primary paused, or -1 until it is reported. */
     private long offset = -1;
 
+    /** Whether the replica has applied that offset. Only messages for replicas can follow it during the pause. */
+    private boolean isReached;
+
     private Mode mode = Mode.COORDINATED;
 
     ManualFailover(Members members, NodePorts ports, Messenger messenger) {
@@ -95,9 +98,8 @@ final class ManualFailover {
 
     /** Returns whether this replica may request votes although its primary has not failed. */
     boolean isReady() {
-        return untilMillis != 0
-                && members.myself().isReplica()
-                && (mode != Mode.COORDINATED || offset >= 0 && offset == ports.offset());
+        isReached |= offset >= 0 && offset == ports.offset();
+        return untilMillis != 0 && members.myself().isReplica() && (mode != Mode.COORDINATED || isReached);
     }
 
     /** Returns whether this primary is handing over to a replica. */
@@ -133,5 +135,6 @@ final class ManualFailover {
         mode = Mode.COORDINATED;
         untilMillis = 0;
         offset = -1;
+        isReached = false;
     }
 }

@@ -78,6 +78,9 @@ public interface NodePorts {
     /** Durably stops acknowledging the primaries of earlier epochs. Afterwards {@link #report} shows the result. */
     void fence(Epoch epoch, Runnable fenced);
 
+    /** Asks the primary to remove this replica from its quorum, or withdraws that request. */
+    void leaveQuorum(boolean leaves);
+
     /** Deletes the keys of these slots. */
     void drop(BitSet slots, Runnable dropped);
 

@@ -161,6 +161,9 @@ final class Operator {
         members.bind();
         if (wasReplica) {
             promoteAndFlush();
+        } else if (ports.report().isSynchronous()) { // Its quorum consists of nodes that it has just forgotten.
+            members.replicated = OpenSlots.NONE;
+            role.lead(Promotion.Unelected.DETACHED, () -> {});
         }
     }
 

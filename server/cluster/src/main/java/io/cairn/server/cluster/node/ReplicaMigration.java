@@ -16,6 +16,9 @@ import org.slf4j.LoggerFactory;
  * most. Of all candidates, the replica with the smallest node ID migrates, unless its primary needs it for
  * {@code min-replicas-to-ack}.
  *
+ * <p>With synchronous replication, the replica first has its primary remove it from the quorum. Until then it may hold the
+ * only other copy of an acknowledged write.
+ *
  * <p><i>Guarded by the node's {@link ClusterMachine}.</i>
  */
 final class ReplicaMigration {
@@ -23,9 +26,16 @@ final class ReplicaMigration {
     private static final long DELAY_MILLIS = 5_000;
     private static final int MIN_REPLICAS = 2;
 
+    /** How long the primary has to remove this replica from its quorum, which may stall writes if it cannot. */
+    private static final long LEAVE_MILLIS = 2_000;
+
+    private static final long RETRY_MILLIS = 30_000;
+
     private final Members members;
     private final NodePorts ports;
     private final Role role;
+    private boolean isLeaving;
+    private long leavingMillis;
 
     ReplicaMigration(Members members, NodePorts ports, Role role) {
         this.members = members;
@@ -34,6 +44,38 @@ final class ReplicaMigration {
     }
 
     void tick() {
+        Member orphan = members.myself().isReplica() ? destination() : null;
+        long now = ports.nowMillis();
+        if (orphan != null && hasLeftQuorum()) {
+            LOG.info(
+                    "this replica is migrating to a primary that has no replicas from={} to={}",
+                    members.myself().primary(),
+                    orphan);
+            leave(false);
+            role.follow(orphan);
+        } else if (orphan == null || now - leavingMillis > LEAVE_MILLIS && isLeaving) {
+            leave(false);
+        } else if (now - leavingMillis > RETRY_MILLIS) {
+            leavingMillis = now;
+            leave(true);
+        }
+    }
+
+    private void leave(boolean leaves) {
+        if (isLeaving != leaves) {
+            isLeaving = leaves;
+            ports.leaveQuorum(leaves);
+        }
+    }
+
+    /** Returns whether neither a commit nor an election can depend on this replica. */
+    private boolean hasLeftQuorum() {
+        Report own = ports.report();
+        return !own.isSynchronous() || own.membership() != null && !own.isMember();
+    }
+
+    /** Returns the primary that this replica should migrate to, or null. */
+    private @Nullable Member destination() {
         Member orphan = orphan();
         Member mine = members.myself().primary();
         if (orphan == null
@@ -41,7 +83,7 @@ final class ReplicaMigration {
                 || mine == null
                 || members.state() != Topology.State.OK
                 || !ports.settings().replicasMigrate()) {
-            return;
+            return null;
         }
         int own = working(mine).size();
         int max = members.all().stream()
@@ -50,7 +92,7 @@ final class ReplicaMigration {
                 .max()
                 .orElse(0);
         if (own < max || own < MIN_REPLICAS || own <= ports.settings().migrationBarrier() || isNeeded(mine)) {
-            return;
+            return null;
         }
         Member first = members.all().stream()
                 .filter(Member::isVoter)
@@ -59,10 +101,7 @@ final class ReplicaMigration {
                 .flatMap(List::stream)
                 .min(Comparator.comparing(Member::id))
                 .orElse(null);
-        if (first == members.myself()) {
-            LOG.info("this replica is migrating to a primary that has no replicas from={} to={}", mine, orphan);
-            role.follow(orphan);
-        }
+        return first == members.myself() ? orphan : null;
     }
 
     /** Returns whether the primary could not commit writes without this replica. */
@@ -72,7 +111,7 @@ final class ReplicaMigration {
         if (!own.isSynchronous()) {
             return false;
         }
-        if (membership == null || membership.previous() != null || primary.isFailing()) {
+        if (membership == null || membership.previous() != null && !isLeaving || primary.isFailing()) {
             return true;
         }
         Quorum quorum = membership.current();

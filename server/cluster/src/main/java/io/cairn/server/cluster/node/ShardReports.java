@@ -30,6 +30,7 @@ final class ShardReports {
     private final NodePorts ports;
     private final Messenger messenger;
     private final SlotClaims claims;
+    private final Role role;
     private final List<Runnable> waiting = new ArrayList<>();
     private OpenSlots confirmed = OpenSlots.NONE;
     private OpenSlots sent = OpenSlots.NONE;
@@ -41,7 +42,8 @@ final class ShardReports {
     /** The epoch that this node stands for, or null. */
     private @Nullable Epoch candidacy;
 
-    ShardReports(Members members, NodePorts ports, Messenger messenger, SlotClaims claims) {
+    ShardReports(Members members, NodePorts ports, Messenger messenger, SlotClaims claims, Role role) {
+        this.role = role;
         this.members = members;
         this.ports = ports;
         this.messenger = messenger;
@@ -109,10 +111,13 @@ final class ShardReports {
         Report own = ports.report();
         Member primary = members.myPrimary();
         Header header = state.header();
-        if (primary == null
-                || !own.isSynchronous()
-                || !Objects.equals(own.group(), state.report().group())
-                || !primary.id().equals(Objects.requireNonNullElse(header.primary(), header.sender()))) {
+        if (primary == null || !own.isSynchronous() || !Objects.equals(own.group(), state.report().group())) {
+            return;
+        }
+        if (!primary.id().equals(Objects.requireNonNullElse(header.primary(), header.sender()))) {
+            if (isSuccessor(state, primary)) {
+                role.follow(sender);
+            }
             return;
         }
         if (members.myself().isReplica()) {
@@ -122,6 +127,18 @@ final class ShardReports {
             fencedMillis = ports.nowMillis();
             fence(state.report().fence());
         }
+    }
+
+    /**
+     * Returns whether the sender has replaced this node's primary, although that keeps some slots: the sender does not
+     * claim the slots that it is handing over.
+     */
+    private static boolean isSuccessor(ShardState state, Member primary) {
+        Header header = state.header();
+        return header.primary() == null
+                && header.configEpoch() > primary.configEpoch()
+                && !header.slots().intersects(primary.slots)
+                && (primary.slots.isEmpty() || !state.openSlots().targets().isEmpty());
     }
 
     // ---- fences

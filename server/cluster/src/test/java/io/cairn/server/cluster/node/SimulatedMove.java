@@ -57,6 +57,9 @@ final class SimulatedMove {
         if (source == target || !isThere(source) || !isThere(target) || !world.reach(source, target)) {
             return;
         }
+        if (world.acks > 0 && !source.replication.isAvailable()) {
+            return;
+        }
         BitSet slots = new BitSet();
         int first = world.random.nextInt(Topology.SLOTS);
         for (int slot = first; slot < Math.min(Topology.SLOTS, first + max); slot++) {

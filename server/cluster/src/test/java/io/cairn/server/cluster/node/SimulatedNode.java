@@ -272,8 +272,15 @@ final class SimulatedNode implements NodePorts {
     }
 
     private long onDisk(String name) {
-        String after = saved.substring(saved.indexOf(name) + name.length() + 1);
-        return Long.parseLong(after.split("\\s", 2)[0]);
+        if (saved.isEmpty()) {
+            return 0;
+        }
+        int from = saved.lastIndexOf(name) + name.length() + 1;
+        int to = from;
+        while (Character.isDigit(saved.charAt(to))) {
+            to++;
+        }
+        return Long.parseLong(saved, from, to, 10);
     }
 
     void later(long millis, Runnable callback) {
@@ -447,6 +454,11 @@ final class SimulatedNode implements NodePorts {
     @Override
     public boolean mayLackCommittedWrites() {
         return world.appliesElectionRule && replication.voter.mayLackCommittedWrites(world.acks);
+    }
+
+    @Override
+    public void leaveQuorum(boolean leaves) {
+        replication.voter.leaving(leaves);
     }
 
     @Override

@@ -11,6 +11,7 @@ import io.cairn.replication.quorum.Report;
 import io.cairn.server.cluster.ClusterControl.Failover;
 import io.cairn.server.cluster.Topology;
 import io.cairn.wal.simulation.Seeded;
+import java.util.BitSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Random;
@@ -105,12 +106,14 @@ class SynchronousSimulationTest {
         world.nodes.forEach(node -> node.neverFailsOver = false);
         run(15_000);
         await("the cluster recovers", this::isHealthy);
-        world.run(1_000, () -> {});
         int before = world.history.size();
         world.requireWell();
         world.run(5_000, () -> {});
-        assertEquals(before + Topology.SLOTS / 101 + 1, world.history.size(), this::describe);
-        world.nodes.forEach(world.history::checkOwner);
+        assertTrue(world.history.size() > before, this::describe);
+        for (SimulatedNode node : world.nodes) {
+            assertTrue(primaryOf(node).replication.isCommitted(node.log().size()), this::describe);
+            world.history.checkOwner(node);
+        }
     }
 
     /** Returns whether every node is an intact member of a shard that accepts writes and is not changing its quorum. */
@@ -371,6 +374,34 @@ class SynchronousSimulationTest {
         run(30_000);
         assertEquals(SHARDS, shardSize(node(0)));
         assertEquals(SHARDS, shardSize(node(2)));
+    }
+
+    @Seeded(runs = 2)
+    void aReplicaLeavesTheQuorumBeforeItMigrates(long seed) {
+        create(new Random(seed), 2, 1);
+        node(4).crash();
+        node(7).crash();
+        await("a replica migrates", () -> shardSize(node(1)) > SHARDS);
+        SimulatedNode donor = shardSize(node(0)) < SHARDS ? node(0) : node(2);
+        Membership membership = Objects.requireNonNull(donor.report().membership());
+        assertNull(membership.previous());
+        assertEquals(2, membership.current().members().size());
+        recover();
+    }
+
+    @Seeded(runs = 2)
+    void aFormerPrimaryKeepsNoSlotsThatItsSuccessorIsHandingOver(long seed) {
+        create(new Random(seed), 1, 1);
+        node(0).crash();
+        await("the replica takes over", () -> isPrimary(3));
+        run(3_000);
+        BitSet slots = new BitSet();
+        slots.set(0, 10);
+        assertNull(SimulatedWorld.run(node(3), operator -> operator.beginHandover(slots, node(1).id())));
+        node(0).start();
+        await("the former primary follows", () -> !isPrimary(0));
+        assertNull(SimulatedWorld.run(node(3), operator -> operator.cancelHandover(slots)));
+        recover();
     }
 
     @Seeded(runs = 2)

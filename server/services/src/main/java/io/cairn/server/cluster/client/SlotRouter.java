@@ -1,6 +1,7 @@
 package io.cairn.server.cluster.client;
 
 import io.cairn.engine.keyspace.CommandBatch;
+import io.cairn.engine.keyspace.CommittedOffset;
 import io.cairn.engine.keyspace.KeySlot;
 import io.cairn.engine.keyspace.MetaRow;
 import io.cairn.engine.rows.Need;
@@ -41,6 +42,7 @@ public final class SlotRouter implements ClusterRouting {
     private static final String DOWN = "CLUSTERDOWN The cluster is down";
     private static final String READ_ONLY = "CLUSTERDOWN The cluster is down and only accepts read commands";
     private static final String UNSTABLE = "TRYAGAIN Multiple keys request during rehashing of slot";
+    private static final String UNREPLICATED = "TRYAGAIN The slot is migrating and this node has too few replicas";
 
     private static final String MIGRATE = "migrate";
 
@@ -186,7 +188,12 @@ public final class SlotRouter implements ClusterRouting {
      */
     private void persistMigrations(Keys keys) {
         if (keys.look != Look.NOT && !control.areOpenSlotsReplicated()) {
-            throw new WouldBlockException((Need.Until) control::areOpenSlotsReplicated);
+            CommittedOffset committed = keys.batch.context().committed();
+            if (committed.lacksReplicas()) {
+                throw new CommandException(UNREPLICATED);
+            }
+            throw new WouldBlockException(
+                    (Need.Until) () -> control.areOpenSlotsReplicated() || committed.lacksReplicas());
         }
         if (keys.look == Look.NOT || control.areMigrationsPersisted()) {
             return;

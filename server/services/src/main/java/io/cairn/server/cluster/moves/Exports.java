@@ -1,5 +1,6 @@
 package io.cairn.server.cluster.moves;
 
+import io.cairn.engine.keyspace.CommittedOffset;
 import io.cairn.server.cluster.ClusterNode;
 import io.cairn.server.cluster.NodeFlag;
 import io.cairn.server.cluster.Topology;
@@ -48,6 +49,9 @@ public final class Exports implements AutoCloseable {
         }
         if (node.engine().wal() == null) {
             throw new CommandException("ERR Atomic slot migration requires the WAL, which is disabled (wal no)");
+        }
+        if (node.engine().context().committed().lacksReplicas()) {
+            throw new CommandException(CommittedOffset.NOREPLICAS);
         }
         BitSet all = moves.slots();
         slotsByTarget.forEach((target, slots) -> {

@@ -359,6 +359,11 @@ public final class ClusterService implements NodePorts, AutoCloseable {
     }
 
     @Override
+    public void leaveQuorum(boolean leaves) {
+        replication.get().voter().leaving(leaves);
+    }
+
+    @Override
     public void fence(Epoch epoch, Runnable fenced) {
         run(() -> {
             try {
@@ -393,6 +398,7 @@ public final class ClusterService implements NodePorts, AutoCloseable {
     @Override
     public void pause(Runnable paused) {
         run(() -> {
+            replication.get().feeds().quiet(true); // Pings would move the offset that the replica must reach.
             engine.context().exclusively(() -> pause.changesRole(true));
             done(paused);
         });
@@ -400,7 +406,10 @@ public final class ClusterService implements NodePorts, AutoCloseable {
 
     @Override
     public void resume() {
-        run(() -> pause.changesRole(false));
+        run(() -> {
+            pause.changesRole(false);
+            replication.get().feeds().quiet(false);
+        });
     }
 
     @Override
