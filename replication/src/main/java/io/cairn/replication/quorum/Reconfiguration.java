@@ -127,7 +127,10 @@ final class Reconfiguration {
                 continue;
             }
             boolean isAbsent = !present.contains(member);
-            if (departed != null && isAbsent && departed.test(member) && !member.equals(now.epoch().node())) {
+            if (departed != null
+                    && isAbsent
+                    && departed.test(member)
+                    && !member.equals(now.epoch().node())) {
                 members.remove(member);
             } else if (members.size() - 1 > acks) {
                 boolean isOverdue = lastPresentMillis.getOrDefault(member, Long.MAX_VALUE) < absentSinceMillis

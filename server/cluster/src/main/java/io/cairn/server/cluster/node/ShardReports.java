@@ -111,7 +111,9 @@ final class ShardReports {
         Report own = ports.report();
         Member primary = members.myPrimary();
         Header header = state.header();
-        if (primary == null || !own.isSynchronous() || !Objects.equals(own.group(), state.report().group())) {
+        if (primary == null
+                || !own.isSynchronous()
+                || !Objects.equals(own.group(), state.report().group())) {
             return;
         }
         if (!primary.id().equals(Objects.requireNonNullElse(header.primary(), header.sender()))) {
@@ -197,7 +199,7 @@ final class ShardReports {
 
     /** Called after every event, before the topology is published: replicates a change of the open slots. */
     void settle(boolean isChanged) {
-        if (ports.isLoading() || !isChanged && areOpenSlotsReplicated && sent == members.replicated) {
+        if (ports.isLoading() || !isChanged && areOpenSlotsReplicated && sent.equals(members.replicated)) {
             return;
         }
         Report own = ports.report();
@@ -209,13 +211,13 @@ final class ShardReports {
             members.replicated = own.isSynchronous() ? now.next() : now;
             members.bind();
         }
-        if (sent != members.replicated) {
+        if (!sent.equals(members.replicated)) {
             send();
         }
         if (!isPrimary || !own.isSynchronous() || isConfirmed(own)) {
             confirmed = members.replicated;
         }
-        areOpenSlotsReplicated = confirmed == members.replicated;
+        areOpenSlotsReplicated = confirmed.equals(members.replicated);
         if (areOpenSlotsReplicated) {
             List<Runnable> callbacks = List.copyOf(waiting);
             waiting.clear();

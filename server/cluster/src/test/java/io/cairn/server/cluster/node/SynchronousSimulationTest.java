@@ -3,7 +3,6 @@ package io.cairn.server.cluster.node;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
-import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.replication.quorum.Membership;
@@ -17,8 +16,8 @@ import java.util.Objects;
 import java.util.Random;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
-import org.opentest4j.AssertionFailedError;
 
 /**
  * Simulates a cluster of three shards with {@code min-replicas-to-ack} above 0. Every committed write must be in the
@@ -40,15 +39,16 @@ class SynchronousSimulationTest {
 
     @Test
     void findsTheLossWithoutTheElectionRule() {
-        assertThrows(CommittedHistory.LostWriteError.class, () -> {
-            for (long seed = 0; seed < 100; seed++) {
-                try {
-                    simulate(seed, false);
-                } catch (AssertionFailedError e) {
-                    continue; // Without the rule a shard may also fail to recover.
-                }
-            }
-        });
+        assertTrue(LongStream.range(0, 100).anyMatch(this::losesAWriteWithoutTheRule));
+    }
+
+    private boolean losesAWriteWithoutTheRule(long seed) {
+        try {
+            simulate(seed, false);
+            return false;
+        } catch (AssertionError e) {
+            return e instanceof CommittedHistory.LostWriteError; // A shard may also just fail to recover.
+        }
     }
 
     private void simulate(long seed, boolean appliesElectionRule) {

@@ -63,7 +63,8 @@ final class SynchronousCluster implements AutoCloseable {
             List<String> directives = new ArrayList<>(List.of("--dir", data.toString(), "--min-replicas-to-ack", "1"));
             directives.addAll(List.of("--port", Integer.toString(port), "--cluster-port", Integer.toString(busPort)));
             directives.addAll(List.of("--cluster-node-timeout", timeoutMillis, "--min-replicas-max-lag", "600"));
-            directives.addAll(List.of("--min-replicas-ack-timeout", "600000", "--cluster-allow-replica-migration", "no"));
+            directives.addAll(
+                    List.of("--min-replicas-ack-timeout", "600000", "--cluster-allow-replica-migration", "no"));
             server = RunningServer.clusterNode(directives.toArray(String[]::new));
         }
 

@@ -47,9 +47,12 @@ class SynchronousFailoverIT {
         current.stop();
         cluster.detectFailures();
         stale.start();
-        await("the replica names the node that it waits for", () -> stale.call("CLUSTER", "INFO")
-                .lines()
-                .anyMatch(line -> line.startsWith("cluster_failover_waiting_for:") && line.contains(current.id)));
+        await(
+                "the replica names the node that it waits for",
+                () -> stale.call("CLUSTER", "INFO")
+                        .lines()
+                        .anyMatch(
+                                line -> line.startsWith("cluster_failover_waiting_for:") && line.contains(current.id)));
         assertTrue(stale.call("INFO", "replication").contains("role:slave"));
     }
 
@@ -163,8 +166,9 @@ class SynchronousFailoverIT {
             try (sourceStall) {
                 writer.send("SET", KEY, "new");
                 writer.flush();
-                await("the write is logged", () -> source.call("INFO", "commandstats")
-                        .matches("(?s).*cmdstat_set:calls=2,.*"));
+                await(
+                        "the write is logged",
+                        () -> source.call("INFO", "commandstats").matches("(?s).*cmdstat_set:calls=2,.*"));
                 String outcome = migrate(source, target);
                 assertTrue(outcome.contains("state, failed"), outcome);
             }
@@ -185,10 +189,12 @@ class SynchronousFailoverIT {
             }
         }
         endOfMigration(source);
-        await("the slot moves", () -> { // A handover times out if the machine stalls.
-            endOfMigration(target);
-            return migrate(source, target).contains("state, success");
-        });
+        await(
+                "the slot moves",
+                () -> { // A handover times out if the machine stalls.
+                    endOfMigration(target);
+                    return migrate(source, target).contains("state, success");
+                });
         target.awaitReply("newer", "GET", KEY);
 
         // A key that MIGRATE has moved must still be found after a failover of its source.
