@@ -119,6 +119,13 @@ final class IsolationIT {
     }
 
     @Test
+    void debugCommitsNoPartOfATransaction() throws IOException {
+        exec(other, "INCR k", "DEBUG RELOAD", "DEBUG POPULATE 3", "DBSIZE");
+        assertEquals(
+                "*4\r\n:1\r\n+OK\r\n-ERR DEBUG POPULATE is not allowed inside a transaction\r\n:1\r\n", other.reply());
+    }
+
+    @Test
     void infoCountsTheKeysOfItsOwnTransaction() throws IOException {
         other.call("SET", "gone", "1", "EX", "1000");
         exec(other, "SET a 1", "SET b 1 EX 1000", "SET c 1 EX 1000", "DEL gone", "INFO keyspace");

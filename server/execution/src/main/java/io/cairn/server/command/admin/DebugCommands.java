@@ -15,6 +15,7 @@ import io.cairn.server.command.Command;
 import io.cairn.server.command.CommandException;
 import io.cairn.server.command.Numbers;
 import io.cairn.server.command.Reply;
+import io.cairn.server.session.Session;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -157,6 +158,9 @@ public final class DebugCommands {
     }
 
     private static Reply populate(Call call) {
+        if (isInTransaction(call)) { // It commits in steps.
+            throw new CommandException("ERR DEBUG POPULATE is not allowed inside a transaction");
+        }
         long count = Numbers.parseLongOr(call.arg(2), -1);
         long size = call.count() > 4 ? Numbers.parseLongOr(call.arg(4), -1) : 0;
         if (count < 0 || size < 0 || size > Integer.MAX_VALUE - 64) {
@@ -190,7 +194,14 @@ public final class DebugCommands {
         batch.commit();
     }
 
+    private static boolean isInTransaction(Call call) {
+        return Session.of(call).transaction().isRunning();
+    }
+
     private Reply reload(Call call) {
+        if (isInTransaction(call)) {
+            return Reply.OK; // A flush would commit a part of the transaction, and nothing needs to be reloaded.
+        }
         call.batch().commit();
         try {
             engine.keepRows();
