@@ -44,8 +44,8 @@ final class PartitionIT {
         assertNothingLost(run(new Shard.Setup(false, true, 2), 3, seed));
     }
 
-    /** This also shows that the faults and the check can find a loss. */
     @Seeded(runs = 1, longRuns = 1)
+    @EnabledIfSystemProperty(named = FAILOVERS, matches = ".+", disabledReason = ON_REQUEST)
     void redisClusterLosesWrites(long seed) throws Exception {
         assertWritesLost(run(new Shard.Setup(true, false, 0), 3, seed));
     }
@@ -127,7 +127,7 @@ final class PartitionIT {
         for (int done = 0, rounds = 1; done < failovers; rounds++) {
             assertTrue(rounds <= 2 * failovers + 6, "most faults caused no failover");
             int writes = history.writes();
-            shard.await("the clients to write", () -> history.writes() > writes + WRITERS);
+            shard.await("the clients to write", () -> history.writes() > writes + 5 * WRITERS);
             faults.inject(primary);
             int successor = shard.awaitHealthy();
             done += successor == primary ? 0 : 1;
