@@ -18,7 +18,7 @@ jobs:
     # The tests take their Redis and Valkey peers from Debian's archive, and install the Debian package.
     container:
       image: debian:12
-      options: --init
+      options: --init --privileged # PartitionIT creates network namespaces.
     timeout-minutes: 120
     steps:
       # Without git the checkout has no commit, from which the packages take their version.
@@ -33,6 +33,11 @@ jobs:
           path: /root/.m2/repository
           key: maven-${{ hashFiles('**/pom.xml') }}
           restore-keys: maven-
+      # bin/cairn-peers fetches the S3 server of the tests with it.
+      - name: Install micromamba
+        run: |
+          apt-get install -y --no-install-recommends bzip2
+          curl -fsSL https://micro.mamba.pm/api/micromamba/linux-64/2.3.2 | tar -xj -C /usr/local bin/micromamba
       - run: .ci/run
       - name: Upload the test reports
         if: failure()
