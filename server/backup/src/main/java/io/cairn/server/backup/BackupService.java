@@ -321,6 +321,9 @@ public final class BackupService implements AutoCloseable {
                 && !Path.of(archiveDir).isAbsolute()) {
             throw new CommandException("ERR the directory must be an absolute path");
         }
+        if (archiveDir != null && Archive.isUrl(archiveDir)) {
+            requireConfiguredBucket(archiveDir);
+        }
         if (archiveDir == null && destination == null) {
             throw new CommandException("ERR there is no archive: set archive-dir, or name a directory");
         }
@@ -329,6 +332,19 @@ public final class BackupService implements AutoCloseable {
             throw new CommandException("ERR a base backup is already in progress");
         }
         return Reply.bulk(await(startBase(() -> take(archiveDir))).name());
+    }
+
+    /** A client must not make the server present its credentials to another service, or use them for another bucket. */
+    private void requireConfiguredBucket(String url) {
+        String configured = configuration.text(BackupDirectives.ARCHIVE_DIR);
+        try {
+            S3Location wanted = S3Location.parse(url);
+            if (!Archive.isUrl(configured) || !S3Location.parse(configured).hasSameBucket(wanted)) {
+                throw new CommandException("ERR a URL must be in the bucket of archive-dir: name a directory instead");
+            }
+        } catch (IOException e) {
+            throw new CommandException("ERR " + e.getMessage());
+        }
     }
 
     /** BACKUP FLUSH: replies with the offset up to which the archive can be restored. */

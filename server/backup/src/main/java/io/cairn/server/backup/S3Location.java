@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.net.URI;
 import java.net.URISyntaxException;
 import java.util.Locale;
+import java.util.Objects;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -46,6 +47,10 @@ record S3Location(@Nullable URI endpoint, String bucket, String prefix) {
         }
         return new S3Location(
                 parts.group(1) == null ? null : endpoint(parts.group(1)), parts.group(2), prefix.toString());
+    }
+
+    boolean hasSameBucket(S3Location other) {
+        return Objects.equals(endpoint, other.endpoint) && bucket.equals(other.bucket);
     }
 
     private static URI endpoint(String text) throws IOException {

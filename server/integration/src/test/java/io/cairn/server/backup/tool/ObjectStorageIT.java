@@ -97,6 +97,8 @@ final class ObjectStorageIT {
 
             ToolRun.succeed("take", s3.url("standalone"), "-p", server.port());
             ToolRun.succeed("verify", s3.url("standalone"));
+            String refused = String.valueOf(client.call("BACKUP", "TO", s3.endpoint() + "/other/a"));
+            assertTrue(refused.contains("must be in the bucket of archive-dir"), refused);
         }
     }
 
