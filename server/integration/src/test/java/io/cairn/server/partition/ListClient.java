@@ -18,7 +18,7 @@ import org.slf4j.LoggerFactory;
  */
 final class ListClient implements Callable<Void> {
     private static final Logger LOG = LoggerFactory.getLogger(ListClient.class);
-    private static final int PAUSE_MILLIS = 30;
+    private static final int PAUSE_MILLIS = 100;
 
     private final List<Host> nodes;
     private final History history;
@@ -48,7 +48,7 @@ final class ListClient implements Callable<Void> {
                 }
             } catch (IOException e) {
                 LOG.debug("trying another node", e);
-                TimeUnit.MILLISECONDS.sleep(3 * PAUSE_MILLIS);
+                TimeUnit.MILLISECONDS.sleep(2 * PAUSE_MILLIS);
             }
         }
         return null;

@@ -8,6 +8,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -24,6 +25,9 @@ final class Shard implements AutoCloseable {
 
     /** The time after which an unreachable node is considered down. */
     static final int TIMEOUT_MILLIS = 1_000;
+
+    /** A check of the shard opens many connections, so it is repeated less often than other conditions. */
+    private static final long POLL_NANOS = 100_000_000;
 
     /**
      * What the shard consists of.
@@ -154,6 +158,7 @@ final class Shard implements AutoCloseable {
     int awaitHealthy() throws IOException {
         int[] primary = {0};
         await("a healthy shard", () -> {
+            LockSupport.parkNanos(POLL_NANOS);
             for (int i = 0; i < NODES && !isPrimary(primary[0]); i++) {
                 primary[0] = (primary[0] + 1) % NODES;
             }
