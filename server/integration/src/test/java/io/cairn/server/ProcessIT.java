@@ -68,7 +68,8 @@ final class ProcessIT {
     @Test
     void letsInAsManyClientsAsTheSystemHasFilesFor() throws Exception {
         int port = FreePort.find();
-        List<String> command = new ArrayList<>(List.of("sh", "-c", "ulimit -n 250; exec \"$@\"", "sh"));
+        // Each jar of the test class path takes a descriptor from the share of the SST files.
+        List<String> command = new ArrayList<>(List.of("sh", "-c", "ulimit -n 500; exec \"$@\"", "sh"));
         command.addAll(JavaCommand.of(List.of(), Main.class.getName(), serverArgs(port, "--requirepass", "secret")));
         Process process = run(command);
         List<RawClient> clients = new ArrayList<>();
