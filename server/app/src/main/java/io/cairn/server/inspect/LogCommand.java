@@ -37,7 +37,7 @@ import picocli.CommandLine.TypeConversionException;
                     + " EXPIRE as PEXPIREAT and a script as its writes. Times are printed in UTC."
         })
 @Examples({
-    "cairn log /var/lib/cairn --since 14:03 --until 14:04",
+    "cairn log /var/lib/cairn --since 'yesterday 14:03' --until 'yesterday 14:04'",
     "# When were these keys deleted?",
     "cairn log /var/lib/cairn --key 'session:*' --command del,unlink,flushall,flushdb",
     "cairn log /var/lib/cairn --follow --json"
