@@ -68,11 +68,16 @@ record Node(Path directory, int port) {
                         ""));
     }
 
-    /** Starts the server. It is ready when {@link #server} finds it. */
+    /** Starts the server. It is ready when {@link #server} finds it. It ignores SIGINT, because Ctrl-C reaches all
+     * processes of the terminal and would abort the clean shutdown that the supervisor requests. */
     Process start(Path launcher) throws IOException {
         Files.deleteIfExists(directory.resolve("pid"));
         return new ProcessBuilder(
-                        launcher.toString(), directory.resolve("cairn.conf").toString())
+                        "bash",
+                        "-c",
+                        "trap '' INT; exec \"$0\" \"$@\"",
+                        launcher.toString(),
+                        directory.resolve("cairn.conf").toString())
                 .redirectInput(new File("/dev/null"))
                 .redirectOutput(Redirect.appendTo(log().toFile()))
                 .redirectErrorStream(true)
