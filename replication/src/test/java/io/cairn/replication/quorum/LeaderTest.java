@@ -192,6 +192,15 @@ class LeaderTest {
     }
 
     @Test
+    void keepsItsProgressWhenPointedAtAReplicaThatIsBehind() {
+        start(1, "g 1:a 1:a/1/1:a,b - 0 -");
+        leader.stop();
+        Greeting behind = Greeting.parse("replica b g 1:a 1:a/1/1:a,b 99 0 eligible");
+        assertEquals(Voter.Decision.REFUSE, voter.meet("127.0.0.1:1", behind, Voter.Relation.PREFIX));
+        assertFalse(voter.state().mayHaveLostTail());
+    }
+
+    @Test
     void recoversWhenAReplicaShowsThatAnIntactLookingWalIsShort() {
         start(1, "g 1:a 1:a/1/1:a,b - 0 -");
         greet("b g 1:a 1:a/1/1:a,b 101 0 eligible");

@@ -141,7 +141,9 @@ class QuorumSimulationTest {
             case 8 -> elect(node);
             case 9, 10 -> {
                 ModelNode other = any();
-                if (other != node && (other.source == null || random.nextBoolean())) {
+                // Chaining a member to a node without a membership makes it give up its own.
+                boolean mayChain = random.nextBoolean() && other.voter.state().membership() != null;
+                if (other != node && (other.source == null || mayChain)) {
                     node.follow(other);
                 }
             }
