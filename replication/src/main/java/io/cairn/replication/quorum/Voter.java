@@ -177,7 +177,7 @@ public final class Voter {
         isChained = reply.role() != Greeting.Role.PRIMARY;
         if (isChained) {
             boolean keepsProgress = isSameGroup && own.isSynchronous() && continues(other, own, relation);
-            if (!keepsProgress && hasConfirmed && isSameGroup && other.membership() != null) {
+            if (!keepsProgress && hasConfirmed && isSameGroup) {
                 return Decision.REFUSE;
             }
             // A chained replica is sent no announcements, so it cannot adopt the epoch of the bytes that it receives.

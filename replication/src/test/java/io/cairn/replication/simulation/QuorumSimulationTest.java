@@ -141,9 +141,7 @@ class QuorumSimulationTest {
             case 8 -> elect(node);
             case 9, 10 -> {
                 ModelNode other = any();
-                // Chaining a member to a node without a membership makes it give up its own.
-                boolean mayChain = random.nextBoolean() && other.voter.state().membership() != null;
-                if (other != node && (other.source == null || mayChain)) {
+                if (other != node && (other.source == null || random.nextBoolean())) {
                     node.follow(other);
                 }
             }
