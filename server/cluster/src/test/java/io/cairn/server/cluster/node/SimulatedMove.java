@@ -168,11 +168,11 @@ final class SimulatedMove {
     /** The source may have lost them, or have them for good. */
     private void ask() {
         boolean isThere = isThere(source);
-        if (isThere && !isStillGiven()) {
+        if (isThere && !isStillGiven() && !source.hasOnDisk("givenSlots")) { // A crash can undo a cancellation.
             return;
         }
         world.after(ASKS_MILLIS, this::ask);
-        if (!isThere) {
+        if (!isThere || !isStillGiven()) {
             return;
         }
         ClusterNode known = source.topology().node(targetId);
