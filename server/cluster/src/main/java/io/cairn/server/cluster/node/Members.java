@@ -173,6 +173,14 @@ final class Members {
         return given.values().stream().anyMatch(slot -> slot.to() == member);
     }
 
+    /**
+     * Returns whether this primary replicates synchronously and has a pending handover. It then postpones raising its
+     * config epoch: if it has been replaced, it would win back all slots except those, and split its shard.
+     */
+    boolean isHandingOverSynchronously() {
+        return !given.isEmpty() && !replicated.equals(OpenSlots.NONE);
+    }
+
     /** Prevents gossip from adding the node again until the given time. */
     void ban(String id, long untilMillis) {
         bannedUntilMillis.put(id, untilMillis);

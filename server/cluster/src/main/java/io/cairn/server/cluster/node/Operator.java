@@ -266,7 +266,7 @@ final class Operator {
                 members.bind();
             }
             if (members.importing.remove(slot) != null) {
-                bumpEpoch(); // This claim must override the source node's.
+                raiseEpoch(); // This claim must override the source node's.
                 messenger.broadcastPong(members.others());
             }
         } else if (wasMine && myself.slots.isEmpty() && ports.settings().replicasMigrate()) {
@@ -350,6 +350,10 @@ final class Operator {
     }
 
     boolean bumpEpoch() {
+        return !members.isHandingOverSynchronously() && raiseEpoch();
+    }
+
+    private boolean raiseEpoch() {
         long greatest = greatestEpoch();
         long mine = members.myself().configEpoch();
         if (mine != 0 && mine == greatest) {

@@ -164,6 +164,7 @@ final class SlotClaims {
         if (sender.isPrimary()
                 && myself.isPrimary()
                 && epoch == myself.configEpoch()
+                && !members.isHandingOverSynchronously()
                 && myself.id().compareTo(sender.id()) < 0) {
             nextEpoch();
             LOG.info("config epoch collision resolved epoch={}", myself.configEpoch());
