@@ -95,9 +95,8 @@ public final class DirectoryCheck {
         }
         boolean hasRows = Files.exists(store) || Files.exists(image);
         if (!hasRows && !Files.exists(wal)) {
-            report.note(
-                    "The directory holds neither rows nor a WAL, which is correct only for engine memory with wal no.");
-            return;
+            throw new IOException(data.generation(generation) + " holds neither rows nor a WAL: unless its server runs"
+                    + " with wal no, put them back or restore a backup");
         }
         // A directory has both after a change of the engine. The newer rows are those of the last run.
         AppliedState flushed = Files.exists(store) ? checkRows(store, () -> openStore(store)) : null;

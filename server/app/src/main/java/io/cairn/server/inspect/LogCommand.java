@@ -58,7 +58,11 @@ public final class LogCommand implements Callable<Integer> {
             description = "Start at this time, such as 14:03, '10 minutes ago' or '2026-12-19 14:03:22 UTC'")
     private long since;
 
-    @Option(names = "--until", paramLabel = "TIME", converter = Time.class, description = "Stop after this time")
+    @Option(
+            names = "--until",
+            paramLabel = "TIME",
+            converter = Time.class,
+            description = "Stop after this time. Write a time that is still to come as 'today 15:00'")
     private long until = Long.MAX_VALUE;
 
     @Option(

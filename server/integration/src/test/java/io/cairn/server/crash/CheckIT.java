@@ -230,6 +230,9 @@ class CheckIT {
         copy("memory");
         flip(file(".", "image", true), 7);
         check().exited(1).assertOneLine("has version 17", "use the version");
+        Files.delete(file(".", "image", true));
+        Directories.delete(data.resolve("gen-000001/wal"));
+        check().exited(1).assertOneLine("neither rows nor a WAL");
         Files.writeString(data.resolve("RESTORING"), "");
         check().exited(1).assertOneLine("is not restored yet");
     }
