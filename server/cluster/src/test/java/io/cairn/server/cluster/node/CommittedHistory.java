@@ -33,6 +33,7 @@ final class CommittedHistory {
     private final List<Commit> commits = new ArrayList<>();
     private final Set<Write> committed = new HashSet<>();
     private final Map<Write, Integer> commitsBefore = new HashMap<>();
+    private final Map<Write, String> groups = new HashMap<>();
     private final Map<SimulatedNode, String> checked = new HashMap<>();
 
     int size() {
@@ -40,14 +41,18 @@ final class CommittedHistory {
     }
 
     /** Records that a primary has logged a write. */
-    void accepted(Write write) {
+    void accepted(SimulatedNode primary, Write write) {
+        groups.put(write, String.valueOf(primary.replication.voter.report().group()));
         commitsBefore.put(write, commits.size());
     }
 
     /** Records a commit. The write must follow all writes to its slot that were committed before it was accepted. */
     void committed(SimulatedNode primary, int index) {
         Write write = primary.log().get(index);
-        if (committed.add(write)) {
+        // The copy that a migration imports stays hidden until the shard that accepted the write has committed it too.
+        boolean isImported = !Objects.equals(
+                groups.get(write), primary.replication.voter.report().group());
+        if (!isImported && committed.add(write)) {
             List<Write> before = primary.log().subList(0, index);
             for (Commit earlier : commits.subList(0, commitsBefore.getOrDefault(write, 0))) {
                 if (earlier.write.slot() == write.slot() && !before.contains(earlier.write)) {

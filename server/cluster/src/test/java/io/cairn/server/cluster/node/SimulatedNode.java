@@ -230,7 +230,7 @@ final class SimulatedNode implements NodePorts {
         }
         Write write = new Write(slot, value);
         log.add(write);
-        world.history.accepted(write);
+        world.history.accepted(this, write);
         return true;
     }
 
