@@ -68,9 +68,11 @@ final class ProcessIT {
     @Test
     void letsInAsManyClientsAsTheSystemHasFilesFor() throws Exception {
         int port = FreePort.find();
-        // Each jar of the test class path takes a descriptor from the share of the SST files.
-        List<String> command = new ArrayList<>(List.of("sh", "-c", "ulimit -n 500; exec \"$@\"", "sh"));
+        List<String> command = new ArrayList<>(List.of("sh", "-c", "ulimit -n 250; exec \"$@\"", "sh"));
         command.addAll(JavaCommand.of(List.of(), Main.class.getName(), serverArgs(port, "--requirepass", "secret")));
+        // Each jar on the class path takes a descriptor, whereas the packaged server is one jar. Omit the unused ones.
+        int classPath = command.indexOf("-cp") + 1;
+        command.set(classPath, command.get(classPath).replaceAll("[^:]*/(software/amazon|org/junit)/[^:]*:?", ""));
         Process process = run(command);
         List<RawClient> clients = new ArrayList<>();
         try (RawClient writer = connect(process, port)) {
