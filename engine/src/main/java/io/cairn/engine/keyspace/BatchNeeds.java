@@ -254,7 +254,7 @@ public final class BatchNeeds {
         endUnit();
         changedBytes = 0;
         if (sharedBytes > 0) {
-            batch.context().sharedHeap().giveBack(sharedBytes);
+            batch.context().sharedHeap().releaseBytes(sharedBytes);
             sharedBytes = 0;
         }
         heapBytes = 0;

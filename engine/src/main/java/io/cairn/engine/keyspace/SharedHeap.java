@@ -15,7 +15,7 @@ public interface SharedHeap {
         }
 
         @Override
-        public void giveBack(long bytes) {
+        public void releaseBytes(long bytes) {
             // Nothing is tracked.
         }
     };
@@ -29,5 +29,5 @@ public interface SharedHeap {
     boolean take(long bytes, boolean anyway);
 
     /** Releases reserved bytes. */
-    void giveBack(long bytes);
+    void releaseBytes(long bytes);
 }

@@ -75,9 +75,9 @@ final class LogRetentionTask {
                 ? Math.min(options.replayBytesMax(), options.wal().segmentBytes())
                 : options.replayBytesMax();
         boolean isLongAgo = Math.abs(options.wallMillis().getAsLong() - flushedMillis) >= EARLY_MILLIS;
-        boolean isFar =
+        boolean isWalLong =
                 keyspace.state().offset() - keyspace.durableOffset() > (isLongAgo ? Math.min(EARLY_BYTES, max) : max);
-        return isFar && !keyspace.store().isFlushing() || !keyspace.isIdentityDurable();
+        return isWalLong && !keyspace.store().isFlushing() || !keyspace.isIdentityDurable();
     }
 
     private void retain(Keyspace keyspace, Wal wal) throws IOException {

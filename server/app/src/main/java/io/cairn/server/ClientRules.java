@@ -150,12 +150,12 @@ final class ClientRules implements Clients, Policy {
     }
 
     @Override
-    public boolean mustMakeRoom() {
+    public boolean mustFreeMemory() {
         return !loading.isInProgress() && (evictor.isExceeded() || janitor.isExpiryBehind());
     }
 
     @Override
-    public void makeRoom(CommandBatch batch) {
+    public void freeMemory(CommandBatch batch) {
         if (janitor.isExpiryBehind()) {
             janitor.help(batch);
         }

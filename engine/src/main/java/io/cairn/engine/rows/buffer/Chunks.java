@@ -35,7 +35,7 @@ final class Chunks {
         return used == null ? allocate() : used;
     }
 
-    static void giveBack(ByteBuffer chunk) {
+    static void recycle(ByteBuffer chunk) {
         FREE.offerFirst(chunk);
     }
 

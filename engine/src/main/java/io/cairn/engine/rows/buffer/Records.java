@@ -249,19 +249,19 @@ public final class Records {
 
     void leave() {
         if (readers.decrementAndGet() == RETIRED) {
-            giveBack();
+            recycle();
         }
     }
 
     /** Rejects new readers, and frees the chunks after the last reader leaves. Nothing may be added afterwards. */
     public void retire() {
         if (readers.getAndUpdate(count -> count | RETIRED) == 0) {
-            giveBack();
+            recycle();
         }
     }
 
-    private void giveBack() {
-        Arrays.stream(chunks).filter(ByteBuffer::isDirect).forEach(Chunks::giveBack);
+    private void recycle() {
+        Arrays.stream(chunks).filter(ByteBuffer::isDirect).forEach(Chunks::recycle);
     }
 
     // ---- readers

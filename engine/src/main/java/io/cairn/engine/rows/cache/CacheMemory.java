@@ -160,7 +160,7 @@ public final class CacheMemory implements AutoCloseable {
     }
 
     /** Takes back segments that a cache no longer needs. */
-    synchronized void giveBack(List<ByteBuffer> segments) {
+    synchronized void recycle(List<ByteBuffer> segments) {
         free.addAll(segments);
     }
 

@@ -552,7 +552,7 @@ public final class RowCache implements CommitListener {
             for (int stamp = 0; stamp < STAMPS; stamp++) {
                 advance(stamp);
             }
-            memory.giveBack(log.releaseAll());
+            memory.recycle(log.releaseAll());
             contents.index.clear();
             contents = new Contents(newLog(), contents.index);
             live = 0;

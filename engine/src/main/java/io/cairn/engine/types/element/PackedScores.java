@@ -155,7 +155,7 @@ public final class PackedScores {
         double stored = stored(score);
         int index = place(member, stored);
         int size = SCORE_BYTES + Packed.elementBytes(member);
-        makeRoom(size);
+        ensureCapacity(size);
         int start = starts[index];
         int end = starts[count];
         System.arraycopy(bytes, start, bytes, start + size, end - start);
@@ -168,7 +168,7 @@ public final class PackedScores {
     }
 
     public void removeAt(int index) {
-        makeRoom(0);
+        ensureCapacity(0);
         int start = starts[index];
         int size = starts[index + 1] - start;
         System.arraycopy(bytes, start + size, bytes, start, starts[count] - start - size);
@@ -210,7 +210,7 @@ public final class PackedScores {
     }
 
     /** Ensures a private buffer with capacity for {@code more} additional bytes and one more member. */
-    private void makeRoom(int more) {
+    private void ensureCapacity(int more) {
         int length = starts[count] - starts[0];
         if (shared || starts[0] + length + more > bytes.length) {
             int from = starts[0];

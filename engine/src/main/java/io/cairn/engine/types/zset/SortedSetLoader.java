@@ -61,11 +61,11 @@ final class SortedSetLoader implements CollectionLoader {
         this.versions = versions;
         listpack = SortedSetEdit.isListpack(limits, count, 0);
         if (!listpack || count > PACKED_MEMBERS_MAX) {
-            goToRows();
+            convertToRows();
         }
     }
 
-    private void goToRows() {
+    private void convertToRows() {
         inRows = true;
         version = versions.getAsLong();
         ends = new SortedSetMeta(version);
@@ -87,7 +87,7 @@ final class SortedSetLoader implements CollectionLoader {
             return;
         }
         if (!inRows) {
-            goToRows();
+            convertToRows();
         }
         put(member, score);
     }

@@ -88,7 +88,7 @@ public final class LoadTool implements Callable<Integer> {
     @Option(
             names = "--truncated",
             description = "Accept a last file that ends inside a command or transaction, and load it up to there")
-    private boolean takesTorn;
+    private boolean acceptsTruncated;
 
     @Option(names = "--skip-errors", description = "Skip and count commands that fail, as redis-cli --pipe does")
     private boolean skipsErrors;
@@ -182,7 +182,7 @@ public final class LoadTool implements Callable<Integer> {
                     FileCommands.executor(into.context()),
                     new DumpFile(configuration).readOptions(),
                     new FileLoad.Rules(
-                            takesTorn,
+                            acceptsTruncated,
                             skipsErrors,
                             "leave it out",
                             "--truncated loads what precedes",

@@ -227,7 +227,7 @@ public final class HeapBudget implements SharedHeap {
     }
 
     @Override
-    public synchronized void giveBack(long bytes) {
+    public synchronized void releaseBytes(long bytes) {
         changedBytes -= bytes;
         grant();
     }

@@ -31,7 +31,7 @@ public final class HeapShare {
         void dismiss();
     }
 
-    private static final long PATIENCE_MILLIS = 10_000;
+    private static final long STALL_TIMEOUT_MILLIS = 10_000;
     private static final long MOMENT_MILLIS = 1_000;
     private static final int MIN_MOVED_BYTES = 1 << 20;
 
@@ -149,6 +149,6 @@ public final class HeapShare {
             stillMillis = 0;
             movedBytes = 0;
         }
-        return stillMillis > PATIENCE_MILLIS;
+        return stillMillis > STALL_TIMEOUT_MILLIS;
     }
 }

@@ -519,7 +519,7 @@ final class ClientRun {
         for (int i = left.size() - 1; i >= 0; i--) {
             putBack(left.get(i));
         }
-        room.cameBack(!left.isEmpty(), isRetry, missing);
+        room.returnedFromPool(!left.isEmpty(), isRetry, missing);
         loop.messages().handFirst();
         state = State.IDLE;
         answerAndResume(durablePosition, () -> {

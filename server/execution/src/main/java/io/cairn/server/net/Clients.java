@@ -37,12 +37,12 @@ public interface Clients {
     OutputLimit outputLimit(Session.Kind kind);
 
     /** Whether keys must be removed before further commands run: memory is over the limit, or expiry is far behind. */
-    default boolean mustMakeRoom() {
+    default boolean mustFreeMemory() {
         return false;
     }
 
     /** Evicts or expires keys in an open, empty batch, which the caller then commits. */
-    default void makeRoom(CommandBatch batch) {
+    default void freeMemory(CommandBatch batch) {
         throw new IllegalStateException("no memory limit is set");
     }
 

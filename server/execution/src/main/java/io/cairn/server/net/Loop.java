@@ -272,8 +272,8 @@ final class Loop {
         CommandBatch batch = worker.batch();
         if (!batch.isOpen()) {
             batch.begin(System.currentTimeMillis());
-            if (services.clients().mustMakeRoom()) {
-                services.clients().makeRoom(batch);
+            if (services.clients().mustFreeMemory()) {
+                services.clients().freeMemory(batch);
                 commit();
                 batch.begin(System.currentTimeMillis());
             }

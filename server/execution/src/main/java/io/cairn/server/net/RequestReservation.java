@@ -105,7 +105,7 @@ final class RequestReservation {
      * @param isRetry whether none has run, so that the first keeps its reservation
      * @param missing what the first unexecuted request needs
      */
-    void cameBack(boolean isLeft, boolean isRetry, @Nullable Need missing) {
+    void returnedFromPool(boolean isLeft, boolean isRetry, @Nullable Need missing) {
         hasNextItsShare = isLeft;
         grantedBytes = isRetry ? grantedBytes : 0;
         wants(missing);

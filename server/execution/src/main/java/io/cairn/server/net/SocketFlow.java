@@ -21,7 +21,7 @@ import io.netty.channel.Channel;
  */
 final class SocketFlow {
     private static final long CHECK_MILLIS = 10;
-    private static final int PATIENCE_BYTES = 1 << 20;
+    private static final int EXTRA_INPUT_BYTES = 1 << 20;
     private static final long MAX_STALL_MILLIS = 10_000;
 
     private final Connection connection;
@@ -31,7 +31,7 @@ final class SocketFlow {
 
     private boolean stopped;
     private boolean watched; // a progress check is scheduled
-    private long patienceBytes; // extra input allowed while the client reads no replies
+    private long extraInputBytes; // extra input allowed while the client reads no replies
     private long stuckMillis; // time during which no more input could be allowed
     private long progress;
     private boolean moved; // there was traffic since the last idle check
@@ -78,7 +78,7 @@ final class SocketFlow {
         if (connection.session().isDeferred()) {
             return Long.MAX_VALUE;
         }
-        return RequestQueue.BLOCK_BYTES + (connection.replyQueue().isBlocked() ? patienceBytes : 0);
+        return RequestQueue.BLOCK_BYTES + (connection.replyQueue().isBlocked() ? extraInputBytes : 0);
     }
 
     /** Periodically checks whether a client whose input is suspended is reading its replies. */
@@ -95,10 +95,10 @@ final class SocketFlow {
     private void readFurther() {
         watched = false;
         if (hasProgressed()) {
-            patienceBytes = 0;
+            extraInputBytes = 0;
             stuckMillis = 0;
         } else if (!loop.heapBudget().isTight()) {
-            patienceBytes += PATIENCE_BYTES;
+            extraInputBytes += EXTRA_INPUT_BYTES;
         } else if ((stuckMillis += CHECK_MILLIS) > MAX_STALL_MILLIS) {
             connection.end(
                     "client sends without reading while client heap usage is high", loop.counters().evictedClients);
@@ -121,7 +121,7 @@ final class SocketFlow {
 
     /** Resumes reading when requests are no longer waiting. */
     void reset() {
-        patienceBytes = 0;
+        extraInputBytes = 0;
         readOn();
     }
 

@@ -41,7 +41,7 @@ final class Interpreters {
         try {
             return work.with(interpreter);
         } finally {
-            giveBack(interpreter, ownPlace());
+            recycle(interpreter, ownPlace());
         }
     }
 
@@ -63,7 +63,7 @@ final class Interpreters {
         return (int) (Thread.currentThread().getId() % MAX_IDLE);
     }
 
-    private void giveBack(Interpreter interpreter, int place) {
+    private void recycle(Interpreter interpreter, int place) {
         int growth = interpreter.growth();
         if (growth > MAX_GROWTH_KIB) {
             // Otherwise the next script could allocate as much again before it is moved off the event loop.
@@ -110,7 +110,7 @@ final class Interpreters {
             Interpreter interpreter = idle.getAndSet(i, null);
             if (interpreter != null) {
                 interpreter.dropStaleLibraries();
-                giveBack(interpreter, i);
+                recycle(interpreter, i);
             }
         }
     }

@@ -109,12 +109,12 @@ class HeapBudgetTest {
         assertFalse(heapBudget.take(20, false));
         take("second", 20);
         assertFalse(heapBudget.take(5, false)); // or a client that waits would wait for ever
-        heapBudget.giveBack(40);
+        heapBudget.releaseBytes(40);
         assertEquals(List.of("first", "second"), grant);
         assertTrue(heapBudget.take(40, true)); // what a primary has done must be done
         first.keep(0);
         assertFalse(heapBudget.take(50, false));
-        heapBudget.giveBack(40);
+        heapBudget.releaseBytes(40);
         assertTrue(heapBudget.take(50, false));
     }
 

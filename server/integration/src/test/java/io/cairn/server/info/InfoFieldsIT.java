@@ -270,12 +270,12 @@ final class InfoFieldsIT {
     void countsConsecutiveFailedSaves() throws IOException {
         try (RunningServer server = RunningServer.start();
                 RawClient client = server.connect()) {
-            Path blockingBatch = Files.createDirectories(
+            Path obstacle = Files.createDirectories(
                     server.directory().resolve("dump.rdb").resolve("file"));
             client.call("SAVE");
             client.call("SAVE");
             assertEquals("2", info(client).get("rdb_saves_consecutive_failures"));
-            Files.delete(blockingBatch);
+            Files.delete(obstacle);
             Files.delete(server.directory().resolve("dump.rdb"));
             client.call("SAVE");
             assertEquals("0", info(client).get("rdb_saves_consecutive_failures"));

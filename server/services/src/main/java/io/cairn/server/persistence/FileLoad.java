@@ -59,14 +59,18 @@ public final class FileLoad implements InitialData {
      *
      * <p><i>Immutable.</i>
      *
-     * @param takesTorn whether the last file may end inside a command
+     * @param acceptsTruncated whether the last file may end inside a command
      * @param skipsErrors whether failing commands are reported and skipped
-     * @param toGoWithout the advice that ends the error message for a file that cannot be loaded
-     * @param toTakeTorn the advice for a truncated file
-     * @param toFixErrors the advice for a failing command
+     * @param adviceToSkipFile the advice that ends the error message for a file that cannot be loaded
+     * @param adviceForTruncation the advice for a truncated file
+     * @param adviceForErrors the advice for a failing command
      */
     public record Rules(
-            boolean takesTorn, boolean skipsErrors, String toGoWithout, String toTakeTorn, String toFixErrors) {}
+            boolean acceptsTruncated,
+            boolean skipsErrors,
+            String adviceToSkipFile,
+            String adviceForTruncation,
+            String adviceForErrors) {}
 
     private final List<Path> files;
     private final List<FileKind> kinds = new ArrayList<>();
@@ -240,7 +244,7 @@ public final class FileLoad implements InitialData {
         } catch (IOException e) {
             throw new IOException(
                     "file " + file + " cannot be loaded: " + e.getMessage() + "; replace it with a valid file, or "
-                            + rules.toGoWithout(),
+                            + rules.adviceToSkipFile(),
                     e);
         }
     }
@@ -365,7 +369,7 @@ public final class FileLoad implements InitialData {
     private void failed(Path file, String place, UnitFailedException e) throws IOException {
         String what = "file " + file + ", " + place + ": command " + e.command() + " cannot be run: " + e.getMessage();
         if (!rules.skipsErrors()) {
-            throw new IOException(what + "; " + rules.toFixErrors(), e);
+            throw new IOException(what + "; " + rules.adviceForErrors(), e);
         }
         if (++errors <= MAX_REPORTED_ERRORS) {
             LOG.warn(what);
@@ -388,8 +392,8 @@ public final class FileLoad implements InitialData {
         if (!isLast) {
             throw new IOException(what + ", and it is not the last file: replace it with a complete one");
         }
-        if (!rules.takesTorn()) {
-            throw new IOException(what + ": " + rules.toTakeTorn() + ", or truncate the file there");
+        if (!rules.acceptsTruncated()) {
+            throw new IOException(what + ": " + rules.adviceForTruncation() + ", or truncate the file there");
         }
         LOG.warn(
                 "{}: loading it up to that position and leaving the file unchanged bytes_skipped={}",

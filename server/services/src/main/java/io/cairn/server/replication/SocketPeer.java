@@ -37,7 +37,7 @@ final class SocketPeer implements PeerChannel {
 
         @Override
         protected void deallocate() {
-            letGo(region);
+            releaseRegion(region);
         }
     }
 
@@ -83,7 +83,7 @@ final class SocketPeer implements PeerChannel {
             LOG.warn("cannot read the WAL for a replica, closing its connection to={}", remoteHost(), e);
             fail();
         } finally {
-            letGo(region);
+            releaseRegion(region);
         }
     }
 
@@ -96,7 +96,7 @@ final class SocketPeer implements PeerChannel {
         }
     }
 
-    private static void letGo(Region region) {
+    private static void releaseRegion(Region region) {
         try {
             region.release();
         } catch (IOException e) {

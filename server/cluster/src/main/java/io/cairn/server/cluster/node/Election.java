@@ -52,7 +52,7 @@ final class Election {
 
     private Promotion promotion = Promotion.Unelected.PLAIN;
     private boolean isWon;
-    private String blockingBatch = "";
+    private String loggedReason = "";
 
     Election(
             Members members,
@@ -91,8 +91,8 @@ final class Election {
             return;
         }
         String reason = manual || guard.applies() ? "" : tooOld();
-        if (!reason.equals(blockingBatch)) {
-            blockingBatch = reason;
+        if (!reason.equals(loggedReason)) {
+            loggedReason = reason;
             LOG.info(
                     "{}",
                     reason.isEmpty()

@@ -47,7 +47,7 @@ public final class SlotRouter implements ClusterRouting {
     private static final String MIGRATE = "migrate";
 
     /** How to check for the existence of keys in a migrating or importing slot. */
-    private enum Look {
+    private enum ExistenceCheck {
         /** No check: it is deferred until the request runs. */
         NOT,
         /** A check that uses only data in memory. */
@@ -73,7 +73,7 @@ public final class SlotRouter implements ClusterRouting {
             CommandBatch batch, Session session, CommandTable.Entry entry, byte[][] args, boolean isExec) {
         session.slots().nextRequest(session.transaction().isOpen());
         boolean isQueued = session.transaction().isOpen() && !isExec;
-        return refuses(batch, session, entry, args, isExec, isQueued ? Look.QUICK : Look.NOT);
+        return refuses(batch, session, entry, args, isExec, isQueued ? ExistenceCheck.QUICK : ExistenceCheck.NOT);
     }
 
     /**
@@ -84,15 +84,20 @@ public final class SlotRouter implements ClusterRouting {
     @Override
     public @Nullable String refusesToRun(
             CommandBatch batch, Session session, CommandTable.Entry entry, byte[][] args, boolean isExec) {
-        return refuses(batch, session, entry, args, isExec, Look.EXACT);
+        return refuses(batch, session, entry, args, isExec, ExistenceCheck.EXACT);
     }
 
     private @Nullable String refuses(
-            CommandBatch batch, Session session, CommandTable.Entry entry, byte[][] args, boolean isExec, Look look) {
+            CommandBatch batch,
+            Session session,
+            CommandTable.Entry entry,
+            byte[][] args,
+            boolean isExec,
+            ExistenceCheck check) {
         int only = entry.onlyKey();
         Topology now = control.topology();
         if (only == 0 && !isExec) {
-            if (look == Look.EXACT) {
+            if (check == ExistenceCheck.EXACT) {
                 awaitWhole(now, entry);
             }
             return null;
@@ -100,11 +105,11 @@ public final class SlotRouter implements ClusterRouting {
         if (only > 0 && (only >= args.length || now.isPlain(batch.slot(args[only])))) {
             return null;
         }
-        Keys keys = new Keys(batch, now, look);
+        Keys keys = new Keys(batch, now, check);
         List<Transaction.Queued> requests =
                 isExec ? session.transaction().queue() : List.of(new Transaction.Queued(entry, args));
         requests.forEach(each -> keys.add(each.entry(), each.args()));
-        if (isExec && look == Look.EXACT) {
+        if (isExec && check == ExistenceCheck.EXACT) {
             requests.forEach(each -> awaitWhole(now, each.entry()));
         }
         session.slots().ofScript(keys.slot);
@@ -115,7 +120,7 @@ public final class SlotRouter implements ClusterRouting {
         try {
             return refuses(session, entry, keys, () -> writes(batch, requests));
         } catch (WouldBlockException e) {
-            if (look == Look.EXACT) {
+            if (check == ExistenceCheck.EXACT) {
                 throw e;
             }
             return null; // Whether a function writes is determined when it runs.
@@ -175,7 +180,7 @@ public final class SlotRouter implements ClusterRouting {
         boolean isHere = now.isMyself(owner)
                 || (session.slots().isReadOnly() || ofChannels) && isReplicaOf(now, owner) && !writes.getAsBoolean();
         int slot = keys.slot;
-        if (isHere && keys.look == Look.EXACT && now.isHeld(slot) && writes.getAsBoolean()) {
+        if (isHere && keys.check == ExistenceCheck.EXACT && now.isHeld(slot) && writes.getAsBoolean()) {
             throw new WouldBlockException((Need.Until) () -> !control.topology().isHeld(slot));
         }
         return isHere ? null : endpoints.redirection("MOVED", keys.slot, owner, session);
@@ -187,7 +192,7 @@ public final class SlotRouter implements ClusterRouting {
      * disk. With synchronous replication, the state must also survive a failover.
      */
     private void persistMigrations(Keys keys) {
-        if (keys.look != Look.NOT && !control.areOpenSlotsReplicated()) {
+        if (keys.check != ExistenceCheck.NOT && !control.areOpenSlotsReplicated()) {
             CommittedOffset committed = keys.batch.context().committed();
             if (committed.lacksReplicas()) {
                 throw new CommandException(UNREPLICATED);
@@ -195,10 +200,10 @@ public final class SlotRouter implements ClusterRouting {
             throw new WouldBlockException(
                     (Need.Until) () -> control.areOpenSlotsReplicated() || committed.lacksReplicas());
         }
-        if (keys.look == Look.NOT || control.areMigrationsPersisted()) {
+        if (keys.check == ExistenceCheck.NOT || control.areMigrationsPersisted()) {
             return;
         }
-        if (keys.look == Look.QUICK || !keys.batch.mayWaitForDisk()) {
+        if (keys.check == ExistenceCheck.QUICK || !keys.batch.mayWaitForDisk()) {
             throw WouldBlockException.INSTANCE;
         }
         control.persistMigrations();
@@ -239,7 +244,7 @@ public final class SlotRouter implements ClusterRouting {
         int declared = script.scriptSlot();
         boolean keeps = script.keepsSlot();
         Topology now = control.topology();
-        String reason = refuses(batch, session, entry, args, false, Look.EXACT);
+        String reason = refuses(batch, session, entry, args, false, ExistenceCheck.EXACT);
         int used = entry.onlyKey() > 0 && entry.onlyKey() < args.length
                 ? batch.slot(args[entry.onlyKey()])
                 : script.scriptSlot();
@@ -294,7 +299,7 @@ public final class SlotRouter implements ClusterRouting {
     private static final class Keys {
         private final CommandBatch batch;
         private final Topology topology;
-        private final Look look;
+        private final ExistenceCheck check;
         private byte[] first = new byte[0];
         private int slot = -1;
         private boolean isLeaving;
@@ -305,10 +310,10 @@ public final class SlotRouter implements ClusterRouting {
         private int existing;
         private @Nullable String error;
 
-        Keys(CommandBatch batch, Topology topology, Look look) {
+        Keys(CommandBatch batch, Topology topology, ExistenceCheck check) {
             this.batch = batch;
             this.topology = topology;
-            this.look = look;
+            this.check = check;
         }
 
         boolean isMoving() {
@@ -356,14 +361,14 @@ public final class SlotRouter implements ClusterRouting {
             } else {
                 several |= !Arrays.equals(first, key);
             }
-            if (isMoving() && isKey && look != Look.NOT) {
+            if (isMoving() && isKey && check != ExistenceCheck.NOT) {
                 count(key);
             }
         }
 
         private void count(byte[] key) {
             try {
-                if (look == Look.EXACT) {
+                if (check == ExistenceCheck.EXACT) {
                     batch.wants().require(0, key);
                 }
                 byte[] row = batch.readStored(0, key);
@@ -372,7 +377,7 @@ public final class SlotRouter implements ClusterRouting {
                 existing += exists ? 1 : 0;
                 missing += exists ? 0 : 1;
             } catch (WouldBlockException e) {
-                if (look == Look.EXACT) {
+                if (check == ExistenceCheck.EXACT) {
                     throw e;
                 }
                 existing++; // EXEC repeats the check exactly.

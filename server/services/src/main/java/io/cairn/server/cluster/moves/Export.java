@@ -302,7 +302,7 @@ final class Export implements Runnable {
                 link.send(change);
             }
         }
-        changes.letGo();
+        changes.releaseWal();
         keptFrom = changes.position();
         link.flush();
     }

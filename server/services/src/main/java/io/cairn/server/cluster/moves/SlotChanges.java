@@ -72,7 +72,7 @@ final class SlotChanges implements Closeable {
     }
 
     /** Releases the WAL that has been read. */
-    void letGo() {
+    void releaseWal() {
         pin.advance(commands.position());
     }
 
