@@ -91,6 +91,7 @@ public final class Json {
         out.append('"');
     }
 
+    @SuppressForbidden // The rule protects the internals of the JDK, and these records are Cairn's own.
     private static Map<String, @Nullable Object> members(Record record) {
         Map<String, @Nullable Object> members = new LinkedHashMap<>();
         for (RecordComponent component : record.getClass().getRecordComponents()) {
