@@ -47,6 +47,21 @@ class LogIT {
                 .toList();
     }
 
+    /** The start of the oldest segment file. INFO reports a new start of the WAL before the files are deleted. */
+    private static long firstSegment(Path data) throws IOException {
+        Path wal;
+        try (Stream<Path> entries = Files.list(data)) {
+            wal = entries.map(entry -> entry.resolve("wal")).filter(Files::isDirectory).findFirst().orElseThrow();
+        }
+        try (Stream<Path> files = Files.list(wal)) {
+            return files.map(file -> file.getFileName().toString())
+                    .filter(name -> name.endsWith(".log"))
+                    .mapToLong(name -> Long.parseLong(name.replace(".log", "")))
+                    .min()
+                    .orElseThrow();
+        }
+    }
+
     private static long offset(RespClient client) throws IOException {
         return Long.parseLong(Await.field(client.text("INFO", "replication"), "master_repl_offset"));
     }
@@ -203,9 +218,7 @@ class LogIT {
                 write(client, "missed", 10);
                 client.succeed("CONFIG", "SET", "wal-retention-bytes", 1);
                 client.succeed("SAVE");
-                Await.await(
-                        "retention",
-                        () -> Long.parseLong(Await.field(client.text("INFO"), "wal_start")) > read + 150_000);
+                Await.await("retention", () -> firstSegment(server.directory()) > read + 150_000);
                 List<String> rest = drain(follower);
                 assertEquals("missed9", rest.get(rest.size() - 1));
                 assertTrue(notices.get(0).startsWith("retention deleted offsets "), notices.toString());
