@@ -103,7 +103,10 @@ class ManualIT {
     }
 
     @Test
-    void monitoring() throws IOException {
+    void monitoring() throws Exception {
+        TestAuthority authority = new TestAuthority("manual");
+        authority.write(directory, "server", authority.issue("server"));
+        authority.write(directory, "client", authority.issue("client"));
         examples.runPage("docs/monitoring.md");
         Files.createDirectories(directory.resolve("path/to"));
         Path checkout = Files.createSymbolicLink(directory.resolve("path/to/cairn"), Shell.ROOT);

@@ -112,7 +112,18 @@ final class Shard implements AutoCloseable {
             host(host).await("OK", "CLUSTER", "MEET", Network.address(0), Integer.toString(PORT));
         }
         for (Host host : hosts) {
-            host.await("cluster_known_nodes:" + hosts.size(), "CLUSTER", "INFO");
+            await("all nodes to know each other", () -> {
+                LockSupport.parkNanos(POLL_NANOS);
+                if (host.ask("CLUSTER", "INFO").contains("cluster_known_nodes:" + hosts.size())) {
+                    return true;
+                }
+                for (int other = 1; other < hosts.size(); other++) { // A handshake expires if the machine stalls.
+                    if (!host(0).ask("CLUSTER", "NODES").contains(Network.address(other) + ":")) {
+                        host(0).ask("CLUSTER", "MEET", Network.address(other), Integer.toString(PORT));
+                    }
+                }
+                return false;
+            });
         }
         String[] id = {""};
         await("the ID of the primary", () -> {
