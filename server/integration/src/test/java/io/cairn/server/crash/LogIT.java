@@ -51,7 +51,10 @@ class LogIT {
     private static long firstSegment(Path data) throws IOException {
         Path wal;
         try (Stream<Path> entries = Files.list(data)) {
-            wal = entries.map(entry -> entry.resolve("wal")).filter(Files::isDirectory).findFirst().orElseThrow();
+            wal = entries.map(entry -> entry.resolve("wal"))
+                    .filter(Files::isDirectory)
+                    .findFirst()
+                    .orElseThrow();
         }
         try (Stream<Path> files = Files.list(wal)) {
             return files.map(file -> file.getFileName().toString())
