@@ -143,7 +143,7 @@ public interface ClusterControl {
     /**
      * Claims slots that their owner has handed over to this node, under a new highest epoch and without an election.
      * Writes to them block until the claim is durable and is being broadcast. With synchronous replication, enough
-     * replicas must have stored it too.
+     * replicas must have stored it too, and must have stored the intent to claim before any node learns of the claim.
      *
      * @param askedMillis when this node requested the slots, in Unix time; an old request is rejected, because the
      *     owner may have canceled the handover

@@ -11,7 +11,7 @@ import java.util.TreeSet;
  * cluster bus and in {@code nodes.conf}:
  *
  * <pre>
- *     configEpoch,version[,&gt;id:slot | ,&lt;id:slot | ,=id]...
+ *     configEpoch,version[,&gt;id:slot | ,&lt;id:slot | ,?id:slot | ,=id]...
  * </pre>
  *
  * <p><i>Immutable.</i>
@@ -20,6 +20,7 @@ import java.util.TreeSet;
  * @param version increases with every change
  * @param migrating the migrating slots, each with the ID of its target
  * @param importing the importing slots, each with the ID of its source
+ * @param claiming the first slot of each atomic migration that the primary is about to claim, with the ID of its source
  * @param targets the IDs of the nodes that may be taking over slots in an atomic migration
  */
 public record OpenSlots(
@@ -27,9 +28,10 @@ public record OpenSlots(
         long version,
         Map<Integer, String> migrating,
         Map<Integer, String> importing,
+        Map<Integer, String> claiming,
         Set<String> targets) {
     /** The state of a shard with asynchronous replication, which does not replicate its open slots. */
-    public static final OpenSlots NONE = new OpenSlots(0, 0, Map.of(), Map.of(), Set.of());
+    public static final OpenSlots NONE = new OpenSlots(0, 0, Map.of(), Map.of(), Map.of(), Set.of());
 
     /** Returns whether this state supersedes the other one. */
     public boolean isNewerThan(OpenSlots other) {
@@ -38,7 +40,7 @@ public record OpenSlots(
 
     /** Returns the same content with the next version. */
     public OpenSlots next() {
-        return new OpenSlots(configEpoch, version + 1, migrating, importing, targets);
+        return new OpenSlots(configEpoch, version + 1, migrating, importing, claiming, targets);
     }
 
     /** Returns the text form, which contains no whitespace. */
@@ -46,6 +48,7 @@ public record OpenSlots(
         StringJoiner text = new StringJoiner(",").add(configEpoch + "," + version);
         new TreeMap<>(migrating).forEach((slot, id) -> text.add(">" + id + ":" + slot));
         new TreeMap<>(importing).forEach((slot, id) -> text.add("<" + id + ":" + slot));
+        new TreeMap<>(claiming).forEach((slot, id) -> text.add("?" + id + ":" + slot));
         new TreeSet<>(targets).forEach(id -> text.add("=" + id));
         return text.toString();
     }
@@ -60,6 +63,7 @@ public record OpenSlots(
         require(words.length >= 2);
         Map<Integer, String> migrating = new TreeMap<>();
         Map<Integer, String> importing = new TreeMap<>();
+        Map<Integer, String> claiming = new TreeMap<>();
         Set<String> targets = new TreeSet<>();
         for (int i = 2; i < words.length; i++) {
             String[] parts = words[i].split(":", -1);
@@ -69,8 +73,9 @@ public record OpenSlots(
             if (kind == '=' && parts.length == 1) {
                 targets.add(id);
             } else {
-                require((kind == '>' || kind == '<') && parts.length == 2);
-                (kind == '>' ? migrating : importing).put((int) number(parts[1], Layout.SLOTS - 1), id);
+                require((kind == '>' || kind == '<' || kind == '?') && parts.length == 2);
+                Map<Integer, String> slots = kind == '>' ? migrating : kind == '<' ? importing : claiming;
+                slots.put((int) number(parts[1], Layout.SLOTS - 1), id);
             }
         }
         return new OpenSlots(
@@ -78,6 +83,7 @@ public record OpenSlots(
                 number(words[1], Long.MAX_VALUE / 2),
                 Map.copyOf(migrating),
                 Map.copyOf(importing),
+                Map.copyOf(claiming),
                 Set.copyOf(targets));
     }
 

@@ -9,6 +9,7 @@ import io.cairn.server.cluster.NodeFlag;
 import io.cairn.server.cluster.bus.BusMessage;
 import java.util.Collection;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -71,7 +72,9 @@ final class ElectionGuard {
                 .filter(other -> Objects.equals(other.group(), own.group()))
                 .filter(other -> !other.node().equals(former.id()) || !other.isAheadOf(own))
                 .toList();
-        if (isBlocked(Election.of(Epoch.NONE, own, others), own, others, former) || awaitsTargets()) {
+        if (isBlocked(Election.of(Epoch.NONE, own, others), own, others, former)
+                || awaitsTargets()
+                || awaitsSources(former)) {
             shard.withdraw();
             return null;
         }
@@ -136,6 +139,29 @@ final class ElectionGuard {
                     messenger.heartbeat(target.link, BusMessage.Type.PING);
                 }
                 return block("another node may have taken over slots of this shard", List.of(id));
+            }
+        }
+        return false;
+    }
+
+    /**
+     * Returns whether the former primary may have claimed slots without this replica's knowledge. A node that has
+     * received the claim passes it on in an UPDATE. Otherwise the source cancels the handover, and only then claims the
+     * slots in its heartbeats again.
+     */
+    private boolean awaitsSources(Member former) {
+        for (Map.Entry<Integer, String> claim : members.replicated.claiming().entrySet()) {
+            Member owner = members.owner(claim.getKey());
+            if (owner == former || members.find(claim.getValue()) == null) {
+                continue;
+            }
+            boolean hasAnswered = owner != null && owner.answeredPingMillis > shard.openSlotsMillis();
+            if (owner != null && !hasAnswered && owner.pingSentMillis == 0) {
+                messenger.heartbeat(owner.link, BusMessage.Type.PING);
+            }
+            if (!hasAnswered || members.doubtful.get(claim.getKey())) {
+                return block(
+                        "the failed primary may have taken over slots of another shard", List.of(claim.getValue()));
             }
         }
         return false;

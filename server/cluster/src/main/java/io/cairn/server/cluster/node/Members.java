@@ -55,6 +55,9 @@ final class Members {
     /** Slots that this node is handing over. */
     final Map<Integer, Given> given = new TreeMap<>();
 
+    /** The first slot of each handover that this node is about to claim, with its source node. */
+    final Map<Integer, Member> claiming = new TreeMap<>();
+
     /** Slots that this node has taken over but not yet announced. */
     final BitSet taken = new BitSet(Topology.SLOTS);
 
@@ -293,6 +296,7 @@ final class Members {
                 version,
                 ids(migrating),
                 ids(importing),
+                ids(claiming),
                 Set.copyOf(givenTo().keySet()));
     }
 

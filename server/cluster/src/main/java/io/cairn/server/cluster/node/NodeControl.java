@@ -313,6 +313,7 @@ public final class NodeControl implements ClusterControl {
 
     @Override
     public void takeOver(BitSet slots, String fromNodeId, long askedMillis) {
+        prepareTakeOver(slots, fromNodeId);
         CountDownLatch served = new CountDownLatch(1);
         synchronized (machine) {
             machine.run(operator -> operator.takeOver(slots, fromNodeId, askedMillis));
@@ -323,6 +324,26 @@ public final class NodeControl implements ClusterControl {
                     }));
         }
         await(served);
+    }
+
+    /** With synchronous replication, blocks until the intent to claim the slots is replicated. */
+    private void prepareTakeOver(BitSet slots, String fromNodeId) {
+        boolean[] isPrepared = new boolean[1];
+        machine.run(operator -> isPrepared[0] = operator.prepareTakeOver(slots, fromNodeId));
+        if (!isPrepared[0]) {
+            return;
+        }
+        CountDownLatch replicated = new CountDownLatch(1);
+        machine.whenReplicated(replicated::countDown);
+        try {
+            if (replicated.await(Operator.TAKEN_WITHIN_MILLIS, TimeUnit.MILLISECONDS)) {
+                return;
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+        machine.run(operator -> operator.cancelTakeOver(slots));
+        throw new CommandException("ERR The target's replicas did not confirm the slot handover in time");
     }
 
     @Override

@@ -321,12 +321,35 @@ final class Operator {
     }
 
     /**
+     * With synchronous replication, adds the intent to claim the slots to the open slots. The source deletes its keys
+     * when it receives the claim, so every possible successor of this node must know beforehand that one may exist.
+     *
+     * @return whether {@link #takeOver} must wait until the open slots are replicated
+     */
+    boolean prepareTakeOver(BitSet slots, String from) {
+        if (!ports.report().isSynchronous()) {
+            return false;
+        }
+        requirePrimary();
+        members.claiming.put(slots.nextSetBit(0), known(from, "Unknown node "));
+        return true;
+    }
+
+    /** Withdraws the intent of {@link #prepareTakeOver}. */
+    void cancelTakeOver(BitSet slots) {
+        members.claiming.remove(slots.nextSetBit(0));
+    }
+
+    /**
      * Claims slots that were handed over, unless the request is old. If this node has stalled since then, the source
      * may have seen it fail and kept the slots; or the source is a Valkey node that has restarted, forgotten the
      * handover and resumed writes.
      */
     void takeOver(BitSet slots, String from, long askedMillis) {
+        cancelTakeOver(slots); // The next version of the open slots has either the claim or nothing.
         requirePrimary();
+        // The successor in a manual failover does not wait for the outcome of a claim.
+        require(!manualFailover.hasSuccessor() || !ports.report().isSynchronous(), "A manual failover is in progress");
         require(
                 ports.nowMillis() - askedMillis < Math.min(ports.settings().timeoutMillis() / 2, TAKEN_WITHIN_MILLIS),
                 "The slot handover has timed out");

@@ -44,6 +44,7 @@ final class Role {
         myself.beReplica(primary);
         members.migrating.clear();
         members.given.clear();
+        members.claiming.clear();
         members.taken.clear();
         members.importing.clear();
         members.bind();

@@ -155,6 +155,7 @@ class MessageReaderTest {
                 random.nextInt(1000),
                 Map.of(random.nextInt(Layout.SLOTS), SECOND),
                 Map.of(random.nextInt(Layout.SLOTS), FIRST),
+                Map.of(random.nextInt(Layout.SLOTS), SECOND),
                 Set.of(SECOND));
         return new ShardState(header, report, random.nextBoolean(), random.nextBoolean() ? open : OpenSlots.NONE);
     }
@@ -168,7 +169,7 @@ class MessageReaderTest {
             int from = Layout.HEADER_BYTES + Long.BYTES;
             for (int changes = 1 + random.nextInt(3); changes > 0; changes--) {
                 bytes[from + random.nextInt(bytes.length - from)] =
-                        (byte) (random.nextBoolean() ? random.nextInt() : ",:/ \n<>=-09".charAt(random.nextInt(11)));
+                        (byte) (random.nextBoolean() ? random.nextInt() : ",:/ \n<>?=-09".charAt(random.nextInt(12)));
             }
             Found found = new Found();
             found.reader.receive(ByteBuffer.wrap(bytes));

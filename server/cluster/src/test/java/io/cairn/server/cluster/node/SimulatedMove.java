@@ -33,6 +33,7 @@ final class SimulatedMove {
     private Members.@Nullable Given given;
     private boolean isSent;
     private boolean isDecided;
+    private Runnable claimed = () -> {};
 
     private SimulatedMove(SimulatedWorld world, SimulatedNode source, SimulatedNode target, BitSet slots) {
         this.world = world;
@@ -73,6 +74,14 @@ final class SimulatedMove {
         if (!slots.isEmpty() && (mayBeLast || !areLast)) {
             new SimulatedMove(world, source, target, slots).give();
         }
+    }
+
+    /** Begins a migration, and runs {@code claimed} when the target has taken the slots but has told no other node. */
+    static void begin(
+            SimulatedWorld world, SimulatedNode source, SimulatedNode target, BitSet slots, Runnable claimed) {
+        SimulatedMove move = new SimulatedMove(world, source, target, slots);
+        move.claimed = claimed;
+        move.give();
     }
 
     private static boolean isThere(SimulatedNode node) {
@@ -144,15 +153,41 @@ final class SimulatedMove {
             world.after(SimulatedWorld.TICK_MILLIS, this::arrive); // it waits in the socket
             return;
         }
-        isDecided = true;
         if (!isAlive || !world.reach(source, target) || world.random.nextInt(5) == 0) {
-            return;
-        }
-        if (world.acks == 0) {
+            isDecided = true;
+        } else if (world.acks == 0) {
             target.arriving.or(slots);
             target.log().addAll(sent);
+            takeOver();
+        } else {
+            prepare();
         }
+    }
+
+    /** Waits until the target's intent to claim the slots is replicated, as {@link NodeControl} does. */
+    private void prepare() {
+        if (SimulatedWorld.run(target, operator -> operator.prepareTakeOver(slots, sourceId)) != null) {
+            isDecided = true;
+            return;
+        }
+        target.machine()
+                .whenReplicated(() -> target.later(0, () -> {
+                    if (!isDecided) {
+                        takeOver();
+                    }
+                }));
+        target.later(Operator.TAKEN_WITHIN_MILLIS, () -> {
+            if (!isDecided) {
+                isDecided = true;
+                SimulatedWorld.run(target, operator -> operator.cancelTakeOver(slots));
+            }
+        });
+    }
+
+    private void takeOver() {
+        isDecided = true;
         if (SimulatedWorld.run(target, operator -> operator.takeOver(slots, sourceId, askedMillis)) == null) {
+            claimed.run();
             target.machine()
                     .whenReplicated(() -> target.later(
                             0,

@@ -16,6 +16,7 @@ import java.util.Objects;
 import java.util.Random;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
@@ -402,6 +403,70 @@ class SynchronousSimulationTest {
         await("the former primary follows", () -> !isPrimary(0));
         assertNull(SimulatedWorld.run(node(3), operator -> operator.cancelHandover(slots)));
         recover();
+    }
+
+    /**
+     * Migrates slot 0 from node 0 to node 1, which fails after its claim has reached only the given nodes. These stay
+     * cut off. There are five shards, so that node 6, the target's replica, could be elected without the source.
+     */
+    private void failTargetAfterItsClaim(long seed, int... informed) {
+        world = new SimulatedWorld(new Random(seed));
+        world.acks = 1;
+        world.create(5, 10);
+        assertTrue(node(0).write(0, world.writes++));
+        int end = node(0).log().size();
+        await("the write is committed", () -> node(0).replication.isCommitted(end));
+        BitSet slots = new BitSet();
+        slots.set(0, 10);
+        for (int attempt = 0; attempt < 20 && world.sides[1] == 0; attempt++) { // The grant may be lost.
+            SimulatedMove.begin(world, node(0), node(1), slots, () -> {
+                world.sides[1] = 1;
+                IntStream.of(informed).forEach(number -> world.sides[number] = 1);
+            });
+            await(
+                    "the handover is decided",
+                    () -> world.sides[1] == 1 || !node(0).topology().holdsAny());
+            run(1_000);
+        }
+        assertEquals(1, world.sides[1]);
+        node(1).crash();
+    }
+
+    @Seeded(runs = 2)
+    void aSuccessorTakesTheSlotsWhoseClaimReachedOnlyTheSource(long seed) {
+        failTargetAfterItsClaim(seed, 0, 5);
+        assertEquals(
+                node(1).id(),
+                Objects.requireNonNull(node(0).topology().owner(0)).id());
+        run(8_000);
+        List<String> awaited = node(6).machine().awaitedNodes();
+        world.heal();
+        await("the target's replica serves the slot", () -> node(6).topology().isPlain(0));
+        assertEquals(List.of(node(0).id()), awaited);
+        world.history.checkOwner(node(6));
+        recover();
+    }
+
+    @Seeded(runs = 2)
+    void theSourceKeepsTheSlotsWhoseClaimReachedNoNode(long seed) {
+        failTargetAfterItsClaim(seed);
+        await("the target's replica takes over", () -> isPrimary(6));
+        await("the source accepts writes", () -> node(0).write(0, world.writes++));
+        recover();
+        assertTrue(node(0).topology().isPlain(0));
+    }
+
+    @Seeded(runs = 2)
+    void aTargetClaimsNoSlotsDuringAManualFailover(long seed) {
+        create(new Random(seed), 1, 1);
+        world.blocked.addAll(List.of(List.of(4, 0), List.of(4, 2), List.of(0, 4), List.of(2, 4))); // It gets no votes.
+        assertNull(SimulatedWorld.run(node(4), operator -> operator.failover(Failover.COORDINATED)));
+        await("the target pauses writes", () -> node(1).machine().messenger().isPaused);
+        BitSet slots = new BitSet();
+        slots.set(0);
+        assertEquals(
+                "ERR A manual failover is in progress",
+                SimulatedWorld.run(node(1), operator -> operator.takeOver(slots, node(0).id(), world.nowMillis())));
     }
 
     @Seeded(runs = 2)
