@@ -9,6 +9,7 @@ import io.cairn.engine.LiveCopy;
 import io.cairn.server.differential.Peer;
 import io.cairn.snapshot.peer.RespClient;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -46,8 +47,8 @@ class QuorumIT {
     private static void awaitValue(RestartableNode replica, String value) throws IOException {
         await(
                 "the replica has " + value,
-                () -> replica.call("EXISTS", "key").equals(1L)
-                        && replica.text("GET", "key").equals(value));
+                () -> replica.call("GET", "key") instanceof byte[] bytes
+                        && new String(bytes, StandardCharsets.UTF_8).equals(value));
     }
 
     @Test

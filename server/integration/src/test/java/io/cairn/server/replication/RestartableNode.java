@@ -103,7 +103,10 @@ final class RestartableNode implements AutoCloseable {
 
     /** Waits until this primary accepts writes and the given number of replicas know that they are members. */
     void awaitCounting(int replicas) throws IOException {
-        awaitInfo("quorum_state:ok", "quorum_changing:0", "counting_replicas:" + replicas);
+        // INFO is not atomic: the first match may count a replica whose membership change has only just begun.
+        for (int i = 0; i < 2; i++) {
+            awaitInfo("quorum_state:ok", "quorum_changing:0", "counting_replicas:" + replicas);
+        }
     }
 
     /** Runs a task while the server executes no commands. */

@@ -247,7 +247,7 @@ final class UnconfirmedWritesIT {
         pair.stall();
         pair.held("SET k " + value);
         RawClient reader = pair.held("GET k");
-        assertTrue(pair.number("clients_heap_held") >= 64 << 10);
+        Await.await("the held reply is accounted for", () -> pair.number("clients_heap_held") >= 64 << 10);
         send(reader, "SET later v");
         for (int i = 0; i < 10; i++) {
             assertEquals("$-1\r\n", call(pair.connect(), "GET later"));

@@ -109,7 +109,7 @@ class SynchronousFailoverIT {
 
         assertEquals("OK", primary.call("CLUSTER", "RESET"));
         await("the keys are deleted", () -> !primary.call("INFO", "keyspace").contains("db0"));
-        assertTrue(primary.call("INFO", "replication").contains("quorum_members:1"));
+        primary.awaitReply("quorum_members:1", "INFO", "replication");
         replica.awaitReply("quorum_state:no_replicas", "INFO", "replication");
         assertTrue(replica.call("SET", "other", "value").contains("NOREPLICAS"));
 
@@ -199,7 +199,7 @@ class SynchronousFailoverIT {
 
         // A key that MIGRATE has moved must still be found after a failover of its source.
         source.awaitReply("OK", "CLUSTER", "SETSLOT", SLOT, "IMPORTING", target.id);
-        assertEquals("OK", target.call("CLUSTER", "SETSLOT", SLOT, "MIGRATING", source.id));
+        target.awaitReply("OK", "CLUSTER", "SETSLOT", SLOT, "MIGRATING", source.id);
         assertEquals("OK", target.call("MIGRATE", "127.0.0.1", source.port(), KEY, 0, 60_000));
         takeOver(targetReplica, "CLUSTER", "FAILOVER");
         targetReplica.awaitReply("ASK " + SLOT, "GET", KEY);
