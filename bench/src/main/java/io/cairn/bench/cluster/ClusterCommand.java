@@ -42,7 +42,7 @@ public final class ClusterCommand implements Callable<Integer> {
             names = "--parts",
             split = ",",
             defaultValue = "failover,cost,slots,move",
-            description = "What to measure. Default: ${DEFAULT-VALUE}")
+            description = "What to measure; also synchronous. Default: ${DEFAULT-VALUE}")
     private List<String> parts = List.of();
 
     @Option(
@@ -89,6 +89,7 @@ public final class ClusterCommand implements Callable<Integer> {
                 report.table(
                         switch (part) {
                             case "failover" -> failover(scratch);
+                            case "synchronous" -> synchronousFailover(scratch);
                             case "cost" -> cost(scratch);
                             case "slots" -> slots(scratch);
                             case "move" -> move(scratch);
@@ -104,24 +105,36 @@ public final class ClusterCommand implements Callable<Integer> {
         return String.format(Locale.ROOT, format, values);
     }
 
-    /** Alternates between the two clusters, so that both run under the same conditions. */
     private ResultTable failover(Scratch scratch) throws IOException, InterruptedException {
-        List<Double> cairn = new ArrayList<>();
-        List<Double> redis = new ArrayList<>();
-        try (SixNodes ours = new SixNodes(true, scratch);
-                SixNodes theirs = new SixNodes(false, scratch)) {
-            for (int round = 1; round <= rounds; round++) {
-                cairn.add(ours.failover());
-                redis.add(theirs.failover());
-                progress.line(text(
-                        "failover %d/%d  cairn %.0f ms, redis %.0f ms",
-                        round, rounds, cairn.get(round - 1), redis.get(round - 1)));
-            }
+        try (LocalCluster cairn = new LocalCluster(true, scratch);
+                LocalCluster redis = new LocalCluster(false, scratch)) {
+            return failover("six nodes", "cairn", cairn, "redis", redis);
+        }
+    }
+
+    private ResultTable synchronousFailover(Scratch scratch) throws IOException, InterruptedException {
+        try (LocalCluster asynchronous = new LocalCluster(0, scratch);
+                LocalCluster synchronous = new LocalCluster(1, scratch)) {
+            return failover("min-replicas-to-ack", "0", asynchronous, "1", synchronous);
+        }
+    }
+
+    /** Alternates between two clusters, so that both run under the same conditions. */
+    private ResultTable failover(String heading, String name, LocalCluster one, String otherName, LocalCluster other)
+            throws IOException, InterruptedException {
+        List<Double> millis = new ArrayList<>();
+        List<Double> otherMillis = new ArrayList<>();
+        for (int round = 1; round <= rounds; round++) {
+            millis.add(one.failover());
+            otherMillis.add(other.failover());
+            progress.line(text(
+                    "failover %d/%d  %s: %.0f ms, %s: %.0f ms",
+                    round, rounds, name, millis.get(round - 1), otherName, otherMillis.get(round - 1)));
         }
         ResultTable table = new ResultTable(
-                "From kill -9 of a primary to a write on its successor, ms", "six nodes", "median", "min", "max");
-        row(table, "cairn", Spread.of(cairn));
-        row(table, "redis", Spread.of(redis));
+                "From kill -9 of a primary to a write on its successor, ms", heading, "median", "min", "max");
+        row(table, name, Spread.of(millis));
+        row(table, otherName, Spread.of(otherMillis));
         return table;
     }
 
@@ -132,11 +145,11 @@ public final class ClusterCommand implements Callable<Integer> {
     private ResultTable cost(Scratch scratch) throws IOException, InterruptedException {
         ResultTable table = new ResultTable(
                 "Cairn, pipelines of " + PIPELINE, "", "requests/s", "in a cluster", "CPU us/request", "in a cluster");
-        try (ServerProcess standalone = SixNodes.start(true, "alone", scratch, "--cluster-enabled", "no");
-                ServerProcess node = SixNodes.start(true, "node", scratch)) {
-            SixNodes.cluster(node, "ADDSLOTSRANGE", "0", "16383");
-            SixNodes.await(
-                    "cluster_state:ok", () -> SixNodes.cluster(node, "INFO").contains("cluster_state:ok"));
+        try (ServerProcess standalone = LocalCluster.start(true, "alone", scratch, "--cluster-enabled", "no");
+                ServerProcess node = LocalCluster.start(true, "node", scratch)) {
+            LocalCluster.cluster(node, "ADDSLOTSRANGE", "0", "16383");
+            LocalCluster.await(
+                    "cluster_state:ok", () -> LocalCluster.cluster(node, "INFO").contains("cluster_state:ok"));
             RedisBenchmark benchmark = new RedisBenchmark(requests, 50, 1_000_000, 100);
             for (String test : List.of("set", "get")) {
                 List<ServerProcess> servers = List.of(standalone, node);

@@ -70,24 +70,24 @@ final class LargeMove {
 
     static Outcome run(Scratch scratch, int megabytes, ProgressOutput progress)
             throws IOException, InterruptedException {
-        try (ServerProcess source = SixNodes.start(true, "source", scratch);
-                ServerProcess target = SixNodes.start(true, "target", scratch)) {
-            SixNodes.cluster(source, "SET-CONFIG-EPOCH", "1");
-            SixNodes.cluster(target, "SET-CONFIG-EPOCH", "2");
-            SixNodes.cluster(source, "ADDSLOTSRANGE", "0", "8191");
-            SixNodes.cluster(target, "ADDSLOTSRANGE", "8192", "16383");
-            SixNodes.meet(List.of(source, target));
+        try (ServerProcess source = LocalCluster.start(true, "source", scratch);
+                ServerProcess target = LocalCluster.start(true, "target", scratch)) {
+            LocalCluster.cluster(source, "SET-CONFIG-EPOCH", "1");
+            LocalCluster.cluster(target, "SET-CONFIG-EPOCH", "2");
+            LocalCluster.cluster(source, "ADDSLOTSRANGE", "0", "8191");
+            LocalCluster.cluster(target, "ADDSLOTSRANGE", "8192", "16383");
+            LocalCluster.meet(List.of(source, target));
             for (ServerProcess node : new ServerProcess[] {source, target}) {
-                SixNodes.await(
-                        "cluster_state:ok", () -> SixNodes.cluster(node, "INFO").contains("cluster_state:ok"));
+                LocalCluster.await(
+                        "cluster_state:ok", () -> LocalCluster.cluster(node, "INFO").contains("cluster_state:ok"));
             }
             progress.status("filling a hash of " + megabytes + " MB");
             fill(source, HASH, megabytes);
             double rest = Math.max(waits(source, "b", REST_MILLIS), waits(target, "a", REST_MILLIS));
-            String from = SixNodes.cluster(source, "MYID");
-            String to = SixNodes.cluster(target, "MYID");
-            SixNodes.cluster(target, "SETSLOT", "0", "IMPORTING", from);
-            SixNodes.cluster(source, "SETSLOT", "0", "MIGRATING", to);
+            String from = LocalCluster.cluster(source, "MYID");
+            String to = LocalCluster.cluster(target, "MYID");
+            LocalCluster.cluster(target, "SETSLOT", "0", "IMPORTING", from);
+            LocalCluster.cluster(source, "SETSLOT", "0", "MIGRATING", to);
             Client here = new Client(source, "b"); // slots 3300 and 15495
             Client there = new Client(target, "a");
             here.start();

@@ -49,16 +49,16 @@ final class MigrationPair implements AutoCloseable {
      */
     MigrationPair(String name, String program, Scratch scratch) throws IOException, InterruptedException {
         for (int i = 0; i < 2; i++) {
-            nodes[i] = SixNodes.start(program, name + "-" + i, scratch);
-            SixNodes.cluster(nodes[i], "SET-CONFIG-EPOCH", Integer.toString(i + 1));
-            SixNodes.cluster(
+            nodes[i] = LocalCluster.start(program, name + "-" + i, scratch);
+            LocalCluster.cluster(nodes[i], "SET-CONFIG-EPOCH", Integer.toString(i + 1));
+            LocalCluster.cluster(
                     nodes[i], "ADDSLOTSRANGE", Integer.toString(i * HALF), Integer.toString((i + 1) * HALF - 1));
-            ids[i] = SixNodes.cluster(nodes[i], "MYID");
+            ids[i] = LocalCluster.cluster(nodes[i], "MYID");
         }
-        SixNodes.meet(List.of(nodes));
+        LocalCluster.meet(List.of(nodes));
         for (ServerProcess node : nodes) {
-            SixNodes.await(
-                    "cluster_state:ok", () -> SixNodes.cluster(node, "INFO").contains("cluster_state:ok"));
+            LocalCluster.await(
+                    "cluster_state:ok", () -> LocalCluster.cluster(node, "INFO").contains("cluster_state:ok"));
         }
         for (int i = 0, left = HALF; left > 0; i++) {
             int slot = KeySlot.of(Integer.toString(i).getBytes(StandardCharsets.US_ASCII));
@@ -93,7 +93,7 @@ final class MigrationPair implements AutoCloseable {
     /** Migrates slots in either direction, once the target has deleted their keys from the previous migration. */
     Outcome move(boolean isBack, int first, int last) throws IOException, InterruptedException {
         int from = isBack ? 1 : 0;
-        SixNodes.await("an empty target", () -> areEmpty(nodes[1 - from], first, last));
+        LocalCluster.await("an empty target", () -> areEmpty(nodes[1 - from], first, last));
         Client moved = new Client(tags[first] + "counter", from);
         Client other = new Client(tags[HALF - 1], 0);
         Client third = new Client("a", 1); // Its slot stays on the second node.
@@ -103,7 +103,7 @@ final class MigrationPair implements AutoCloseable {
         clients.forEach(Client::forget); // Excludes the connection setup.
         long cpuNanos = cpuNanos();
         long started = System.nanoTime();
-        SixNodes.cluster(
+        LocalCluster.cluster(
                 nodes[from],
                 "MIGRATESLOTS",
                 "SLOTSRANGE",
@@ -112,7 +112,7 @@ final class MigrationPair implements AutoCloseable {
                 "NODE",
                 ids[1 - from]);
         for (ServerProcess node : nodes) {
-            SixNodes.await("the slot migration, see " + node.log(), () -> hasMoved(node));
+            LocalCluster.await("the slot migration, see " + node.log(), () -> hasMoved(node));
         }
         double seconds = (System.nanoTime() - started) / 1e9;
         double cpuSeconds = (cpuNanos() - cpuNanos) / 1e9;

@@ -35,8 +35,22 @@ public final class ClosedLoop implements AutoCloseable {
      * @param replies the exact replies to it
      * @param keys the exclusive upper bound of {@link #NUMBER}
      * @param maxPerSecond the most pipelines per second, over all connections
+     * @param laterRequest a request that is sent once these replies have arrived, or empty
+     * @param laterReply the exact reply to that
      */
-    public record Group(int connections, String requests, String replies, int keys, double maxPerSecond) {}
+    public record Group(
+            int connections,
+            String requests,
+            String replies,
+            int keys,
+            double maxPerSecond,
+            String laterRequest,
+            String laterReply) {
+        /** Connections that need one round trip per pipeline. */
+        public Group(int connections, String requests, String replies, int keys, double maxPerSecond) {
+            this(connections, requests, replies, keys, maxPerSecond, "", "");
+        }
+    }
 
     private static final class Progress {
         final Group group;
@@ -87,9 +101,9 @@ public final class ClosedLoop implements AutoCloseable {
             SocketChannel channel = SocketChannel.open(new InetSocketAddress(InetAddress.getLoopbackAddress(), port));
             channels.add(channel);
             channel.setOption(StandardSocketOptions.TCP_NODELAY, true).configureBlocking(false);
-            ByteBuffer wanted = buffer(group.replies());
+            ByteBuffer wanted = buffer(group.replies() + group.laterReply());
             ByteBuffer in = ByteBuffer.allocateDirect(wanted.capacity());
-            Client client = new Client(channel, progress, buffer(group.requests()), in, wanted);
+            Client client = new Client(channel, progress, buffer(group.requests() + group.laterRequest()), in, wanted);
             channel.register(selector, SelectionKey.OP_READ, client);
             progress.idle.add(client);
         }
@@ -128,17 +142,22 @@ public final class ClosedLoop implements AutoCloseable {
 
     private void send(Client client) throws IOException {
         Progress progress = client.progress();
-        ByteBuffer out = client.out().clear();
+        ByteBuffer out = client.out().clear().limit(progress.group.requests().length());
+        client.in().limit(progress.group.replies().length());
         for (int at : progress.numbers) {
             int number = random.nextInt(progress.group.keys());
             for (int digit = NUMBER.length() - 1; digit >= 0; digit--, number /= 10) {
                 out.put(at + digit, (byte) ('0' + number % 10));
             }
         }
-        while (out.hasRemaining()) {
-            client.channel().write(out);
-        }
+        write(client);
         progress.sent++;
+    }
+
+    private static void write(Client client) throws IOException {
+        while (client.out().hasRemaining()) {
+            client.channel().write(client.out());
+        }
     }
 
     private static void receive(Client client) throws IOException {
@@ -147,6 +166,12 @@ public final class ClosedLoop implements AutoCloseable {
             throw new IOException("the server has closed a connection");
         }
         if (in.hasRemaining()) {
+            return;
+        }
+        if (in.limit() < in.capacity()) {
+            in.limit(in.capacity());
+            client.out().limit(client.out().capacity());
+            write(client);
             return;
         }
         if (!in.flip().equals(client.wanted())) {

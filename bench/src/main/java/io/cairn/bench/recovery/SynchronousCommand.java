@@ -55,6 +55,9 @@ public final class SynchronousCommand implements Callable<Integer> {
     @Option(names = "--baseline", description = "Another checkout of Cairn to measure without min-replicas-to-ack.")
     private @Nullable Path baseline;
 
+    @Option(names = "--separate-wait", description = "Send WAIT after the replies to the SETs have arrived.")
+    private boolean separatesWait;
+
     @Option(names = "--keys", defaultValue = "100000", description = "Keys per workload. Default: ${DEFAULT-VALUE}")
     private int keys;
 
@@ -87,7 +90,7 @@ public final class SynchronousCommand implements Callable<Integer> {
         Report report = new Report("Cairn: synchronous replication")
                 .fact("load", text("%d connections, %,d keys, values of %d bytes", CONNECTIONS, keys, VALUE.length()))
                 .fact("rounds", text("%d of %.1f s in rotating order, after a warm-up", rounds, seconds))
-                .note("Redis gets WAIT 1 0 at the end of each pipeline of SETs, without an additional round trip.")
+                .note("Redis gets WAIT 1 0 after each pipeline of SETs, " + (separatesWait ? "in" : "without") + " an additional round trip.")
                 .note(text("During GET, other keys are written at up to %,d SET/s.", BACKGROUND_WRITES_PER_SECOND))
                 .note("Ratios are computed per round. CPU time includes the primary and the replica.");
         try (Scratch scratch = Scratch.create()) {
@@ -205,13 +208,13 @@ public final class SynchronousCommand implements Callable<Integer> {
     }
 
     private ClosedLoop.Group writers(Setup setup, int connections, int depth, double maxPerSecond) {
-        return new ClosedLoop.Group(
-                connections,
-                request("SET", "write:" + NUMBER, VALUE).repeat(depth)
-                        + (setup.waits() ? request("WAIT", "1", "0") : ""),
-                "+OK\r\n".repeat(depth) + (setup.waits() ? ":1\r\n" : ""),
-                keys,
-                maxPerSecond);
+        String sets = request("SET", "write:" + NUMBER, VALUE).repeat(depth);
+        String replies = "+OK\r\n".repeat(depth);
+        String wait = setup.waits() ? request("WAIT", "1", "0") : "";
+        String waitReply = setup.waits() ? ":1\r\n" : "";
+        return separatesWait
+                ? new ClosedLoop.Group(connections, sets, replies, keys, maxPerSecond, wait, waitReply)
+                : new ClosedLoop.Group(connections, sets + wait, replies + waitReply, keys, maxPerSecond);
     }
 
     private static long cpuNanos(ReplicationPair pair) {

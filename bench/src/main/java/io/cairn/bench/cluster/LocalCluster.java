@@ -12,11 +12,12 @@ import redis.clients.jedis.Protocol;
 import redis.clients.jedis.exceptions.JedisException;
 
 /**
- * A cluster of three primaries with one replica each, in which the first shard's primary is killed.
+ * A cluster of three primaries with one replica each, in which the first shard's primary is killed. That shard can have
+ * a second replica, which it needs to accept writes after a failover under {@code min-replicas-to-ack 1}.
  *
  * <p><i>Confined to the calling thread.</i>
  */
-final class SixNodes implements AutoCloseable {
+final class LocalCluster implements AutoCloseable {
     private static final int NODES = 6;
     private static final int SLOTS = 16384;
     private static final int MEETINGS = 20;
@@ -26,13 +27,21 @@ final class SixNodes implements AutoCloseable {
 
     private final List<ServerProcess> nodes = new ArrayList<>();
 
-    SixNodes(boolean isCairn, Scratch scratch) throws IOException, InterruptedException {
-        String name = isCairn ? "cairn" : "redis";
-        for (int i = 0; i < NODES; i++) {
-            String[] small = isCairn ? new String[] {"--memory-budget", "384mb"} : new String[0];
-            nodes.add(start(isCairn, name + "-" + i, scratch, small));
+    LocalCluster(boolean isCairn, Scratch scratch) throws IOException, InterruptedException {
+        this(isCairn, isCairn ? "cairn" : "redis", NODES, scratch, isCairn ? List.of("--memory-budget", "384mb") : List.of());
+    }
+
+    /** Starts Cairn nodes with a second replica in the first shard. */
+    LocalCluster(int replicasToAck, Scratch scratch) throws IOException, InterruptedException {
+        this(true, "n" + replicasToAck, NODES + 1, scratch, List.of("--memory-budget", "384mb", "--min-replicas-to-ack", Integer.toString(replicasToAck)));
+    }
+
+    private LocalCluster(boolean isCairn, String name, int size, Scratch scratch, List<String> directives)
+            throws IOException, InterruptedException {
+        for (int i = 0; i < size; i++) {
+            nodes.add(start(isCairn, name + "-" + i, scratch, directives.toArray(String[]::new)));
         }
-        for (int i = 0; i < NODES; i++) {
+        for (int i = 0; i < size; i++) {
             int third = SLOTS / 3;
             String epoch = Integer.toString(i + 1);
             cluster(i, "SET-CONFIG-EPOCH", epoch);
@@ -43,8 +52,8 @@ final class SixNodes implements AutoCloseable {
         }
         meet(nodes);
         awaitHealthy();
-        for (int i = 3; i < NODES; i++) {
-            cluster(i, "REPLICATE", cluster(i - 3, "MYID"));
+        for (int i = 3; i < size; i++) {
+            cluster(i, "REPLICATE", cluster(i % 3, "MYID"));
         }
         awaitHealthy();
     }
@@ -120,25 +129,29 @@ final class SixNodes implements AutoCloseable {
         }
     }
 
-    private static boolean isHealthy(ServerProcess node) {
+    private boolean isHealthy(ServerProcess node) {
         try {
             String info = cluster(node, "INFO");
             return info.contains("cluster_state:ok")
-                    && info.contains("cluster_known_nodes:" + NODES)
+                    && info.contains("cluster_known_nodes:" + nodes.size())
                     && !"down".equals(node.info("replication", "master_link_status"));
         } catch (JedisException e) {
             return false; // The node is changing its role.
         }
     }
 
-    /** Kills a primary and returns the milliseconds until its replica accepts a write. Both are healthy on return. */
+    /** Kills a primary and returns the milliseconds until a replica accepts a write. All are healthy on return. */
     double failover() throws IOException, InterruptedException {
-        boolean isFirst = write(nodes.get(0));
-        ServerProcess old = nodes.get(isFirst ? 0 : 3);
-        ServerProcess next = nodes.get(isFirst ? 3 : 0);
+        List<ServerProcess> others = new ArrayList<>();
+        for (int i = 0; i < nodes.size(); i += 3) {
+            others.add(nodes.get(i));
+        }
+        await("a primary that accepts writes", () -> others.stream().anyMatch(LocalCluster::write));
+        ServerProcess old = others.stream().filter(LocalCluster::write).findFirst().orElseThrow();
+        others.remove(old);
         long killed = System.nanoTime();
         old.kill();
-        await("a new primary, see " + next.log(), () -> write(next));
+        await("a new primary, see " + others.get(0).log(), () -> others.stream().anyMatch(LocalCluster::write));
         double millis = (System.nanoTime() - killed) / 1e6;
         old.start();
         awaitHealthy();
