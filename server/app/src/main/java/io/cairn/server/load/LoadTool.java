@@ -114,14 +114,6 @@ public final class LoadTool implements Callable<Integer> {
         this.console = console;
     }
 
-    /** Runs the tool and exits. */
-    public static void main(String[] args) {
-        CommandLines.discardServerLog();
-        Console console = Console.standard("cairn-load");
-        System.exit(CommandLines.configure(new CommandLine(new LoadTool(console)), console)
-                .execute(args));
-    }
-
     @Override
     public Integer call() throws IOException {
         Logger log = (Logger) LoggerFactory.getLogger(org.slf4j.Logger.ROOT_LOGGER_NAME);

@@ -109,14 +109,6 @@ public final class RebalanceTool implements Callable<Integer> {
         this.console = console;
     }
 
-    /** Runs the tool and exits. */
-    public static void main(String[] args) {
-        CommandLines.discardServerLog();
-        Console console = Console.standard("cairn-rebalance");
-        System.exit(CommandLines.configure(new CommandLine(new RebalanceTool(console)), console)
-                .execute(args));
-    }
-
     @Override
     public Integer call() throws IOException, InterruptedException {
         if (!(thresholdPercent >= 0 && thresholdPercent <= 100)) {

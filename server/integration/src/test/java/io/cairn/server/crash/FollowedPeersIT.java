@@ -2,7 +2,7 @@ package io.cairn.server.crash;
 
 import static org.junit.jupiter.api.Assertions.assertNull;
 
-import io.cairn.server.backup.tool.BackupTool;
+import io.cairn.server.cli.Cairn;
 import io.cairn.server.backup.tool.ToolRun;
 import io.cairn.server.differential.RespClient;
 import io.cairn.server.support.JavaCommand;
@@ -73,8 +73,9 @@ final class FollowedPeersIT {
             int port = FreePort.find();
             Process ours = new ProcessBuilder(JavaCommand.of(
                             List.of("-XX:+UseSerialGC"),
-                            BackupTool.class.getName(),
+                            Cairn.class.getName(),
                             List.of(
+                                    "backup",
                                     "follow",
                                     "127.0.0.1",
                                     "" + peer.port(),

@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.cairn.server.backup.tool.BackupTool;
+import io.cairn.server.cli.Cairn;
 import io.cairn.server.backup.tool.ToolRun;
 import io.cairn.server.support.JavaCommand;
 import io.cairn.snapshot.peer.Await;
@@ -80,8 +80,8 @@ final class InterruptedRestoreIT {
     private void killWhen(Path restored, Await.Condition condition) throws IOException, InterruptedException {
         Process process = new ProcessBuilder(JavaCommand.of(
                         List.of("-XX:+UseSerialGC"),
-                        BackupTool.class.getName(),
-                        List.of("restore", path.resolve("archive").toString(), restored.toString())))
+                        Cairn.class.getName(),
+                        List.of("backup", "restore", path.resolve("archive").toString(), restored.toString())))
                 .redirectErrorStream(true)
                 .redirectOutput(path.resolve("restore.log").toFile())
                 .start();

@@ -14,6 +14,7 @@ import io.cairn.snapshot.peer.RespClient;
 import io.cairn.snapshot.rdb.RandomDump;
 import io.cairn.snapshot.rdb.RdbEvents;
 import io.cairn.snapshot.rdb.RdbReadOptions;
+import io.cairn.server.cli.Cairn;
 import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -94,9 +95,9 @@ final class InterruptedLoadIT {
 
     private Process start(Path... files) throws IOException {
         List<String> arguments = new ArrayList<>(
-                List.of("--dir", data.toString(), "--config", directory.resolve("conf") + "", "--keep-millis", "0"));
+                List.of("load", "--dir", data.toString(), "--config", directory.resolve("conf") + "", "--keep-millis", "0"));
         Stream.of(files).map(Path::toString).forEach(arguments::add);
-        List<String> command = JavaCommand.of(List.of("-XX:+UseSerialGC"), LoadTool.class.getName(), arguments);
+        List<String> command = JavaCommand.of(List.of("-XX:+UseSerialGC"), Cairn.class.getName(), arguments);
         File to = log.toFile();
         return new ProcessBuilder(command)
                 .redirectErrorStream(true)

@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.cairn.server.Main;
-import io.cairn.server.load.LoadTool;
+import io.cairn.server.cli.Cairn;
 import io.cairn.server.support.JavaCommand;
 import io.cairn.server.support.RawClient;
 import io.cairn.snapshot.peer.Await;
@@ -85,7 +85,7 @@ final class NoHardLinksIT {
     @Test
     void theLoadToolRefusesTheDirectory() throws Exception {
         Files.writeString(directory.resolve("commands"), "SET trail north\n");
-        start(LoadTool.class, "--dir data commands");
+        start(Cairn.class, "load --dir data commands");
         assertRefused();
     }
 

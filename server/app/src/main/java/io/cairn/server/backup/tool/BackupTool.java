@@ -19,15 +19,6 @@ import picocli.CommandLine.Command;
 public final class BackupTool {
     private BackupTool() {}
 
-    /** Runs the tool and exits. */
-    public static void main(String[] args) {
-        boolean isServer = args.length > 0 && args[0].equals("follow");
-        if (!isServer) {
-            CommandLines.discardServerLog();
-        }
-        System.exit(run(Console.standard("cairn-backup"), args));
-    }
-
     /** Runs the tool; returns its exit status. */
     static int run(Console console, String... args) {
         return CommandLines.configure(commands(console), console).execute(args);
