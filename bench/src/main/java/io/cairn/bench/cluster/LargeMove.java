@@ -79,7 +79,8 @@ final class LargeMove {
             LocalCluster.meet(List.of(source, target));
             for (ServerProcess node : new ServerProcess[] {source, target}) {
                 LocalCluster.await(
-                        "cluster_state:ok", () -> LocalCluster.cluster(node, "INFO").contains("cluster_state:ok"));
+                        "cluster_state:ok",
+                        () -> LocalCluster.cluster(node, "INFO").contains("cluster_state:ok"));
             }
             progress.status("filling a hash of " + megabytes + " MB");
             fill(source, HASH, megabytes);

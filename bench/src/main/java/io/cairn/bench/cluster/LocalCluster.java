@@ -28,12 +28,22 @@ final class LocalCluster implements AutoCloseable {
     private final List<ServerProcess> nodes = new ArrayList<>();
 
     LocalCluster(boolean isCairn, Scratch scratch) throws IOException, InterruptedException {
-        this(isCairn, isCairn ? "cairn" : "redis", NODES, scratch, isCairn ? List.of("--memory-budget", "384mb") : List.of());
+        this(
+                isCairn,
+                isCairn ? "cairn" : "redis",
+                NODES,
+                scratch,
+                isCairn ? List.of("--memory-budget", "384mb") : List.of());
     }
 
     /** Starts Cairn nodes with a second replica in the first shard. */
     LocalCluster(int replicasToAck, Scratch scratch) throws IOException, InterruptedException {
-        this(true, "n" + replicasToAck, NODES + 1, scratch, List.of("--memory-budget", "384mb", "--min-replicas-to-ack", Integer.toString(replicasToAck)));
+        this(
+                true,
+                "n" + replicasToAck,
+                NODES + 1,
+                scratch,
+                List.of("--memory-budget", "384mb", "--min-replicas-to-ack", Integer.toString(replicasToAck)));
     }
 
     private LocalCluster(boolean isCairn, String name, int size, Scratch scratch, List<String> directives)
@@ -147,7 +157,8 @@ final class LocalCluster implements AutoCloseable {
             others.add(nodes.get(i));
         }
         await("a primary that accepts writes", () -> others.stream().anyMatch(LocalCluster::write));
-        ServerProcess old = others.stream().filter(LocalCluster::write).findFirst().orElseThrow();
+        ServerProcess old =
+                others.stream().filter(LocalCluster::write).findFirst().orElseThrow();
         others.remove(old);
         long killed = System.nanoTime();
         old.kill();

@@ -90,7 +90,8 @@ public final class SynchronousCommand implements Callable<Integer> {
         Report report = new Report("Cairn: synchronous replication")
                 .fact("load", text("%d connections, %,d keys, values of %d bytes", CONNECTIONS, keys, VALUE.length()))
                 .fact("rounds", text("%d of %.1f s in rotating order, after a warm-up", rounds, seconds))
-                .note("Redis gets WAIT 1 0 after each pipeline of SETs, " + (separatesWait ? "in" : "without") + " an additional round trip.")
+                .note("Redis gets WAIT 1 0 after each pipeline of SETs, " + (separatesWait ? "in" : "without")
+                        + " an additional round trip.")
                 .note(text("During GET, other keys are written at up to %,d SET/s.", BACKGROUND_WRITES_PER_SECOND))
                 .note("Ratios are computed per round. CPU time includes the primary and the replica.");
         try (Scratch scratch = Scratch.create()) {

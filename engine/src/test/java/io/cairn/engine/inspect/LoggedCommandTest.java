@@ -20,7 +20,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Fuzzes the parser with records whose checksums are valid. */
 final class LoggedCommandTest {
-    private static final String VALID = "*2\r\n$6\r\nSELECT\r\n$2\r\n12\r\n\n*3\r\n$3\r\nset\r\n$0\r\n\r\n$4\r\na\r\nb\r\n";
+    private static final String VALID =
+            "*2\r\n$6\r\nSELECT\r\n$2\r\n12\r\n\n*3\r\n$3\r\nset\r\n$0\r\n\r\n$4\r\na\r\nb\r\n";
     private static final String SYNTAX = "*$\r\n-019x";
     private static final int MUTATIONS = 300;
 

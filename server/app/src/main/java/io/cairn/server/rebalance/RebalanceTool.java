@@ -2,7 +2,6 @@ package io.cairn.server.rebalance;
 
 import io.cairn.engine.entry.SlotRanges;
 import io.cairn.server.rebalance.Plan.Move;
-import io.cairn.server.tool.CommandLines;
 import io.cairn.server.tool.Console;
 import io.cairn.server.tool.Examples;
 import io.cairn.server.tool.ExitStatus;

@@ -2,8 +2,8 @@ package io.cairn.server.crash;
 
 import static org.junit.jupiter.api.Assertions.assertNull;
 
-import io.cairn.server.cli.Cairn;
 import io.cairn.server.backup.tool.ToolRun;
+import io.cairn.server.cli.Cairn;
 import io.cairn.server.differential.RespClient;
 import io.cairn.server.support.JavaCommand;
 import io.cairn.snapshot.peer.Await;

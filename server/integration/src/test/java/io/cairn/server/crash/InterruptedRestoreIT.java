@@ -4,8 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.cairn.server.cli.Cairn;
 import io.cairn.server.backup.tool.ToolRun;
+import io.cairn.server.cli.Cairn;
 import io.cairn.server.support.JavaCommand;
 import io.cairn.snapshot.peer.Await;
 import io.cairn.snapshot.peer.RespClient;

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.cairn.server.cli.Cairn;
 import io.cairn.server.support.JavaCommand;
 import io.cairn.server.support.RunningServer;
 import io.cairn.snapshot.RdbFile;
@@ -14,7 +15,6 @@ import io.cairn.snapshot.peer.RespClient;
 import io.cairn.snapshot.rdb.RandomDump;
 import io.cairn.snapshot.rdb.RdbEvents;
 import io.cairn.snapshot.rdb.RdbReadOptions;
-import io.cairn.server.cli.Cairn;
 import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -94,8 +94,8 @@ final class InterruptedLoadIT {
     }
 
     private Process start(Path... files) throws IOException {
-        List<String> arguments = new ArrayList<>(
-                List.of("load", "--dir", data.toString(), "--config", directory.resolve("conf") + "", "--keep-millis", "0"));
+        List<String> arguments = new ArrayList<>(List.of(
+                "load", "--dir", data.toString(), "--config", directory.resolve("conf") + "", "--keep-millis", "0"));
         Stream.of(files).map(Path::toString).forEach(arguments::add);
         List<String> command = JavaCommand.of(List.of("-XX:+UseSerialGC"), Cairn.class.getName(), arguments);
         File to = log.toFile();
