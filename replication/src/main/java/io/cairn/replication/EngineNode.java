@@ -110,6 +110,9 @@ public final class EngineNode implements LocalNode {
         if (engine.applier().stopped() != null) {
             return Eligibility.STOPPED;
         }
+        if (engine.context().writeError() != null) {
+            return Eligibility.CANNOT_WRITE;
+        }
         return engine.keyspace().divergence().first() != null
                 ? Eligibility.DIVERGED
                 : settings.get().eligibility();

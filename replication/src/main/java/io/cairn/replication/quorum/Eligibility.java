@@ -12,6 +12,8 @@ public enum Eligibility {
     NO_WAL,
     DIVERGED,
     STOPPED,
+    /** The replica's disk is nearly full or its storage has failed, so it has paused reading the stream. */
+    CANNOT_WRITE,
     PRIORITY_0,
     NO_FAILOVER,
     BACKUP_FOLLOWER,

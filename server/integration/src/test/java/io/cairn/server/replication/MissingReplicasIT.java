@@ -66,6 +66,21 @@ final class MissingReplicasIT {
     }
 
     @Test
+    void refusesWritesWhileTheDiskOfTheReplicaIsFull() throws IOException {
+        try (SynchronousPair pair = new SynchronousPair();
+                RawClient replica = pair.replica.connect()) {
+            assertEquals(OK, call(replica, "CONFIG SET min-free-disk-bytes 1000000gb"));
+            Await.awaitText("counts=no,reason=cannot_write", () -> call(pair.admin, "INFO replication"));
+            pair.admin.await("replication", "quorum_state:no_replicas");
+            assertEquals("-" + NOREPLICAS + "\r\n", call(pair.admin, "SET k v"));
+
+            assertEquals(OK, call(replica, "CONFIG SET min-free-disk-bytes 1mb"));
+            pair.awaitWritable();
+            assertEquals("$-1\r\n", call(pair.admin, "GET k"));
+        }
+    }
+
+    @Test
     void requiresTheWal() throws IOException {
         assertThrows(ConfigException.class, () -> RunningServer.inMemory("--min-replicas-to-ack", "1"));
         try (RunningServer server = RunningServer.inMemory();
