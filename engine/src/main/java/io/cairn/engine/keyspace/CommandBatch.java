@@ -45,13 +45,14 @@ public final class CommandBatch {
     private final KeyspaceAccess access;
     private final BatchMode mode;
     private final MetaOverlay metas = new MetaOverlay();
+    private final MetaIndex metaIndex = new MetaIndex(metas);
     private final RowOverlays rows = new RowOverlays();
     private final BatchEffects log = new BatchEffects();
     private final UndoLog undo = new UndoLog();
     final DroppedVersions trash = new DroppedVersions();
     private final Outcomes outcomes = new Outcomes();
     private final BatchLayout layout = new BatchLayout();
-    private final WholeDatabases whole = new WholeDatabases(this, layout, metas, undo);
+    private final WholeDatabases whole = new WholeDatabases(this, layout, metaIndex, undo);
     private final BatchDependencies dependencies;
     private final HeldStripes held;
     private final Isolation isolation;
@@ -74,7 +75,7 @@ public final class CommandBatch {
         this.owner = context.newOwner(mayWaitForDisk);
         this.access = new KeyspaceAccess(context, owner, mayWaitForDisk);
         this.mode = new BatchMode(context);
-        this.rowAccess = new RowAccess(access, mode, rows, metas, undo, trash, wants);
+        this.rowAccess = new RowAccess(access, mode, rows, metaIndex, undo, trash, wants, this::holdsAllKeys);
         this.held = new HeldStripes(context, owner);
         this.isolation = new Isolation(this, context.latestReadMicros);
         this.events = new BatchEvents(context);
@@ -231,6 +232,7 @@ public final class CommandBatch {
     private void clear() {
         cycle++;
         metas.clear();
+        metaIndex.clear();
         rows.clear();
         log.clear();
         undo.clear();
@@ -491,7 +493,7 @@ public final class CommandBatch {
     public void amend(int db, byte[] key, byte[] row) {
         MetaOverlay.Entry entry = load(db, key);
         undo.amended(entry);
-        entry.row = row;
+        entry.set(row);
     }
 
     /** Marks a key as modified when only its element rows have changed. */
@@ -583,7 +585,7 @@ public final class CommandBatch {
     /** Undoes everything since the mark, or since the last commit if that is later. Stripes stay held. */
     public void rollback(Mark mark) {
         Mark to = mark.cycle() == cycle ? mark : new Mark(cycle, 0, BatchEffects.Mark.EMPTY, 0, 0, 0, 0);
-        rows.ahead().clear();
+        rows.forgetReads();
         undo.rollback(to.undo());
         log.rollback(to.log());
         trash.rollback(to.allocated());

@@ -1,6 +1,7 @@
 package io.cairn.engine.keyspace;
 
 import io.cairn.engine.rows.RowCursor;
+import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import org.jspecify.annotations.Nullable;
@@ -14,8 +15,15 @@ final class MapCursor implements RowCursor {
     private final NavigableMap<byte[], byte[]> rows;
     private Map.@Nullable Entry<byte[], byte[]> at;
 
-    MapCursor(NavigableMap<byte[], byte[]> rows) {
+    private MapCursor(NavigableMap<byte[], byte[]> rows) {
         this.rows = rows;
+    }
+
+    /** Returns a cursor over a range of a map, or none if the map is empty. */
+    static List<RowCursor> within(NavigableMap<byte[], byte[]> rows, byte[] from, byte @Nullable [] to) {
+        return rows.isEmpty()
+                ? List.of()
+                : List.of(new MapCursor(to == null ? rows.tailMap(from, true) : rows.subMap(from, true, to, false)));
     }
 
     @Override

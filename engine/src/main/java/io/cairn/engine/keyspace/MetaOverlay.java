@@ -3,19 +3,11 @@ package io.cairn.engine.keyspace;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.RowBatch;
 import io.cairn.engine.rows.RowChanges;
-import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowLimits;
-import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import java.util.NavigableMap;
-import java.util.Objects;
-import java.util.TreeMap;
 import java.util.function.Predicate;
-import java.util.function.Supplier;
-import java.util.function.ToIntFunction;
-import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -33,6 +25,7 @@ final class MetaOverlay {
         final byte @Nullable [] original;
         byte @Nullable [] row;
         private int touches;
+        private @Nullable Runnable onChange;
 
         Entry(int hash, int db, int namespace, byte[] key, byte @Nullable [] original) {
             this.hash = hash;
@@ -52,12 +45,27 @@ final class MetaOverlay {
             if (next != null) {
                 RowLimits.requireKey(key);
             }
+            set(next);
+        }
+
+        /** Replaces the row without counting that as a modification. */
+        void set(byte @Nullable [] next) {
             row = next;
+            Runnable listener = onChange;
+            if (listener != null) {
+                onChange = null;
+                listener.run();
+            }
+        }
+
+        /** Sets the listener for the next change of the row. */
+        void onChange(@Nullable Runnable listener) {
+            onChange = listener;
         }
 
         /** Undoes a {@link #become}. */
         void becomeAgain(byte @Nullable [] before) {
-            row = before;
+            set(before);
             touches--;
         }
 
@@ -81,7 +89,7 @@ final class MetaOverlay {
                     into.delete(Family.EXPIRES, SystemRows.expiry(dueBefore, namespace, key));
                 }
                 if (dueAfter != MetaRow.NO_EXPIRY) {
-                    into.put(Family.EXPIRES, SystemRows.expiry(dueAfter, namespace, key), SystemRows.EMPTY);
+                    into.putNew(Family.EXPIRES, SystemRows.expiry(dueAfter, namespace, key), SystemRows.EMPTY);
                 }
             }
             writeFieldsDue(into, left);
@@ -97,7 +105,7 @@ final class MetaOverlay {
                 into.delete(Family.EXPIRES, SystemRows.fieldsExpiry(before, namespace, key));
             }
             if (after != MetaRow.NO_EXPIRY) {
-                into.put(Family.EXPIRES, SystemRows.fieldsExpiry(after, namespace, key), SystemRows.EMPTY);
+                into.putNew(Family.EXPIRES, SystemRows.fieldsExpiry(after, namespace, key), SystemRows.EMPTY);
             }
         }
 
@@ -118,9 +126,6 @@ final class MetaOverlay {
     }
 
     private static final int INITIAL = 256;
-
-    /** The most random draws that may hit keys deleted by this batch before the search stops. */
-    private static final int DRAWS_MAX = 100;
 
     private static final int KEPT = 2 * RowChanges.KEPT;
 
@@ -156,19 +161,6 @@ final class MetaOverlay {
         }
         ordered[size++] = entry;
         place(entry);
-    }
-
-    /** Returns the changed META rows from {@code from} to {@code to}, in key order. */
-    NavigableMap<byte[], byte[]> changes(byte[] from, byte @Nullable [] to) {
-        NavigableMap<byte[], byte[]> changes = new TreeMap<>(Arrays::compareUnsigned);
-        for (int i = 0; i < size; i++) {
-            Entry entry = ordered[i];
-            if (entry.changed()) {
-                byte[] row = entry.row;
-                changes.put(SystemRows.meta(entry.namespace, entry.key), row == null ? RowChanges.DELETED : row);
-            }
-        }
-        return to == null ? changes.tailMap(from, true) : changes.subMap(from, true, to, false);
     }
 
     /** Notifies an active listener of every touched key. */
@@ -244,80 +236,6 @@ final class MetaOverlay {
             }
         }
         return addedExpires;
-    }
-
-    /** Returns the net number of added keys among the entries that {@code counts} accepts. */
-    long addedKeys(Predicate<Entry> counts) {
-        return sum(counts, Entry::addedKeys);
-    }
-
-    /** As {@link #addedKeys}, for the keys that have an expiry time. */
-    long addedExpires(Predicate<Entry> counts) {
-        return sum(counts, Entry::addedExpires);
-    }
-
-    private long sum(Predicate<Entry> counts, ToIntFunction<Entry> change) {
-        long added = 0;
-        for (int i = 0; i < size(); i++) {
-            Entry entry = entry(i);
-            if (counts.test(entry)) {
-                added += change.applyAsInt(entry);
-            }
-        }
-        return added;
-    }
-
-    /**
-     * Draws a random meta row from the keys as the batch sees them. Returns null if there are no keys or almost none.
-     *
-     * @param counts selects the eligible keys
-     * @param stored the number of eligible keys in the store
-     * @param draw draws one of the stored keys
-     */
-    RowCursor.@Nullable Pick random(
-            Predicate<Entry> counts, long stored, RandomGenerator random, Supplier<RowCursor.@Nullable Pick> draw) {
-        List<Entry> added = added(counts);
-        for (int draws = 0; draws < DRAWS_MAX && stored + added.size() > 0; draws++) {
-            long drawn = random.nextLong(stored + added.size());
-            if (drawn >= stored) {
-                return pick(added.get((int) (drawn - stored)));
-            }
-            RowCursor.Pick pick = draw.get();
-            Entry own = pick == null ? null : find(pick.key());
-            if (own == null && pick != null) {
-                return pick;
-            }
-            if (own != null && own.row != null) {
-                return pick(own);
-            }
-        }
-        return null;
-    }
-
-    private static RowCursor.Pick pick(Entry entry) {
-        return new RowCursor.Pick(1, SystemRows.meta(entry.namespace, entry.key), Objects.requireNonNull(entry.row));
-    }
-
-    /** Returns the keys that the batch has created. */
-    private List<Entry> added(Predicate<Entry> counts) {
-        List<Entry> added = new ArrayList<>(0);
-        for (int i = 0; i < size; i++) {
-            Entry entry = ordered[i];
-            if (entry.original == null && entry.row != null && counts.test(entry)) {
-                added.add(entry);
-            }
-        }
-        return added;
-    }
-
-    /** The entry of a key of META, or null. */
-    private @Nullable Entry find(byte[] metaKey) {
-        if (size == 0) {
-            return null;
-        }
-        int namespace = ByteBuffer.wrap(metaKey).getInt();
-        byte[] key = Arrays.copyOfRange(metaKey, Integer.BYTES, metaKey.length);
-        return find(KeyHash.of(namespace, key), namespace, key);
     }
 
     boolean isTouched(int namespace, byte[] key) {

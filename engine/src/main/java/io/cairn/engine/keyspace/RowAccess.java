@@ -1,12 +1,15 @@
 package io.cairn.engine.keyspace;
 
 import io.cairn.engine.rows.Family;
-import io.cairn.engine.rows.MergedCursor;
+import io.cairn.engine.rows.GapCursor;
+import io.cairn.engine.rows.Gaps;
+import io.cairn.engine.rows.NewerRows;
+import io.cairn.engine.rows.ReadOptions;
 import io.cairn.engine.rows.RowChanges;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowStore;
-import java.util.List;
 import java.util.Map;
+import java.util.function.BooleanSupplier;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
@@ -22,19 +25,21 @@ public final class RowAccess {
     private final KeyspaceAccess access;
     private final BatchMode mode;
     private final RowOverlays rows;
-    private final MetaOverlay metas;
+    private final MetaIndex metas;
     private final UndoLog undo;
     private final DroppedVersions trash;
     private final BatchNeeds wants;
+    private final BooleanSupplier holdsAllKeys;
 
     RowAccess(
             KeyspaceAccess access,
             BatchMode mode,
             RowOverlays rows,
-            MetaOverlay metas,
+            MetaIndex metas,
             UndoLog undo,
             DroppedVersions trash,
-            BatchNeeds wants) {
+            BatchNeeds wants,
+            BooleanSupplier holdsAllKeys) {
         this.access = access;
         this.mode = mode;
         this.rows = rows;
@@ -42,6 +47,7 @@ public final class RowAccess {
         this.undo = undo;
         this.trash = trash;
         this.wants = wants;
+        this.holdsAllKeys = holdsAllKeys;
     }
 
     /** A row of ROWS, SCORES or SYSTEM as the batch sees it, or null. The array must not be changed. */
@@ -99,14 +105,31 @@ public final class RowAccess {
 
     /** A cursor over rows of any family as the batch sees them (EXPIRES: only what is committed). */
     public RowCursor cursor(Family family, byte[] from, byte @Nullable [] to) {
-        RowCursor stored = access.keyspace().store().cursor(family, from, to, access.readOptions(mode.isQuiet()));
-        RowCursor seen = switch (family) {
-            case META ->
-                metas.anyChanged() ? new MergedCursor(List.of(new MapCursor(metas.changes(from, to))), stored) : stored;
-            case EXPIRES -> stored;
-            default -> rows.of(family).over(stored, from, to);
+        RowStore store = access.keyspace().store();
+        ReadOptions options = access.readOptions(mode.isQuiet());
+        NewerRows own = switch (family) {
+            case META -> metas.isEmpty() ? null : metas;
+            case EXPIRES -> null;
+            default -> rows.of(family).isEmpty() ? null : rows.of(family);
         };
+        RowCursor seen = own == null
+                ? store.cursor(family, from, to, options)
+                : GapCursor.merged(
+                        () -> own,
+                        (low, high, isLimited) -> store.cursor(family, low, high, options),
+                        gaps(family),
+                        from,
+                        to,
+                        options.mayWait());
         return access.mayWaitForDisk() ? seen : new CountedCursor(seen, wants::countRow);
+    }
+
+    /**
+     * Gaps outlive a cursor only if no other batch can add rows to them. That is true of a collection in which this
+     * batch has deleted rows, but of the keys only if it has locked them all.
+     */
+    private Gaps gaps(Family family) {
+        return family != Family.META || holdsAllKeys.getAsBoolean() ? rows.gaps(family) : new Gaps();
     }
 
     /**

@@ -1,7 +1,7 @@
 package io.cairn.engine.keyspace;
 
 import io.cairn.engine.rows.Family;
-import io.cairn.engine.rows.MergedCursor;
+import io.cairn.engine.rows.NewerRows;
 import io.cairn.engine.rows.RowBatch;
 import io.cairn.engine.rows.RowChanges;
 import io.cairn.engine.rows.RowCursor;
@@ -10,7 +10,6 @@ import io.cairn.engine.rows.RowLimits;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
-import java.util.NavigableMap;
 import java.util.TreeMap;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -19,12 +18,12 @@ import org.jspecify.annotations.Nullable;
  * The uncommitted rows of one column family. {@link RowChanges#DELETED} marks a deleted row.
  *
  * <p>It is a hash table, since most commands use point lookups. A batch's first few cursors scan the whole table for
- * their range, and later ones use a sorted map that is maintained alongside it. Rows are removed only in reverse
+ * their range, and later ones use a sorted map of the live rows that is maintained alongside it. Rows are removed only in reverse
  * insertion order, so freeing a slot never breaks a probe sequence.
  *
  * <p><i>Confined to the owning batch's thread.</i>
  */
-final class RowOverlay {
+final class RowOverlay implements NewerRows {
     private static final int INITIAL = 64;
     private static final int DRAWS_MAX = 16;
 
@@ -63,7 +62,8 @@ final class RowOverlay {
         return null;
     }
 
-    byte @Nullable [] find(byte[] key) {
+    @Override
+    public byte @Nullable [] find(byte[] key) {
         if (changes.isEmpty()) {
             return null;
         }
@@ -114,7 +114,7 @@ final class RowOverlay {
         puts += value == RowChanges.DELETED ? 0 : 1;
         TreeMap<byte[], byte[]> map = ordered;
         if (map != null && entry < inOrder) {
-            map.put(key, value);
+            order(map, key, value);
         }
         return before;
     }
@@ -148,25 +148,32 @@ final class RowOverlay {
         }
     }
 
-    /** Returns a cursor that merges these rows over the store's. */
-    RowCursor over(RowCursor stored, byte[] from, byte @Nullable [] to) {
-        return changes.isEmpty() ? stored : new MergedCursor(List.of(new MapCursor(range(from, to))), stored);
-    }
-
-    private NavigableMap<byte[], byte[]> range(byte[] from, byte @Nullable [] to) {
+    @Override
+    public List<RowCursor> cursors(byte[] from, byte @Nullable [] to, boolean mayWait) {
+        if (puts == 0) {
+            return List.of();
+        }
         TreeMap<byte[], byte[]> map = ordered;
         if (map == null) {
             map = new TreeMap<>(Arrays::compareUnsigned);
             if (cursors++ < CURSORS_WITHOUT_ORDER) {
                 putWithin(map, from, to);
-                return map;
+                return MapCursor.within(map, from, to);
             }
             ordered = map;
         }
         for (; inOrder < changes.size(); inOrder++) {
-            map.put(changes.key(inOrder), changes.row(inOrder));
+            order(map, changes.key(inOrder), changes.row(inOrder));
         }
-        return to == null ? map.tailMap(from, true) : map.subMap(from, true, to, false);
+        return MapCursor.within(map, from, to);
+    }
+
+    private static void order(Map<byte[], byte[]> map, byte[] key, byte[] row) {
+        if (row == RowChanges.DELETED) {
+            map.remove(key);
+        } else {
+            map.put(key, row);
+        }
     }
 
     void notifyChanges(Watches.Listener listener) {
@@ -179,7 +186,7 @@ final class RowOverlay {
         for (int i = 0; i < changes.size(); i++) {
             if (Arrays.compareUnsigned(changes.key(i), from) >= 0
                     && (to == null || Arrays.compareUnsigned(changes.key(i), to) < 0)) {
-                map.put(changes.key(i), changes.row(i));
+                order(map, changes.key(i), changes.row(i));
             }
         }
     }

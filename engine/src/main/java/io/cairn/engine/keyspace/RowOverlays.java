@@ -1,6 +1,7 @@
 package io.cairn.engine.keyspace;
 
 import io.cairn.engine.rows.Family;
+import io.cairn.engine.rows.Gaps;
 import io.cairn.engine.rows.RowBatch;
 import io.cairn.engine.rows.RowCursor;
 import java.util.HashMap;
@@ -21,6 +22,7 @@ final class RowOverlays {
     private final BatchRowCache kept = new BatchRowCache();
     private final RandomRowBuffer drawn = new RandomRowBuffer();
     private final Map<Long, Object> ahead = new HashMap<>(0);
+    private final Map<Family, Gaps> gaps = new HashMap<>(0);
 
     RowOverlay of(Family family) {
         return switch (family) {
@@ -63,7 +65,18 @@ final class RowOverlays {
         system.clear();
         kept.clear();
         drawn.clear();
+        forgetReads();
+    }
+
+    /** Discards what reads have learned, which a rollback or a commit makes invalid. */
+    void forgetReads() {
         ahead.clear();
+        gaps.clear();
+    }
+
+    /** The ranges in which the batch has deleted all stored rows. */
+    Gaps gaps(Family family) {
+        return gaps.computeIfAbsent(family, absent -> new Gaps());
     }
 
     /** Returns the value types' read-ahead buffers by version. */

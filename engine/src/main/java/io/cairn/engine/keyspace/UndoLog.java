@@ -119,7 +119,7 @@ final class UndoLog {
                 continue;
             }
             if (what instanceof Amended amended) {
-                amended.entry().row = row(before);
+                amended.entry().set(row(before));
                 continue;
             }
             Object where = steps.remove(steps.size() - 1);

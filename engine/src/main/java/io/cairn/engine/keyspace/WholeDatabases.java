@@ -29,10 +29,10 @@ public final class WholeDatabases {
 
     private final CommandBatch batch;
     private final BatchLayout layout;
-    private final MetaOverlay metas;
+    private final MetaIndex metas;
     private final UndoLog undo;
 
-    WholeDatabases(CommandBatch batch, BatchLayout layout, MetaOverlay metas, UndoLog undo) {
+    WholeDatabases(CommandBatch batch, BatchLayout layout, MetaIndex metas, UndoLog undo) {
         this.batch = batch;
         this.layout = layout;
         this.metas = metas;
@@ -112,12 +112,7 @@ public final class WholeDatabases {
                 inUse.set(space);
             }
         }
-        for (int i = 0; i < metas.size(); i++) {
-            MetaOverlay.Entry entry = metas.entry(i);
-            if (entry.row != null) {
-                inUse.set(state.space(entry.db, entry.key));
-            }
-        }
+        metas.visitInUse(entry -> inUse.set(state.space(entry.db, entry.key)));
         return inUse;
     }
 

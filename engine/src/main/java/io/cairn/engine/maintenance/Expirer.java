@@ -48,6 +48,7 @@ final class Expirer {
     private static final int MAX_LOOKUPS =
             (int) Math.min(1 << 18, Runtime.getRuntime().maxMemory() >> 12);
 
+    private static final long NO_VERSION = -1;
     private static final int KEYS_PER_TURN = 256;
     private static final long BEHIND_MILLIS = 500;
 
@@ -86,8 +87,7 @@ final class Expirer {
     private boolean isAllLookedUp = true;
     private int fieldsPerBatch = 2048;
     private int fieldsLeft;
-    private long version; // version of the hash that the previous batch worked on
-    private byte @Nullable [] upTo; // the position that it reached in that hash
+    private long version = NO_VERSION; // of the hash that the previous batch worked on
 
     Expirer(EngineContext context, LongSupplier wallMillis) {
         this.context = context;
@@ -287,7 +287,7 @@ final class Expirer {
         if (fieldsLeft <= 0) {
             adapt(System.nanoTime() - startNanos);
         } else {
-            upTo = null;
+            version = NO_VERSION;
         }
     }
 
@@ -306,7 +306,7 @@ final class Expirer {
 
     private void deleteFields(DbKey key, byte[] row, long now) {
         boolean inRows = MetaRow.inRows(row);
-        boolean resumes = inRows && upTo != null && MetaRow.version(row) == version;
+        boolean resumes = inRows && MetaRow.version(row) == version; // its expired fields were already counted
         long count = Hashes.count(row);
         if (inRows && !resumes && count > fieldsLeft && Hashes.areAllExpired(batch, row, now)) {
             batch.set(key.db(), key.key(), null); // its rows are garbage-collected in the background
@@ -314,15 +314,13 @@ final class Expirer {
             notifyExpired(key, count);
             return;
         }
-        Hashes.Removed removed =
-                Hashes.removeExpired(batch, key.db(), key.key(), row, now, fieldsLeft, resumes ? upTo : null);
-        version = inRows ? MetaRow.version(row) : 0;
-        upTo = removed.upTo();
+        List<byte[]> removed = Hashes.removeExpired(batch, key.db(), key.key(), row, now, fieldsLeft);
+        version = inRows ? MetaRow.version(row) : NO_VERSION;
         List<byte[]> effect = new ArrayList<>(List.of(HDEL, key.key()));
-        effect.addAll(removed.fields());
+        effect.addAll(removed);
         batch.effect(key.db(), effect.toArray(new byte[0][]));
-        fieldsLeft -= removed.fields().size();
-        notifyExpired(key, removed.fields().size());
+        fieldsLeft -= removed.size();
+        notifyExpired(key, removed.size());
     }
 
     private void notifyExpired(DbKey key, long fields) {

@@ -29,7 +29,6 @@ public final class MergedCursor implements RowCursor {
 
     private final Layer[] layers;
     private final RowCursor store;
-    private final long skippedMax;
     private boolean forward = true;
     private byte @Nullable [] key;
 
@@ -38,15 +37,6 @@ public final class MergedCursor implements RowCursor {
 
     /** Merges the given layers, topmost first, over a store cursor. Closing this cursor closes all of them. */
     public MergedCursor(List<? extends RowCursor> above, RowCursor store) {
-        this(above, store, 0);
-    }
-
-    /**
-     * Also limits how many deleted rows one move may skip before it throws {@link WouldBlockException}; 0 means no
-     * limit.
-     */
-    public MergedCursor(List<? extends RowCursor> above, RowCursor store, long skippedMax) {
-        this.skippedMax = skippedMax == 0 ? Long.MAX_VALUE : skippedMax;
         List<Layer> all = new ArrayList<>(above.size() + 1);
         above.forEach(rows -> all.add(new Layer(rows)));
         all.add(new Layer(store));
@@ -119,7 +109,7 @@ public final class MergedCursor implements RowCursor {
 
     /** Moves to the nearest row that is not deleted. */
     private void findNextLiveRow() {
-        for (long skipped = 0; ; skipped++) {
+        while (true) {
             Layer nearest = null;
             byte[] nearestKey = null;
             for (Layer layer : layers) {
@@ -133,10 +123,6 @@ public final class MergedCursor implements RowCursor {
             row = nearest == null || nearest.rows == store ? null : nearest.rows.value();
             if (nearestKey == null || row != RowChanges.DELETED) {
                 return;
-            }
-            if (skipped == skippedMax) {
-                key = null;
-                throw WouldBlockException.INSTANCE;
             }
             advance(nearestKey);
         }

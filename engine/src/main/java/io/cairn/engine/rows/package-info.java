@@ -1,7 +1,8 @@
 /**
  * The row store: an ordered map of byte keys to byte values ("rows") in five column families. This package holds the
- * interface {@link io.cairn.engine.rows.RowStore}, the types in its signatures, and the list of changes that a batch
- * makes ({@link io.cairn.engine.rows.RowChanges}).
+ * interface {@link io.cairn.engine.rows.RowStore}, the types in its signatures, the list of changes that a batch
+ * makes ({@link io.cairn.engine.rows.RowChanges}), and the cursors that merge layers of rows
+ * ({@link io.cairn.engine.rows.GapCursor}).
  *
  * <p>It knows nothing about value types, expiry or the WAL, and all of {@code engine} may use it. The subpackages
  * {@code disk} and {@code memory} are the two implementations; {@code rocks}, {@code buffer} and {@code cache} are

@@ -5,6 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
 import io.cairn.engine.rows.Family;
+import io.cairn.engine.rows.GapCursor;
+import io.cairn.engine.rows.Gaps;
 import io.cairn.engine.rows.ReadOptions;
 import io.cairn.engine.rows.RowBatch;
 import io.cairn.engine.rows.RowChanges;
@@ -23,6 +25,11 @@ class RowOverlayTest {
 
     private static byte[] key(int number) {
         return new byte[] {(byte) number};
+    }
+
+    private static RowCursor over(RowOverlay overlay, MemoryRowStore store, byte[] from, byte[] to) {
+        GapCursor.Opener stored = (low, high, isLimited) -> store.cursor(Family.ROWS, low, high, ReadOptions.DISK);
+        return GapCursor.merged(() -> overlay, stored, new Gaps(), from, to, true);
     }
 
     private static List<String> rows(RowCursor cursor) {
@@ -95,8 +102,7 @@ class RowOverlayTest {
                     int to = from + random.nextInt(100 - from);
                     List<String> expected = new ArrayList<>();
                     model.subMap(from, to).forEach((key, value) -> expected.add(key + "=" + value));
-                    RowCursor cursor = store.cursor(Family.ROWS, key(from), key(to), ReadOptions.DISK);
-                    assertEquals(expected, rows(overlay.over(cursor, key(from), key(to))));
+                    assertEquals(expected, rows(over(overlay, store, key(from), key(to))));
                 }
                 if (random.nextInt(100) == 0) {
                     overlay.clear();

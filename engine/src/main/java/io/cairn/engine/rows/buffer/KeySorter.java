@@ -35,15 +35,13 @@ final class KeySorter {
     }
 
     /**
-     * Returns the entry numbers from {@code from} (inclusive) to {@code to} (exclusive), sorted by key.
+     * Sorts entry numbers by key, in place, and returns them.
      *
      * @throws StorageException if a key occurs twice
      */
-    static int[] of(Records records, int[] addresses, int from, int to) {
-        int[] entries = new int[to - from];
-        Arrays.setAll(entries, i -> from + i);
-        for (int entry = from + 1; entry < to; entry++) {
-            if (records.compare(addresses[entry - 1], addresses[entry], 0) >= 0) {
+    static int[] of(Records records, int[] addresses, int[] entries) {
+        for (int i = 1; i < entries.length; i++) {
+            if (records.compare(addresses[entries[i - 1]], addresses[entries[i]], 0) >= 0) {
                 new KeySorter(records, addresses, entries).sort(0, entries.length, 0, 0);
                 break;
             }

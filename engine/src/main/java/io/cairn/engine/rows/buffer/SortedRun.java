@@ -24,7 +24,6 @@ public final class SortedRun implements RowCursor {
     private int from;
     private int to;
     private int at;
-    private boolean keepsRecords;
     private int unused; // keeps the prefetching from being optimized away
 
     SortedRun(Records records, int[] addresses, int[] entries) {
@@ -34,18 +33,22 @@ public final class SortedRun implements RowCursor {
         this.to = entries.length;
     }
 
-    /**
-     * Restricts the cursor to a range, and keeps the records alive until it is closed. Returns null if the range is
-     * empty or the records are retired.
-     */
-    @Nullable
+    /** Restricts the cursor to a range. */
     SortedRun within(byte[] low, byte @Nullable [] high) {
         from = ceiling(low);
         if (high != null && from < to) {
             to = records.compare(address(from), 0, high) >= 0 ? from : ceiling(high);
         }
-        keepsRecords = from < to && records.enter();
-        return keepsRecords ? this : null;
+        return this;
+    }
+
+    /** The position among all entries of the run. */
+    int index() {
+        return at;
+    }
+
+    void index(int index) {
+        at = index;
     }
 
     private int address(int index) {
@@ -148,10 +151,6 @@ public final class SortedRun implements RowCursor {
 
     @Override
     public void close() {
-        if (keepsRecords) {
-            keepsRecords = false;
-            to = from; // the memory may be reused from now on
-            records.leave();
-        }
+        to = from; // the memory may be reused from now on
     }
 }

@@ -3,7 +3,7 @@ package io.cairn.engine.rows.buffer;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.MetaKey;
 import io.cairn.engine.rows.RowChanges;
-import io.cairn.engine.rows.RowCursor;
+import io.cairn.engine.rows.RowHash;
 import io.cairn.engine.rows.RowRange;
 import io.cairn.engine.rows.WouldBlockException;
 import java.lang.invoke.MethodHandles;
@@ -13,6 +13,7 @@ import java.util.BitSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,7 +23,9 @@ import org.jspecify.annotations.Nullable;
  * <ul>
  *   <li>Rows that are {@linkplain #put put} are indexed by hash. The rows of a bulk load are only
  *       {@linkplain #add added}, because they are never looked up.
- *   <li>Entries are sorted lazily, when a cursor is opened, into sorted <i>runs</i>. New entries are sorted together
+ *   <li>A deleted entry stays deleted, so that cursors need to examine it only once. If its key is put again, the key
+ *       gets a new entry, which <i>supersedes</i> the old one.
+ *   <li>Live entries are sorted lazily, when a cursor is opened, into <i>runs</i>. New entries are sorted together
  *       with preceding runs that are at most twice as long; long runs are merged only when there are many. This keeps
  *       the number of runs small, and a table without cursors is sorted only once, when it is flushed.
  * </ul>
@@ -39,9 +42,21 @@ public final class Table {
 
     private static final int RUNS_MAX = 20;
 
+    /**
+     * The sorted entries from one range of entry numbers, without those that were deleted before the sort.
+     *
+     * @param span the length of that range
+     * @param deleted the bitmap of {@link LiveRun}
+     */
+    private record Run(int[] entries, int span, long[] deleted) {
+        Run(int[] entries, int span) {
+            this(entries, span, new long[entries.length / Long.SIZE + 1]);
+        }
+    }
+
     private final Family family;
     private final Records records;
-    private final AtomicReference<int[][]> runs = new AtomicReference<>(new int[0][]);
+    private final AtomicReference<Run[]> runs = new AtomicReference<>(new Run[0]);
     private volatile int[] addresses;
 
     /**
@@ -51,9 +66,11 @@ public final class Table {
     private volatile int[] slots = {};
 
     private volatile int size;
+    private int @Nullable [] allSorted; // guarded by this
 
     // Accessed only by the writer.
     private int[] hashes = {};
+    private final BitSet superseded = new BitSet();
     private int count;
     private long bytes;
     private int unused; // keeps the prefetching from being optimized away
@@ -73,7 +90,7 @@ public final class Table {
         return records;
     }
 
-    /** The number of keys. */
+    /** The number of entries. */
     public int size() {
         return size;
     }
@@ -134,15 +151,21 @@ public final class Table {
         int[] table = slots;
         int mask = table.length - 1;
         int at = hash & mask;
+        boolean hasNoOlderRow = isNew;
         for (; table[at] != 0; at = at + 1 & mask) {
             int entry = (table[at] & mask) - 1;
             if (((table[at] ^ hash) & ~mask) == 0 && hasKey(addresses[entry], namespace, key)) {
-                replace(entry, namespace, key, row);
-                return;
+                if (row == RowChanges.DELETED || records.rowLength(addresses[entry]) >= 0) {
+                    replace(entry, namespace, key, row);
+                    return;
+                }
+                superseded.set(entry);
+                hasNoOlderRow = records.isNew(addresses[entry]); // the tombstone may hide a row in an older layer
+                break;
             }
         }
         hashes[count] = hash;
-        addresses[count++] = records.append(family, isNew ? Records.NEW : 0, namespace, key, row, 0);
+        addresses[count++] = records.append(family, hasNoOlderRow ? Records.NEW : 0, namespace, key, row, 0);
         bytes += key.length + (long) row.length;
         INTS.setRelease(table, at, hash & ~mask | count);
     }
@@ -166,7 +189,7 @@ public final class Table {
         hashes = Arrays.copyOf(hashes, addresses.length);
         int[] larger = new int[2 * addresses.length];
         int mask = larger.length - 1;
-        for (int entry = 0; entry < count; entry++) {
+        for (int entry = superseded.nextClearBit(0); entry < count; entry = superseded.nextClearBit(entry + 1)) {
             int at = hashes[entry] & mask;
             while (larger[at] != 0) {
                 at = at + 1 & mask;
@@ -189,6 +212,17 @@ public final class Table {
      * Returns the key's row or {@link RowChanges#DELETED}, or null if the key has no entry or the records are retired.
      */
     byte @Nullable [] find(int hash, int namespace, byte[] key) {
+        return find(hash, namespace, key, false);
+    }
+
+    /** Like {@link #find}, by full key, for a caller that keeps the records alive. They may be retired. */
+    byte @Nullable [] findPinned(byte[] fullKey) {
+        int namespace = family == Family.META ? MetaKey.namespace(fullKey) : 0;
+        byte[] key = family == Family.META ? MetaKey.name(fullKey) : fullKey;
+        return find(RowHash.of(namespace, key), namespace, key, true);
+    }
+
+    private byte @Nullable [] find(int hash, int namespace, byte[] key, boolean isPinned) {
         int[] table = slots;
         int mask = table.length - 1;
         for (int at = hash & mask; table.length > 0; at = at + 1 & mask) {
@@ -197,14 +231,16 @@ public final class Table {
             if (slot == 0) {
                 break;
             }
-            if (((slot ^ hash) & ~mask) == 0 && records.enter()) {
+            if (((slot ^ hash) & ~mask) == 0 && (isPinned || records.enter())) {
                 try {
                     int address = (int) INTS.getAcquire(addresses, (slot & mask) - 1);
                     if (hasKey(address, namespace, key)) {
                         return records.row(address);
                     }
                 } finally {
-                    records.leave();
+                    if (!isPinned) {
+                        records.leave();
+                    }
                 }
             }
         }
@@ -212,55 +248,47 @@ public final class Table {
     }
 
     /**
-     * Adds cursors over the rows in a range that were put before the call. No key appears in two of them. Adds none if
-     * the records are retired.
+     * Passes on the runs that have entries in a range, each with its bitmap. Together they contain all live rows that
+     * were put before the call. The caller keeps the records alive.
      *
      * @throws WouldBlockException if there is much to sort and the thread must not block
      */
-    void cursors(byte[] from, byte @Nullable [] to, boolean mayWait, List<RowCursor> into) {
-        if (size == 0 || !records.enter()) {
-            return;
-        }
-        try {
-            int[][] sorted = runs(mayWait);
-            int[] known = addresses; // read after the runs, so it covers all their entries
-            for (int[] run : sorted) {
-                SortedRun all = new SortedRun(records, known, run);
-                SortedRun part = all.within(from, to);
-                if (part != null) {
-                    into.add(part);
-                }
+    void runs(byte[] from, byte @Nullable [] to, boolean mayWait, BiConsumer<SortedRun, long[]> into) {
+        Run[] sorted = runs(mayWait);
+        int[] known = addresses; // read after the runs, so it covers all their entries
+        for (Run run : sorted) {
+            SortedRun part = new SortedRun(records, known, run.entries).within(from, to);
+            if (part.size() > 0) {
+                into.accept(part, run.deleted);
             }
-        } finally {
-            records.leave();
         }
     }
 
-    private int[][] runs(boolean mayWait) {
-        int[][] known = Objects.requireNonNull(runs.get());
+    private Run[] runs(boolean mayWait) {
+        Run[] known = Objects.requireNonNull(runs.get());
         int wanted = size;
         int unsorted = wanted - entries(known, known.length);
         if (unsorted == 0) {
             return known;
         }
         if (unsorted <= NONBLOCKING_SORT_MAX && known.length < RUNS_MAX) {
-            int[][] more = extended(known, wanted, 0, 2, NONBLOCKING_SORT_MAX);
+            Run[] more = extended(known, wanted, 0, 2, NONBLOCKING_SORT_MAX);
             runs.compareAndSet(known, more);
             return more;
         }
         if (!mayWait) {
             throw WouldBlockException.INSTANCE;
         }
-        return sort(NONBLOCKING_SORT_MAX);
+        return sort();
     }
 
     /**
-     * Sorts the unsorted entries together with all runs of up to {@code absorbed} entries. Synchronized so that
-     * concurrent callers do not repeat the work.
+     * Sorts the unsorted entries together with all short runs. Synchronized so that concurrent callers do not repeat
+     * the work.
      */
-    private synchronized int[][] sort(int absorbed) {
-        int[][] known = Objects.requireNonNull(runs.get());
-        int[][] more = extended(known, size, absorbed, known.length < RUNS_MAX ? 0 : 2, Integer.MAX_VALUE);
+    private synchronized Run[] sort() {
+        Run[] known = Objects.requireNonNull(runs.get());
+        Run[] more = extended(known, size, NONBLOCKING_SORT_MAX, known.length < RUNS_MAX ? 0 : 2, Integer.MAX_VALUE);
         runs.set(more);
         return more;
     }
@@ -269,31 +297,52 @@ public final class Table {
      * Returns the runs with a new last run that ends at entry {@code to}. It absorbs preceding runs that have at most
      * {@code absorbed} entries or are at most {@code times} its length, as long as it stays within {@code longest}.
      */
-    private int[][] extended(int[][] known, int to, int absorbed, long times, int longest) {
+    private Run[] extended(Run[] known, int to, int absorbed, long times, int longest) {
         int kept = known.length;
         int from = entries(known, kept);
         while (kept > 0) {
-            int length = known[kept - 1].length;
+            int length = known[kept - 1].span;
             if (length > Math.max(absorbed, times * (to - from)) || to - from + length > longest) {
                 break;
             }
             from -= length;
             kept--;
         }
-        if (from == to || kept == known.length - 1 && known[kept].length == to - from) {
+        if (from == to || kept == known.length - 1 && known[kept].span == to - from) {
             return known;
         }
-        int[][] more = Arrays.copyOf(known, kept + 1);
+        Run[] more = Arrays.copyOf(known, kept + 1);
         int[] now = addresses;
-        VarHandle.acquireFence();
-        more[kept] = KeySorter.of(records, now, from, to);
+        int[] live = new int[to - from];
+        int found = 0;
+        for (int entry = from; entry < to; entry++) {
+            if (records.rowLength((int) INTS.getAcquire(now, entry)) >= 0) {
+                live[found++] = entry;
+            }
+        }
+        more[kept] = new Run(KeySorter.of(records, now, Arrays.copyOf(live, found)), to - from);
         return more;
     }
 
-    private static int entries(int[][] runs, int count) {
+    private static int entries(Run[] runs, int count) {
         int entries = 0;
         for (int i = 0; i < count; i++) {
-            entries += runs[i].length;
+            entries += runs[i].span;
+        }
+        return entries;
+    }
+
+    /** Sorts all entries that are not superseded, including deletions. The result also replaces the runs. */
+    private synchronized int[] sortAll() {
+        int[] entries = allSorted;
+        if (entries == null) {
+            entries = new int[count - superseded.cardinality()];
+            for (int i = 0, entry = -1; i < entries.length; i++) {
+                entry = superseded.nextClearBit(entry + 1);
+                entries[i] = entry;
+            }
+            runs.set(new Run[] {new Run(KeySorter.of(records, addresses, entries), count)});
+            allSorted = entries;
         }
         return entries;
     }
@@ -303,8 +352,7 @@ public final class Table {
      * cursor need not be closed, and is valid as long as the records are.
      */
     public SortedRun sorted(List<RowRange> without) {
-        int[][] one = sort(Integer.MAX_VALUE);
-        int[] entries = one.length == 0 ? new int[0] : one[0];
+        int[] entries = sortAll();
         SortedRun all = new SortedRun(records, addresses, entries);
         BitSet kept = new BitSet();
         kept.set(0, entries.length);

@@ -2,20 +2,20 @@ package io.cairn.engine.rows.buffer;
 
 import io.cairn.engine.rows.BatchRows;
 import io.cairn.engine.rows.Family;
+import io.cairn.engine.rows.NewerRows;
 import io.cairn.engine.rows.Refusal;
 import io.cairn.engine.rows.RowChanges;
-import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowRange;
 import io.cairn.engine.rows.StorageException;
 import io.cairn.engine.rows.StoreFullException;
 import io.cairn.wal.ThreadEnd;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.LongAdder;
 import java.util.concurrent.locks.LockSupport;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
@@ -81,6 +81,7 @@ public final class WriteBuffer {
     private final Thread journalWriter = new Thread(this::runJournalWriter, "rows-journal");
     private final ReentrantLock flushing = new ReentrantLock();
     private final ReentrantLock adding = new ReentrantLock(); // last in the lock order
+    private final LongAdder skipped = new LongAdder(); // deleted entries that cursors have examined
     private volatile Memtables memtables;
     private volatile boolean isFlushDue; // the active memtable should be flushed
     private volatile boolean isUnsealed;
@@ -135,23 +136,13 @@ public final class WriteBuffer {
     }
 
     /**
-     * Returns cursors over a range, newest memtable first, to be merged over a RocksDB cursor. If that cursor is opened
+     * Returns the buffered rows of a column family, to be merged over a RocksDB cursor. If that cursor is opened
      * afterwards, no row is missed. Rows that are flushed in between appear in both, which is harmless.
      */
-    public List<RowCursor> cursors(Family family, byte[] from, byte @Nullable [] to, boolean mayWait) {
+    public NewerRows pin(Family family) {
         Memtables now = memtables;
         Memtable frozen = now.frozen;
-        List<RowCursor> cursors = new ArrayList<>();
-        try {
-            now.active.table(family).cursors(from, to, mayWait, cursors);
-            if (frozen != null) {
-                frozen.table(family).cursors(from, to, mayWait, cursors);
-            }
-        } catch (RuntimeException e) {
-            cursors.forEach(RowCursor::close);
-            throw e;
-        }
-        return cursors;
+        return new PinnedTables(now.active.table(family), frozen == null ? null : frozen.table(family), skipped);
     }
 
     /** The last flushed frame. It increases with each flush, before the flushed rows disappear from this buffer. */
@@ -180,6 +171,7 @@ public final class WriteBuffer {
         stats.put("pending_rows", (long) now.active.rows() + (frozen == null ? 0 : frozen.rows()));
         stats.merge("memtable_bytes", bytes, Long::sum);
         stats.merge("running_flushes", isFlushing() ? 1L : 0L, Math::max);
+        stats.merge("rows_skipped", skipped.sum(), Long::sum);
         stats.merge("stall_micros", throttle.stalledMicros(), Long::sum);
     }
 

@@ -3,7 +3,8 @@ package io.cairn.engine.rows.disk;
 import io.cairn.engine.rows.BatchRows;
 import io.cairn.engine.rows.CorruptStoreException;
 import io.cairn.engine.rows.Family;
-import io.cairn.engine.rows.MergedCursor;
+import io.cairn.engine.rows.GapCursor;
+import io.cairn.engine.rows.Gaps;
 import io.cairn.engine.rows.MetaKey;
 import io.cairn.engine.rows.ReadOptions;
 import io.cairn.engine.rows.RowBatch;
@@ -16,13 +17,12 @@ import io.cairn.engine.rows.RowStore;
 import io.cairn.engine.rows.RowView;
 import io.cairn.engine.rows.StorageException;
 import io.cairn.engine.rows.buffer.Memtable;
+import io.cairn.engine.rows.buffer.Table;
 import io.cairn.engine.rows.buffer.WriteBuffer;
 import io.cairn.engine.rows.bulk.BulkLoad;
 import io.cairn.engine.rows.bulk.NewFiles;
 import io.cairn.engine.rows.cache.CacheMemory;
 import io.cairn.engine.rows.cache.CommitListener;
-import io.cairn.engine.rows.cache.GapCursor;
-import io.cairn.engine.rows.cache.Gaps;
 import io.cairn.engine.rows.cache.KeyFilter;
 import io.cairn.engine.rows.cache.RandomKeys;
 import io.cairn.engine.rows.cache.RangeCache;
@@ -46,7 +46,6 @@ import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.DoubleConsumer;
 import java.util.function.ToLongFunction;
 import java.util.random.RandomGenerator;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.RocksDB;
@@ -111,16 +110,9 @@ public final class RocksRowStore implements RowStore {
     private final WriteBuffer buffer;
     private volatile Runnable beforeFlush = () -> {};
 
-    /**
-     * Key ranges that are known to be empty for readers, for the column families that the range cache does not cover.
-     */
-    private final Map<Family, Gaps> gaps = newGaps();
-
-    /**
-     * Key ranges that are known to be empty in RocksDB. Its cursor must find its next row even if the write buffer has
-     * an earlier one.
-     */
-    private final Map<Family, Gaps> flushedGaps = newGaps();
+    /** The key ranges in which RocksDB has no live rows, by column family. */
+    private final Gaps[] gaps =
+            Stream.generate(Gaps::new).limit(Family.values().length).toArray(Gaps[]::new);
 
     private final RandomKeys randomKeys = new RandomKeys();
 
@@ -150,16 +142,17 @@ public final class RocksRowStore implements RowStore {
         this.keys = new KeyFilter(
                 Math.min(cacheBytes, heapBytes) / KEYS_SHARE,
                 !buffer.hasRows(Family.META) && !database.hasRows(Family.META));
-        this.listeners = Stream.concat(
-                        gaps.values().stream(), Stream.of(randomKeys, keys, metas, elements, nodes, ranges))
+        this.listeners = Stream.of(randomKeys, keys, metas, elements, nodes, ranges)
                 .filter(Objects::nonNull)
                 .toArray(CommitListener[]::new);
         this.ahead = new ReadAhead(database::warm, Math.min(AHEAD_BYTES_MAX, options.blockCacheBytes() / AHEAD_SHARE));
     }
 
-    private static Map<Family, Gaps> newGaps() {
-        return Stream.of(Family.SYSTEM, Family.META, Family.EXPIRES)
-                .collect(Collectors.toMap(family -> family, Gaps::new));
+    /** Removes the rows of a table from the gaps, after RocksDB has received them. */
+    private void splitGaps(Table table) {
+        if (table.size() > 0) {
+            gaps[table.family().ordinal()].split(table.sorted(List.of()));
+        }
     }
 
     private final class Flush implements WriteBuffer.Target {
@@ -167,8 +160,9 @@ public final class RocksRowStore implements RowStore {
         public void flush(Memtable memtable, DoubleConsumer progress) {
             beforeFlush.run();
             files.flush(memtable, progress);
-            flushedGaps.forEach(
-                    (family, known) -> known.put(memtable.table(family).sorted(List.of())));
+            for (Family family : Family.values()) {
+                splitGaps(memtable.table(family));
+            }
         }
 
         @Override
@@ -289,12 +283,8 @@ public final class RocksRowStore implements RowStore {
 
     @Override
     public RowCursor cursor(Family family, byte[] from, byte @Nullable [] to, ReadOptions mode) {
-        Gaps empty = gaps.get(family);
-        if (empty != null) {
-            return GapCursor.of(empty, from, to, mode, (first, patient) -> stored(family, first, to, mode, patient));
-        }
         RangeCache known = ranges;
-        if (known != null && to != null) {
+        if (known != null && to != null && (family == Family.ROWS || family == Family.SCORES)) {
             requireOpen();
             RowCursor cursor =
                     known.cursor(family, from, to, mode.fillsCaches(), new UncachedRange(family, from, to, mode));
@@ -302,7 +292,7 @@ public final class RocksRowStore implements RowStore {
                 return cursor;
             }
         }
-        return stored(family, from, to, mode, mode.mayWait());
+        return stored(family, from, to, mode);
     }
 
     @Override
@@ -339,7 +329,7 @@ public final class RocksRowStore implements RowStore {
 
         @Override
         public RowCursor open() {
-            return stored(family, from, to, mode, mode.mayWait());
+            return stored(family, from, to, mode);
         }
 
         @Override
@@ -348,26 +338,16 @@ public final class RocksRowStore implements RowStore {
         }
     }
 
-    /**
-     * Opens a cursor over the write buffer and RocksDB. Unless {@code patient}, it throws rather than skip many
-     * tombstones.
-     */
-    private RowCursor stored(Family family, byte[] from, byte @Nullable [] to, ReadOptions mode, boolean patient) {
-        List<RowCursor> buffered = buffer.cursors(family, from, to, mode.mayWait());
-        Gaps empty = flushedGaps.get(family);
-        RowCursor flushed = empty == null
-                ? database.cursor(family, from, to, mode)
-                : GapCursor.of(
-                        empty,
-                        from,
-                        to,
-                        mode,
-                        (first, slow) -> database.cursor(family, first, to, mode, skippedMax(slow)));
-        return buffered.isEmpty() ? flushed : new MergedCursor(buffered, flushed, skippedMax(patient));
-    }
-
-    private static long skippedMax(boolean patient) {
-        return patient ? 0 : RocksDatabase.SKIPPED_MAX;
+    /** Opens a cursor over the write buffer and RocksDB. */
+    private RowCursor stored(Family family, byte[] from, byte @Nullable [] to, ReadOptions mode) {
+        return GapCursor.merged(
+                () -> buffer.pin(family),
+                (low, high, isLimited) ->
+                        database.cursor(family, low, high, mode, isLimited ? RocksDatabase.SKIPPED_MAX : 0),
+                gaps[family.ordinal()],
+                from,
+                to,
+                mode.mayWait());
     }
 
     @Override
@@ -396,7 +376,7 @@ public final class RocksRowStore implements RowStore {
     private void refill(RowCache ofKeys, RowCache ofElements, ToLongFunction<byte[]> versionOfElements) {
         try {
             CacheWarmer rows = new CacheWarmer(
-                    (family, from, to) -> stored(family, from, to, ReadOptions.DISK_ONCE, true), buffer, writing);
+                    (family, from, to) -> stored(family, from, to, ReadOptions.DISK_ONCE), buffer, writing);
             if (database.bytes(Family.META) <= ofKeys.capacityBytes() && rows.keys(ofKeys, keys, versionOfElements)) {
                 keys.complete();
             }
@@ -446,7 +426,13 @@ public final class RocksRowStore implements RowStore {
 
     @Override
     public RowFiles newFiles() {
-        return NewFiles.inHeap(files::add);
+        return NewFiles.inHeap(table -> {
+            try {
+                files.add(table);
+            } finally {
+                splitGaps(table); // a failure may have left some of the rows
+            }
+        });
     }
 
     @Override
@@ -587,6 +573,7 @@ public final class RocksRowStore implements RowStore {
         database.stats(stats);
         buffer.stats(stats);
         stats.merge("flush_written_bytes", files.writtenBytes(), Long::sum);
+        stats.merge("rows_skipped", Stream.of(gaps).mapToLong(Gaps::skippedRows).sum(), Long::sum);
         ahead.stats(stats);
         if (metas != null && elements != null && nodes != null) {
             metas.stats("row_cache", stats);

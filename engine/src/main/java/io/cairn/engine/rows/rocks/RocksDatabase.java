@@ -45,8 +45,8 @@ public final class RocksDatabase {
     /** SYSTEM rows from this key onwards are internal to the store. Cursors without an upper bound stop before them. */
     private static final byte[] INTERNAL_ROWS = {-1};
 
-    /** The number of deleted rows that a non-blocking cursor move may skip, which takes 0.1 to 0.2 milliseconds. */
-    public static final long SKIPPED_MAX = 2048;
+    /** The number of tombstones and outdated rows that one move of a limited cursor may skip. */
+    public static final long SKIPPED_MAX = 256;
 
     /** Per-thread buffers for passing data to and from native code. */
     static final class Buffers {

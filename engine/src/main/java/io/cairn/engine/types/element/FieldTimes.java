@@ -132,7 +132,7 @@ public final class FieldTimes {
             batch.rows().delete(Family.SCORES, byField(version, field));
         } else {
             batch.rows().put(Family.SCORES, byField(version, field), bytes(afterMillis));
-            batch.rows().put(Family.SCORES, byTime(version, afterMillis, field), mark(field));
+            batch.rows().putNew(Family.SCORES, byTime(version, afterMillis, field), mark(field));
         }
     }
 
@@ -166,14 +166,10 @@ public final class FieldTimes {
      */
     public record ExpiredFields(List<ExpiredField> fields, byte @Nullable [] next) {}
 
-    /**
-     * Returns up to {@code max} expired fields.
-     *
-     * @param from the key at which to start; no by-time row may precede it
-     */
-    public static ExpiredFields due(CommandBatch batch, long version, byte[] from, long nowMillis, int max) {
+    /** Returns up to {@code max} expired fields. */
+    public static ExpiredFields due(CommandBatch batch, long version, long nowMillis, int max) {
         List<ExpiredField> fields = new ArrayList<>();
-        try (RowCursor cursor = batch.rows().cursor(Family.SCORES, from, ElementRows.end(version))) {
+        try (RowCursor cursor = batch.rows().cursor(Family.SCORES, timesStart(version), ElementRows.end(version))) {
             for (cursor.seekToFirst(); cursor.valid(); cursor.next()) {
                 byte[] key = cursor.key();
                 if (fields.size() == max || timeOf(key) > nowMillis || isStub(key) && !fields.isEmpty()) {

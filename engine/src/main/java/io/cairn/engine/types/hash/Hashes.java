@@ -171,37 +171,24 @@ public final class Hashes {
                 && FieldTimes.countExpired(batch, version, nowMillis) == count(row);
     }
 
-    /**
-     * The expired fields that one call removed.
-     *
-     * @param upTo the position at which the next call resumes, or null for the start
-     */
-    public record Removed(List<byte[]> fields, byte @Nullable [] upTo) {}
-
-    /**
-     * Removes up to {@code max} expired fields. Call it again if more have expired.
-     *
-     * @param from {@code upTo} of the previous call, or null; avoids scanning over the rows already deleted
-     */
-    public static Removed removeExpired(
-            CommandBatch batch, int db, byte[] key, byte[] row, long nowMillis, int max, byte @Nullable [] from) {
+    /** Removes and returns up to {@code max} expired fields. Call it again if more have expired. */
+    public static List<byte[]> removeExpired(
+            CommandBatch batch, int db, byte[] key, byte[] row, long nowMillis, int max) {
         HashEdit hash = edit(batch, db, key, row);
         if (!MetaRow.inRows(row)) {
             List<byte[]> fields = packedExpired(row, nowMillis, max);
             fields.forEach(hash::remove);
             hash.store();
-            return new Removed(fields, null);
+            return fields;
         }
         long version = MetaRow.version(row);
-        boolean resumes = from != null && FieldTimes.timeOf(from) <= MetaRow.fieldsExpireAtMillis(row);
-        byte[] start = from != null && resumes ? from : FieldTimes.timesStart(version);
-        FieldTimes.ExpiredFields due = FieldTimes.due(batch, version, start, nowMillis, max);
+        FieldTimes.ExpiredFields due = FieldTimes.due(batch, version, nowMillis, max);
         List<byte[]> fields = due.fields().stream()
                 .map(field -> FieldTimes.fieldOf(batch, version, field))
                 .toList();
         hash.remove(due);
         hash.store();
-        return new Removed(fields, due.next());
+        return fields;
     }
 
     private static List<byte[]> packedExpired(byte[] row, long nowMillis, int max) {

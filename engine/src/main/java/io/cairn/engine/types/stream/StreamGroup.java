@@ -193,9 +193,13 @@ public final class StreamGroup {
             owner(before).pending(-1);
         }
         byte[] row = StreamRows.pending(millis, deliveries, consumer.name(), before == null || !same || before.named());
-        stream.batch.rows().put(Family.ROWS, key(StreamRows.PENDING, id), row);
+        if (before == null) {
+            stream.batch.rows().putNew(Family.ROWS, key(StreamRows.PENDING, id), row);
+        } else {
+            stream.batch.rows().put(Family.ROWS, key(StreamRows.PENDING, id), row);
+        }
         if (!same) {
-            stream.batch.rows().put(Family.ROWS, claimKey(id, consumer.name()), ElementRows.NOTHING);
+            stream.batch.rows().putNew(Family.ROWS, claimKey(id, consumer.name()), ElementRows.NOTHING);
             consumer.pending(1);
         }
         if (before == null) {

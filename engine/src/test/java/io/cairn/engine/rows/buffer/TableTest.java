@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.engine.rows.Family;
+import io.cairn.engine.rows.NewerRows;
 import io.cairn.engine.rows.RowChanges;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowHash;
@@ -22,6 +23,7 @@ import java.util.NavigableMap;
 import java.util.Random;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.LongAdder;
 import org.junit.jupiter.api.Test;
 
 /** Checks that a table finds and orders rows like a sorted map, wherever its records are stored. */
@@ -65,11 +67,18 @@ class TableTest {
         records.retire();
     }
 
+    private static NewerRows pin(Table table) {
+        return new PinnedTables(table, null, new LongAdder());
+    }
+
     private static void requireRange(NavigableMap<byte[], byte[]> model, Table table, byte[] from) {
-        List<byte[]> expected = model.tailMap(from).keySet().stream().limit(6).toList();
+        List<byte[]> expected = model.tailMap(from).keySet().stream()
+                .filter(key -> model.get(key) != RowChanges.DELETED)
+                .limit(6)
+                .toList();
         byte[] to = expected.size() == 6 ? expected.get(5) : null;
-        List<RowCursor> cursors = new ArrayList<>();
-        table.cursors(from, to, true, cursors);
+        NewerRows pinned = pin(table);
+        List<RowCursor> cursors = pinned.cursors(from, to, true);
         List<byte[]> found = new ArrayList<>();
         for (RowCursor cursor : cursors) {
             for (cursor.seekToLast(); cursor.valid(); cursor.prev()) {
@@ -78,6 +87,7 @@ class TableTest {
             }
             cursor.close();
         }
+        pinned.close();
         found.sort(Arrays::compareUnsigned);
         assertArrayEquals(expected.stream().limit(5).toArray(), found.toArray());
     }
@@ -153,18 +163,17 @@ class TableTest {
     @Test
     void hasMuchSortedOnlyByThreadsThatMayWait() {
         Table table = new Table(Family.ROWS, new Records(0), 0);
-        List<RowCursor> cursors = new ArrayList<>();
         int refused = 0;
         for (int i = 0; i < 300_000; i++) {
             table.add(0, ByteBuffer.allocate(4).putInt(Integer.reverse(i)).array(), FIRST);
             if (i >= 20_000 && i % 100 == 0) {
-                cursors.clear();
+                List<RowCursor> cursors;
                 try {
-                    table.cursors(FIRST, null, false, cursors);
+                    cursors = pin(table).cursors(FIRST, null, false);
                     assertTrue(i > 20_000, "the first one has all to sort");
                 } catch (WouldBlockException e) {
                     refused++;
-                    table.cursors(FIRST, null, true, cursors);
+                    cursors = pin(table).cursors(FIRST, null, true);
                 }
                 assertTrue(cursors.size() <= 20, cursors.size() + " runs");
             }
@@ -226,14 +235,31 @@ class TableTest {
         writer.join();
     }
 
+    /** The tombstone may hide a row in an older layer, so a second deletion must be flushed too. */
+    @Test
+    void aKeyThatIsPutAgainIsNewOnlyIfItWasNewAtFirst() {
+        for (boolean wasNew : new boolean[] {false, true}) {
+            Table table = new Table(Family.ROWS, new Records(0), 0);
+            table.put(7, 0, FIRST, new byte[1], wasNew);
+            for (int i = 0; i < 1000; i++) {
+                table.put(7, 0, FIRST, RowChanges.DELETED, false);
+                table.put(7, 0, FIRST, new byte[] {(byte) i}, true);
+                assertArrayEquals(new byte[] {(byte) i}, table.find(7, 0, FIRST));
+            }
+            SortedRun all = table.sorted(List.of());
+            all.seekToFirst();
+            assertEquals(1, all.size());
+            assertEquals(wasNew, all.isNew());
+        }
+    }
+
     @Test
     void aCursorKeepsItsMemoryFromOthers() {
         Records records = new Records(1 << 20);
         Table table = new Table(Family.ROWS, records, 0);
         table.put(7, 0, FIRST, new byte[] {1}, false);
         table.publish();
-        List<RowCursor> cursors = new ArrayList<>();
-        table.cursors(FIRST, null, true, cursors);
+        List<RowCursor> cursors = pin(table).cursors(FIRST, null, true);
         records.retire();
         assertNull(table.find(7, 0, FIRST));
         new Table(Family.ROWS, new Records(1 << 20), 0).put(7, 0, FIRST, new byte[] {2}, false);

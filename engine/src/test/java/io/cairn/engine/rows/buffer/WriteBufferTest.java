@@ -10,14 +10,13 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.engine.rows.BatchRows;
 import io.cairn.engine.rows.Family;
+import io.cairn.engine.rows.NewerRows;
 import io.cairn.engine.rows.RowChanges;
-import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.StorageException;
 import io.cairn.engine.rows.StoreFullException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -84,13 +83,14 @@ class WriteBufferTest {
         Thread reader = new Thread(() -> {
             while (written.get() < 50_000) {
                 long before = written.get();
-                List<RowCursor> open = rows.cursors(Family.META, new byte[0], null, true);
+                NewerRows pinned = rows.pin(Family.META);
+                pinned.cursors(new byte[0], null, true);
                 byte[] row = rows.find(Family.META, 1, 0, counter);
                 long found = row == null ? stored.get() : ByteBuffer.wrap(row).getLong();
                 if (found < before || found > 50_000) {
                     wrong.set(before);
                 }
-                open.forEach(RowCursor::close);
+                pinned.close();
             }
         });
         reader.start();

@@ -1,15 +1,10 @@
-package io.cairn.engine.rows.cache;
+package io.cairn.engine.rows;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.cairn.engine.rows.BatchRows;
-import io.cairn.engine.rows.Family;
-import io.cairn.engine.rows.ReadOptions;
-import io.cairn.engine.rows.RowBatch;
-import io.cairn.engine.rows.RowCursor;
-import io.cairn.engine.rows.RowRange;
 import io.cairn.engine.rows.disk.RocksRowStore;
+import io.cairn.engine.rows.memory.MemoryRowStore;
 import io.cairn.engine.rows.rocks.RocksDatabase;
 import io.cairn.engine.rows.rocks.RocksOptions;
 import io.cairn.wal.simulation.Seeded;
@@ -20,11 +15,9 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
 import java.util.SortedSet;
+import java.util.StringJoiner;
 import java.util.TreeSet;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.atomic.AtomicReference;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
@@ -44,7 +37,8 @@ class GapsTest {
 
     @BeforeEach
     void open() {
-        store = RocksRowStore.open(directory.resolve("rows"), RocksOptions.small());
+        store = RocksRowStore.open(
+                directory.resolve("rows"), RocksOptions.small().withWriteBufferBytes(8 << 20));
     }
 
     @AfterEach
@@ -91,6 +85,7 @@ class GapsTest {
                 batch.put(Family.SYSTEM, mark(i), NOTHING);
             }
         });
+        store.flush();
         int perBatch = 100;
         for (int i = 0; i < rows; i += perBatch) {
             List<Long> found = due(0, (long) rows, perBatch);
@@ -101,8 +96,8 @@ class GapsTest {
                 batch.delete(Family.SYSTEM, mark(at));
             }));
         }
-        long limit = 2L * rows / perBatch * (RocksDatabase.SKIPPED_MAX + 2);
-        assertTrue(skipped() < limit, "skipped " + skipped()); // each turn over all before it: five times as many
+        assertTrue(skipped() <= rows, "skipped " + skipped());
+        store.flush();
         due(0, (long) rows, 1);
         marks();
         long before = skipped();
@@ -111,7 +106,7 @@ class GapsTest {
             assertEquals(0, marks());
         }
         long skipped = skipped() - before;
-        assertTrue(skipped <= 2 * 10 * (RocksDatabase.SKIPPED_MAX + 2), "skipped " + skipped);
+        assertTrue(skipped <= 10 * RocksDatabase.SKIPPED_MAX, "skipped " + skipped);
     }
 
     private int marks() {
@@ -188,51 +183,58 @@ class GapsTest {
         assertEquals(rows, seen);
     }
 
-    /** One row is written just as a look ends: wherever it falls, no gap has it. */
-    @Test
-    void neverHaveARowThatWasAddedInThatMoment() throws InterruptedException {
-        int rounds = 10_000;
-        AtomicInteger begun = new AtomicInteger();
-        AtomicInteger ended = new AtomicInteger();
-        AtomicBoolean written = new AtomicBoolean();
-        AtomicReference<Gaps> gaps = new AtomicReference<>(new Gaps(Family.EXPIRES));
-        BatchRows batch = new BatchRows();
-        batch.put(Family.EXPIRES, due(5), NOTHING);
-        Thread writer = new Thread(() -> {
-            Random random = new Random(1);
-            for (int round = 1; round <= rounds; round++) {
-                while (begun.get() < round) {
-                    Thread.onSpinWait();
-                }
-                spin(random.nextInt(12));
-                written.set(true);
-                gaps.get().committed(batch);
-                ended.set(round);
-            }
-        });
-        writer.start();
-        int lost = 0;
-        Random random = new Random(2);
-        for (int round = 1; round <= rounds; round++) {
-            written.set(false);
-            Gaps fresh = new Gaps(Family.EXPIRES);
-            gaps.set(fresh);
-            begun.set(round);
-            spin(random.nextInt(12));
-            assertTrue(fresh.beginSearch(NOTHING));
-            fresh.endSearch(written.get() ? due(5) : due(9));
-            while (ended.get() < round) {
-                LockSupport.parkNanos(1); // there may be few processors
-            }
-            lost += Arrays.compareUnsigned(fresh.skipGap(NOTHING), due(5)) > 0 ? 1 : 0;
-        }
-        writer.join();
-        assertEquals(0, lost);
+    /** The rows of a flush. */
+    private static RowCursor flushed(long... times) {
+        MemoryRowStore rows = new MemoryRowStore();
+        RowBatch batch = rows.newBatch();
+        Arrays.stream(times).forEach(at -> batch.put(Family.EXPIRES, due(at), NOTHING));
+        rows.write(batch);
+        return rows.cursor(Family.EXPIRES, NOTHING, null, ReadOptions.DISK);
     }
 
-    private static void spin(int times) {
-        for (int i = 0; i < times; i++) {
-            Thread.onSpinWait();
+    /** Lists the gaps, with a + for the position just after a key. */
+    private static String text(Gaps gaps) {
+        StringJoiner all = new StringJoiner(" ");
+        for (Gaps.Gap gap = gaps.nearest(NOTHING, true); gap != null; gap = gaps.nearest(gap.to(), true)) {
+            all.add(text(gap.from()) + ".." + text(gap.to()));
         }
+        return all.toString();
+    }
+
+    private static String text(byte[] position) {
+        return ByteBuffer.wrap(position).getLong() + (position.length > Long.BYTES ? "+" : "");
+    }
+
+    @Test
+    void aFlushLeavesTheOuterPartsOfEachGap() {
+        Gaps gaps = new Gaps();
+        for (int from = 10; from < 90; from += 20) {
+            gaps.add(gaps.version(), due(from), due(from + 10));
+        }
+        gaps.split(flushed(5, 12, 14, 17, 20, 50, 85));
+        assertEquals("10..12 17+..20 30..40 50+..60 70..80", text(gaps));
+    }
+
+    @Test
+    void aCursorThatWasOpenedBeforeAFlushRecordsNothing() {
+        Gaps gaps = new Gaps();
+        long version = gaps.version();
+        gaps.split(flushed(5));
+        gaps.add(version, due(1), due(9));
+        assertEquals("", text(gaps));
+    }
+
+    @Test
+    void aFlushDuringASearchShortensItsGap() {
+        Gaps gaps = new Gaps();
+        gaps.search(due(10), due(20), true, () -> {
+            gaps.split(flushed(5, 14, 16));
+            return due(19);
+        });
+        gaps.search(due(30), due(40), false, () -> {
+            gaps.split(flushed(34, 36, 40));
+            return due(31);
+        });
+        assertEquals("10..14 36+..40", text(gaps));
     }
 }

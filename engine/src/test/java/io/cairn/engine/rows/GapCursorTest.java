@@ -1,32 +1,27 @@
-package io.cairn.engine.rows.cache;
+package io.cairn.engine.rows;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.engine.keyspace.KeyHash;
-import io.cairn.engine.rows.Family;
-import io.cairn.engine.rows.MetaKey;
-import io.cairn.engine.rows.ReadOptions;
-import io.cairn.engine.rows.RowBatch;
-import io.cairn.engine.rows.RowCursor;
-import io.cairn.engine.rows.RowStore;
-import io.cairn.engine.rows.WouldBlockException;
 import io.cairn.engine.rows.disk.RocksRowStore;
-import io.cairn.engine.rows.memory.MemoryRowStore;
 import io.cairn.engine.rows.rocks.RocksDatabase;
 import io.cairn.engine.rows.rocks.RocksOptions;
 import io.cairn.wal.simulation.Seeded;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
-import java.util.NavigableSet;
+import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Random;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentSkipListSet;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -36,16 +31,13 @@ class GapCursorTest {
     private static final byte[] FROM = MetaKey.of(SPACE, new byte[0]);
     private static final byte[] TO = MetaKey.of(SPACE + 1, new byte[0]);
     private static final byte[] ROW = {1};
+    private static final int MODEL_KEYS = 2000;
 
     @TempDir
     Path directory;
 
     private static byte[] key(int number) {
         return ByteBuffer.allocate(4).putInt(number).array();
-    }
-
-    private static byte[] fullKey(int number) {
-        return MetaKey.of(SPACE, key(number));
     }
 
     private static int number(byte[] fullKey) {
@@ -162,126 +154,110 @@ class GapCursorTest {
         }
     }
 
-    /** Keys, and keys that were deleted, over which only a patient cursor steps at will. */
-    private static final class Rows {
-        final NavigableSet<Integer> live = new TreeSet<>();
-        final NavigableSet<Integer> deleted = new TreeSet<>();
-
-        RowCursor cursor(boolean patient) {
-            MemoryRowStore store = new MemoryRowStore();
-            live.forEach(each -> put(store, each, each + 1));
-            RowCursor all = store.cursor(Family.META, FROM, TO, ReadOptions.DISK);
-            return new RowCursor() {
-                private boolean valid;
-
-                private void moved(int from) {
-                    int to = all.valid() ? number(all.key()) : Integer.MAX_VALUE;
-                    valid = false;
-                    if (!patient
-                            && deleted.subSet(Math.min(from, to), Math.max(from, to))
-                                            .size()
-                                    > 2) {
-                        throw WouldBlockException.INSTANCE;
-                    }
-                    valid = all.valid();
-                }
-
-                @Override
-                public void seek(byte[] key) {
-                    all.seek(key);
-                    if (Arrays.compareUnsigned(key, TO) >= 0) {
-                        valid = false;
-                        return;
-                    }
-                    byte[] padded = Arrays.copyOf(key, FROM.length + 4);
-                    moved(number(padded) + (key.length > padded.length ? 1 : 0));
-                }
-
-                @Override
-                public void seekToFirst() {
-                    seek(FROM);
-                }
-
-                @Override
-                public void next() {
-                    int at = number(all.key());
-                    all.next();
-                    moved(at);
-                }
-
-                @Override
-                public void seekToLast() {
-                    all.seekToLast();
-                    valid = all.valid();
-                }
-
-                @Override
-                public void seekForPrev(byte[] key) {
-                    all.seekForPrev(key);
-                    valid = all.valid();
-                }
-
-                @Override
-                public void prev() {
-                    all.prev();
-                    valid = all.valid();
-                }
-
-                @Override
-                public boolean valid() {
-                    return valid;
-                }
-
-                @Override
-                public byte[] key() {
-                    return all.key();
-                }
-
-                @Override
-                public byte[] value() {
-                    return all.value();
-                }
-
-                @Override
-                public void close() {
-                    all.close();
-                }
-            };
+    /** The rows of a large result are ingested without a flush. */
+    @Test
+    void findsRowsThatAreIngestedIntoAGap() {
+        try (RocksRowStore store = RocksRowStore.open(directory.resolve("rows"), RocksOptions.small())) {
+            change(store, 0, 1000, ROW);
+            store.flush();
+            change(store, 0, 1000, null);
+            assertEquals(0, RowStoreContract.count(store, Family.ROWS));
+            RowFiles files = store.newFiles();
+            files.put(Family.ROWS, key(5000), ROW);
+            files.finish();
+            assertEquals(1, RowStoreContract.count(store, Family.ROWS));
         }
     }
 
-    @Seeded(runs = 5, longRuns = 200)
-    void findsWhatTheModelHas(long seed) {
+    private static void change(RowStore store, int from, int to, byte @Nullable [] row) {
+        RowBatch batch = store.newBatch();
+        for (int i = from; i < to; i++) {
+            if (row == null) {
+                batch.delete(Family.ROWS, key(i));
+            } else {
+                batch.put(Family.ROWS, key(i), row);
+            }
+        }
+        store.write(batch);
+    }
+
+    /** Runs of rows come and go in RocksDB and in both memtables, and cursors move through them in both directions. */
+    @Seeded(runs = 3, longRuns = 200)
+    void agreesWithASortedMap(long seed) {
         Random random = new Random(seed);
-        Rows rows = new Rows();
-        Gaps gaps = new Gaps(Family.META);
-        int keys = 60;
-        for (int step = 0; step < 2000; step++) {
-            int number = random.nextInt(keys);
-            switch (random.nextInt(5)) {
-                case 0 -> {
-                    rows.live.add(number);
-                    rows.deleted.remove(number);
-                    gaps.put(0, SPACE, key(number), ROW);
+        NavigableMap<Integer, Byte> model = new TreeMap<>();
+        try (RocksRowStore store = RocksRowStore.open(directory.resolve("rows" + seed), RocksOptions.small())) {
+            Runnable steps = () -> {
+                for (int step = 0; step < 20; step++) {
+                    changeRandomly(store, model, random);
+                    requireMoves(store, model, random);
                 }
-                case 1, 2 -> {
-                    int end = number + random.nextInt(12);
-                    for (int i = number; i < end; i++) {
-                        if (rows.live.remove(i)) {
-                            rows.deleted.add(i);
-                        }
-                    }
+            };
+            store.beforeFlush(steps); // while there is a frozen memtable; these rows are too few to fill the next one
+            for (int flush = 0; flush < 12; flush++) {
+                steps.run();
+                store.flush();
+            }
+        }
+    }
+
+    private static void changeRandomly(RowStore store, NavigableMap<Integer, Byte> model, Random random) {
+        int from = random.nextInt(MODEL_KEYS);
+        int to = from + 1 + random.nextInt(random.nextBoolean() ? 3 : 400);
+        byte value = (byte) random.nextInt();
+        boolean deletes = random.nextInt(3) > 0;
+        change(store, from, to, deletes ? null : new byte[] {value});
+        model.subMap(from, to).clear();
+        for (int i = from; i < to && !deletes; i++) {
+            model.put(i, value);
+        }
+    }
+
+    private static void requireMoves(RowStore store, NavigableMap<Integer, Byte> model, Random random) {
+        int from = random.nextBoolean() ? 0 : random.nextInt(MODEL_KEYS);
+        Integer to = random.nextBoolean() ? null : from + random.nextInt(MODEL_KEYS);
+        NavigableMap<Integer, Byte> rows = to == null ? model.tailMap(from, true) : model.subMap(from, true, to, false);
+        try (RowCursor cursor = store.cursor(Family.ROWS, key(from), to == null ? null : key(to), ReadOptions.DISK)) {
+            Map.Entry<Integer, Byte> at = null;
+            boolean forward = random.nextBoolean();
+            for (int move = 0; move < 300; move++) {
+                forward ^= random.nextInt(30) == 0;
+                if (at != null && random.nextInt(20) > 0) {
+                    at = forward ? rows.higherEntry(at.getKey()) : rows.lowerEntry(at.getKey());
+                    (forward ? (Runnable) cursor::next : (Runnable) cursor::prev).run();
+                } else if (random.nextInt(4) == 0) {
+                    at = forward ? rows.firstEntry() : rows.lastEntry();
+                    (forward ? (Runnable) cursor::seekToFirst : (Runnable) cursor::seekToLast).run();
+                } else {
+                    int target = random.nextInt(MODEL_KEYS);
+                    at = forward ? rows.ceilingEntry(target) : rows.floorEntry(target);
+                    (forward ? (Consumer<byte[]>) cursor::seek : (Consumer<byte[]>) cursor::seekForPrev)
+                            .accept(key(target));
                 }
-                default -> {
-                    List<Integer> found = new ArrayList<>();
-                    try (RowCursor cursor =
-                            GapCursor.of(gaps, FROM, TO, ReadOptions.DISK, (from, patient) -> rows.cursor(patient))) {
-                        for (cursor.seek(fullKey(number)); cursor.valid(); cursor.next()) {
-                            found.add(number(cursor.key()));
-                        }
-                    }
-                    assertEquals(new ArrayList<>(rows.live.tailSet(number)), found, "step " + step);
+                assertEquals(
+                        at,
+                        cursor.valid() ? Map.entry(ByteBuffer.wrap(cursor.key()).getInt(), cursor.value()[0]) : null);
+            }
+        }
+    }
+
+    /** An open cursor may show a row's old or new state, but not one that was replaced before it was opened. */
+    @Test
+    void neverShowsARowThatWasReplacedBeforeItWasOpened() {
+        try (RocksRowStore store = RocksRowStore.open(directory.resolve("rows"), RocksOptions.small())) {
+            change(store, 0, 2, new byte[] {1});
+            store.flush();
+            change(store, 0, 1, new byte[] {2});
+            change(store, 1, 2, null);
+            try (RowCursor cursor = store.cursor(Family.ROWS, key(0), null, ReadOptions.DISK)) {
+                change(store, 0, 1, null);
+                change(store, 0, 2, new byte[] {3});
+                store.flush();
+                List<Byte> values = new ArrayList<>();
+                for (cursor.seekToFirst(); cursor.valid(); cursor.next()) {
+                    values.add(cursor.value()[0]);
                 }
+                assertEquals("[3, 3]", values.toString());
             }
         }
     }
