@@ -20,7 +20,7 @@ groups:
 
       # Everything that the status page lists under "Problems", unless it has its own alert.
       - alert: CairnProblem
-        expr: cairn_problem{severity="critical", problem!="too_few_replicas"} == 1
+        expr: cairn_problem{severity="critical", problem!~"too_few_replicas|replica_differs"} == 1
         for: 1m
         labels: {severity: critical}
         annotations:
@@ -77,6 +77,13 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} closed connections because replicas did not acknowledge a write"
           description: "These clients do not know whether their writes took effect. Check the disks and the network of the replicas."
+
+      - alert: CairnReplicaDiffers
+        expr: cairn_replica_check_different_keys > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }}: {{ $value }} keys differ between a primary and its replicas"
+          description: "cairn check-replicas lists them. Rewrite them on the primary or resynchronize the replica, then run it again."
 
       - alert: CairnReplicaMayNotStayAway
         expr: cairn_replica_absence_seconds < 3600

@@ -30,6 +30,7 @@ import io.cairn.wal.Wal;
 import java.io.Closeable;
 import java.io.IOException;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -294,7 +295,17 @@ public final class Engine implements Closeable {
 
     /** Creates a checkpoint of the keyspace and pins the WAL at its offset. */
     public Checkpoint checkpoint() throws IOException {
-        return active.checkpoint();
+        return checkpoint(Runnable::run);
+    }
+
+    /**
+     * Creates a checkpoint at an offset that the caller chooses.
+     *
+     * @param guard receives a short step that fixes the offset, and runs it once while it prevents commits. It is called
+     *     while flushes are excluded, so it must not wait for the keyspace lock.
+     */
+    public Checkpoint checkpoint(Consumer<Runnable> guard) throws IOException {
+        return active.checkpoint(guard);
     }
 
     /**

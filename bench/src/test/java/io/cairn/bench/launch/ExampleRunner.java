@@ -52,7 +52,8 @@ final class ExampleRunner implements AutoCloseable {
             "^apt-get ", "it installs what the tests already need",
             "^bin/cairn-test", "it runs the tests",
             "-h SENTINEL", "it needs a Sentinel",
-            "^cairn status -p 7000$", "it needs a cluster with a failed node, and StatusIT covers it");
+            "^cairn status -p 7000$", "it needs a cluster with a failed node, and StatusIT covers it",
+            "^cairn check-replicas -p 6379$", "it needs a damaged replica, and CheckReplicasIT covers it");
 
     /** Any other program fails the test, so that a new example is either executed or excluded deliberately. */
     private static final Pattern PROGRAMS = Pattern.compile(

@@ -12,6 +12,7 @@ import io.cairn.wal.Wal;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -138,9 +139,9 @@ public final class ActiveGeneration {
         context.exclusively(() -> control.exclusively(options.wallMillis().getAsLong(), work));
     }
 
-    public Checkpoint checkpoint() throws IOException {
+    public Checkpoint checkpoint(Consumer<Runnable> guard) throws IOException {
         Path path = data.checkpoint("checkpoint-" + checkpoints.incrementAndGet());
-        return Checkpoint.of(context.keyspace(), path, options.databases());
+        return Checkpoint.of(context.keyspace(), path, options.databases(), guard);
     }
 
     /** Persists the rows if they have changed, so that a restart has less WAL to replay. */

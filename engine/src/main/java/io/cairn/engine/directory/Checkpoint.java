@@ -6,6 +6,7 @@ import io.cairn.engine.keyspace.KeySlot;
 import io.cairn.engine.keyspace.Keyspace;
 import io.cairn.engine.keyspace.SystemRows;
 import io.cairn.engine.rows.Family;
+import io.cairn.engine.rows.MetaKey;
 import io.cairn.engine.rows.ReadOptions;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowView;
@@ -19,10 +20,11 @@ import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Arrays;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -53,11 +55,11 @@ public final class Checkpoint implements Closeable {
     }
 
     /** Creates a checkpoint with the store's files hard-linked under {@code path}, and pins the WAL at its offset. */
-    static Checkpoint of(Keyspace keyspace, Path path, int databases) throws IOException {
+    static Checkpoint of(Keyspace keyspace, Path path, int databases, Consumer<Runnable> guard) throws IOException {
         Wal wal = keyspace.wal();
         @Nullable Pin pin = wal == null ? null : wal.pin(keyspace.state().offset());
         try {
-            RowView view = keyspace.store().checkpoint(path);
+            RowView view = keyspace.store().checkpoint(path, guard);
             AppliedState state = Keyspace.readState(view, databases);
             if (state == null) {
                 view.close();
@@ -154,7 +156,7 @@ public final class Checkpoint implements Closeable {
             kept.andNot(state.imports().lost());
             drain(kept, sink);
         } else {
-            drain(db, state.namespace(db), sink);
+            drain(db, SystemRows.EMPTY, key -> true, sink);
         }
     }
 
@@ -162,24 +164,36 @@ public final class Checkpoint implements Closeable {
     public void drain(BitSet slots, EntrySink sink) throws IOException {
         for (int slot = slots.nextSetBit(0); slot >= 0; slot = slots.nextSetBit(slot + 1)) {
             if (state.keysOf(slot) > 0) {
-                drain(0, state.namespace(slot), sink);
+                drain(slot, SystemRows.EMPTY, key -> true, sink);
             }
         }
     }
 
-    private void drain(int db, int namespace, EntrySink sink) throws IOException {
-        byte[] from = SystemRows.namespaceStart(namespace);
+    /**
+     * Sends keys to the sink in key order, starting at {@code first}, for as long as {@code continues} accepts them.
+     *
+     * @param space a database, or a slot in cluster mode
+     * @return the key that was not accepted, or null if there are no more keys
+     */
+    public byte @Nullable [] drain(int space, byte[] first, Predicate<byte[]> continues, EntrySink sink)
+            throws IOException {
+        int db = state.hasSlots() ? 0 : space;
+        int namespace = state.namespace(space);
+        byte[] from = MetaKey.of(namespace, first);
         byte[] to = SystemRows.namespaceStart(namespace + 1);
         try (RowCursor cursor = view.cursor(Family.META, from, to, ReadOptions.DISK)) {
             for (cursor.seekToFirst(); cursor.valid(); cursor.next()) {
                 if (abandoned) {
                     throw new InterruptedIOException("checkpoint read was cancelled");
                 }
-                byte[] metaKey = cursor.key();
-                byte[] key = Arrays.copyOfRange(metaKey, from.length, metaKey.length);
+                byte[] key = MetaKey.name(cursor.key());
+                if (!continues.test(key)) {
+                    return key;
+                }
                 StoredValues.drain(db, key, cursor.value(), view, sink);
             }
         }
+        return null;
     }
 
     @Override

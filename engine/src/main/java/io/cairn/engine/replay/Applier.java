@@ -10,6 +10,7 @@ import io.cairn.engine.rows.StoreFullException;
 import io.cairn.wal.CorruptLogException;
 import io.cairn.wal.PeriodicTask;
 import java.io.IOException;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -84,6 +85,7 @@ public final class Applier {
     private final Object progress = new Object();
 
     private volatile Listener listener = Listener.NONE;
+    private volatile Consumer<String> checkListener = id -> {};
     private volatile @Nullable Stop stop;
     private final PeriodicTask task = new PeriodicTask("applier", this::delayMillis, () -> runOnce(CHUNK_BYTES));
     private volatile boolean closed;
@@ -100,6 +102,16 @@ public final class Applier {
     /** Replaces the listener. */
     public void listen(Listener next) {
         listener = next;
+    }
+
+    /** Sets the receiver of {@link #checkMarkerReached}. */
+    public void onCheckMarker(Consumer<String> next) {
+        checkListener = next;
+    }
+
+    /** Reports the ID of a {@link CheckMarker}, on the thread that applies the primary's stream. */
+    public void checkMarkerReached(String id) {
+        checkListener.accept(id);
     }
 
     /** Returns where and why the applier stopped, or null if it has not stopped. */
@@ -252,6 +264,11 @@ public final class Applier {
         @Override
         public void acknowledgementWanted(long offset, boolean isSynced) {
             listener.acknowledgementWanted(offset, isSynced);
+        }
+
+        @Override
+        public void checkMarkerReached(String id) {
+            Applier.this.checkMarkerReached(id);
         }
 
         @Override

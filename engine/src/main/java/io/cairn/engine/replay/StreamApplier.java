@@ -44,6 +44,9 @@ public final class StreamApplier {
          */
         void acknowledgementWanted(long offset, boolean isSynced);
 
+        /** Handles a {@link CheckMarker}. The keyspace is at the end of the marker until the call returns. */
+        default void checkMarkerReached(String id) {}
+
         /**
          * Returns whether the keyspace is still at {@code applied} and this stream may still change it. Called while a
          * batch is open, since the role, the primary and the keyspace change only between batches.
@@ -134,11 +137,13 @@ public final class StreamApplier {
      * @throws UnitFailedException if the unit cannot be executed; earlier units are committed
      */
     public void take(byte[][] args, long end, long nowMillis) {
+        String checkId = null;
         switch (ControlCommand.of(args)) {
             case SELECT -> db = ControlCommand.database(args);
             case MULTI -> inMulti = true;
             case EXEC -> inMulti = false;
-            case NONE, PING -> {}
+            case NONE -> {}
+            case PING -> checkId = inMulti ? null : CheckMarker.id(args);
             case REPLCONF -> {
                 if (!inMulti) {
                     unit.add(new Queued(db, args));
@@ -149,7 +154,10 @@ public final class StreamApplier {
         if (!inMulti) {
             complete(end, nowMillis);
             unit.clear();
-            if (units >= UNITS_PER_COMMIT || end - committed >= BYTES_PER_COMMIT) {
+            if (checkId != null) {
+                commit(nowMillis);
+                control.checkMarkerReached(checkId);
+            } else if (units >= UNITS_PER_COMMIT || end - committed >= BYTES_PER_COMMIT) {
                 commit(nowMillis);
             }
         }

@@ -3,6 +3,7 @@ package io.cairn.engine.rows;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Consumer;
 import java.util.function.ToLongFunction;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
@@ -74,6 +75,18 @@ public interface RowStore extends RowView, RowSink {
      *     in-memory store ignores it.
      */
     RowView checkpoint(Path directory);
+
+    /**
+     * Like {@link #checkpoint(Path)}, at a point that the caller chooses.
+     *
+     * @param guard receives the step that fixes the view's content, and runs it once while it prevents writes. The disk
+     *     store does its I/O before and after that step.
+     */
+    default RowView checkpoint(Path directory, Consumer<Runnable> guard) {
+        RowView[] view = new RowView[1];
+        guard.accept(() -> view[0] = checkpoint(directory));
+        return view[0];
+    }
 
     /**
      * Creates an independent store, from hard links, with the rows at a point between two writes. Supported only if the

@@ -44,6 +44,11 @@ interface LinkStream {
             }
 
             @Override
+            public void checkMarkerReached(String id) {
+                engine.applier().checkMarkerReached(id);
+            }
+
+            @Override
             public boolean isCurrent(long offset) {
                 return isCurrent.getAsBoolean();
             }

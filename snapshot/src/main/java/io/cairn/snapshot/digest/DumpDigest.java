@@ -1,13 +1,12 @@
 package io.cairn.snapshot.digest;
 
-import io.cairn.engine.entry.ValueType;
 import java.util.HexFormat;
 
 /**
  * Computes a 128-bit digest of any number of keys, independent of their order, in constant memory.
  *
- * <p>Two keyspaces with the same {@link Sum} have the same keys, types, expiry times and elements (in the same order
- * for lists), except with a probability of about 2^-128.
+ * <p>Two keyspaces with the same {@link Sum} agree in everything that {@link KeyDigests} covers, except with a
+ * probability of about 2^-128.
  *
  * <p><i>Confined to the calling thread.</i>
  */
@@ -47,10 +46,17 @@ public final class DumpDigest extends KeyDigests {
         }
     }
 
+    /** Creates an empty digest. */
+    public DumpDigest() {
+        super(0);
+    }
+
     @Override
-    void key(int db, byte[] key, ValueType type, long expireAtMillis, long count, Fingerprint digest) {
-        keys++;
-        elements += count;
+    protected void key(int db, byte[] key, KeyDigest digest) {
+        if (db != LIBRARIES) {
+            keys++;
+            elements += digest.elements();
+        }
         high += digest.high();
         low += digest.low();
     }

@@ -13,6 +13,8 @@ import java.nio.ByteOrder;
  * <p><i>Confined to the calling thread.</i>
  */
 public final class Fingerprint {
+    static final int BLOCK_BYTES = 2 * Long.BYTES;
+
     private static final VarHandle LONG = MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.LITTLE_ENDIAN);
     private static final long K1 = 0x9E3779B97F4A7C15L;
     private static final long K2 = 0xC2B2AE3D27D4EB4FL;
@@ -37,11 +39,25 @@ public final class Fingerprint {
 
     /** Adds bytes and their length. */
     public Fingerprint add(byte[] bytes) {
-        int length = bytes.length;
+        return addLastPart(bytes, bytes.length);
+    }
+
+    /**
+     * Adds the start of an input, in multiples of {@value #BLOCK_BYTES} bytes, and returns how many bytes it has added.
+     * The parts of an input hash to the same value as a single {@link #add(byte[])}.
+     */
+    int addPart(byte[] bytes) {
         int at = 0;
-        for (int last = length - 2 * Long.BYTES; at <= last; at += 2 * Long.BYTES) {
+        for (int last = bytes.length - BLOCK_BYTES; at <= last; at += BLOCK_BYTES) {
             step((long) LONG.get(bytes, at), (long) LONG.get(bytes, at + Long.BYTES));
         }
+        return at;
+    }
+
+    /** Adds the end of an input that has {@code totalBytes} in all its parts. */
+    Fingerprint addLastPart(byte[] bytes, int totalBytes) {
+        int length = bytes.length;
+        int at = addPart(bytes);
         long first = 0;
         if (length - at >= Long.BYTES) {
             first = (long) LONG.get(bytes, at);
@@ -53,7 +69,7 @@ public final class Fingerprint {
         }
         // The length distinguishes inputs that differ only in trailing zeros.
         step(first ^ K2, second);
-        step(length, K3);
+        step(totalBytes, K3);
         return this;
     }
 

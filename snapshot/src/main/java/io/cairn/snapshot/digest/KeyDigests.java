@@ -1,17 +1,48 @@
 package io.cairn.snapshot.digest;
 
 import io.cairn.engine.entry.EntrySink;
+import io.cairn.engine.entry.FunctionLibrary;
 import io.cairn.engine.entry.StreamId;
 import io.cairn.engine.entry.StreamPart;
 import io.cairn.engine.entry.ValueType;
+import java.io.EOFException;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
 
 /**
- * Reduces each key to a 128-bit digest of its name, database, type, expiry and elements. Element order matters only for
- * lists and streams.
+ * Reduces each key and each function library to a 128-bit digest, in constant memory.
+ *
+ * <p>The digest covers the name, database, type, expiry and elements of a key, the expiry of hash fields, and the groups
+ * and idempotent producers of a stream. Element order matters only for lists and streams. It leaves out what correct
+ * replicas need not agree on:
+ *
+ * <ul>
+ *   <li>encodings, including that of a HyperLogLog, and the sign of a zero score;
+ *   <li>the seen and active times of consumers, and a stream's counts of added and duplicate messages;
+ *   <li>idempotent messages that have expired, which each node deletes by its own clock.
+ * </ul>
+ *
+ * <p><i>Confined to the calling thread.</i>
  */
-abstract class KeyDigests implements EntrySink {
+public abstract class KeyDigests implements EntrySink {
+    /** Changes whenever equal data gets a different digest, because nodes of different releases compare digests. */
+    public static final int VERSION = 1;
+
+    /** The database number under which function libraries are reported. */
+    public static final int LIBRARIES = -1;
+
+    static final String LIBRARY_TYPE = "library";
+
+    private static final int NO_EXPIRY = -1;
+    private static final int PART_BYTES = 4096 * Fingerprint.BLOCK_BYTES;
+
+    /** A stream that has no {@link StreamPart.Producers} has this duration and size. */
+    private static final int DEFAULT_PRODUCER_SETTING = 100;
+
     private final Fingerprint keyHash = new Fingerprint();
     private final Fingerprint elementHash = new Fingerprint();
+    private final long nowMillis;
     private int db;
     private byte[] key = {};
     private long expireAtMillis;
@@ -19,66 +50,115 @@ abstract class KeyDigests implements EntrySink {
     private long elements;
     private long sumHigh;
     private long sumLow;
+    private byte[] producer = {};
+    private long messagesExpiredMillis;
 
-    /** Called for each complete key. {@code digest} is valid only during the call. */
-    abstract void key(int db, byte[] key, ValueType type, long expireAtMillis, long elements, Fingerprint digest);
+    /** Creates a sink that leaves out the idempotent messages that have expired at a Unix time; none for 0. */
+    protected KeyDigests(long nowMillis) {
+        this.nowMillis = nowMillis;
+    }
+
+    /** Called for each complete key, and for each function library with the database {@link #LIBRARIES}. */
+    protected abstract void key(int db, byte[] key, KeyDigest digest);
+
+    /** Called with the size of each name, element or part of a long string, so that a subclass can limit the rate. */
+    protected void consumed(long bytes) throws IOException {}
 
     @Override
-    public final void string(int db, byte[] key, long expireAtMillis, byte[] value) {
-        open(db, key, expireAtMillis, ValueType.STRING);
-        elements = 1;
-        keyHash.add(value);
-        finish();
+    public final void library(byte[] code) throws IOException {
+        byte[] name = FunctionLibrary.of(code).name().getBytes(StandardCharsets.US_ASCII);
+        keyHash.reset(LIBRARIES).add(code).finish();
+        key(LIBRARIES, name, new KeyDigest(LIBRARY_TYPE, NO_EXPIRY, 1, keyHash.high(), keyHash.low()));
+        consumed(code.length);
     }
 
     @Override
-    public final void begin(int db, byte[] key, long expireAtMillis, ValueType type, long count) {
-        open(db, key, expireAtMillis, type);
+    public final void string(int db, byte[] key, long expireAtMillis, byte[] value) throws IOException {
+        begin(db, key, expireAtMillis, ValueType.STRING, 1);
+        keyHash.add(HyperLogLogs.dense(value));
+        counted(value.length);
+        end();
     }
 
-    private void open(int index, byte[] name, long expiry, ValueType valueType) {
-        db = index;
-        key = name;
-        expireAtMillis = expiry;
-        type = valueType;
+    @Override
+    public final void longString(int db, byte[] key, long expireAtMillis, int length, InputStream value)
+            throws IOException {
+        if (length <= PART_BYTES) {
+            string(db, key, expireAtMillis, fill(new byte[length], value));
+            return;
+        }
+        begin(db, key, expireAtMillis, ValueType.STRING, 1);
+        byte[] part = new byte[PART_BYTES];
+        for (int parts = length / PART_BYTES; parts > 0; parts--) {
+            consumed(keyHash.addPart(fill(part, value)));
+        }
+        keyHash.addLastPart(fill(new byte[length % PART_BYTES], value), length);
+        counted(length % PART_BYTES);
+        end();
+    }
+
+    private static byte[] fill(byte[] bytes, InputStream from) throws IOException {
+        if (from.readNBytes(bytes, 0, bytes.length) < bytes.length) {
+            throw new EOFException("string is shorter than its declared length");
+        }
+        return bytes;
+    }
+
+    @Override
+    public final void begin(int db, byte[] key, long expireAtMillis, ValueType type, long count) throws IOException {
+        this.db = db;
+        this.key = key;
+        this.expireAtMillis = expireAtMillis;
+        this.type = type;
         elements = 0;
         sumHigh = 0;
         sumLow = 0;
-        keyHash.reset(valueType.code()).add(index).add(expiry).add(name);
+        keyHash.reset(type.code()).add(db).add(expireAtMillis).add(key);
+        consumed(key.length);
     }
 
     @Override
-    public final void element(byte[] element) {
-        elements++;
+    public final void element(byte[] element) throws IOException {
         if (type == ValueType.LIST) {
             keyHash.add(element);
         } else {
             sum(elementHash.reset(0).add(element));
         }
+        counted(element.length);
     }
 
     @Override
-    public final void pair(byte[] field, byte[] value) {
-        elements++;
-        sum(elementHash.reset(0).add(field).add(value));
+    public final void pair(byte[] field, byte[] value) throws IOException {
+        timedPair(field, value, NO_EXPIRY);
     }
 
     @Override
-    public final void scored(byte[] member, double score) {
-        elements++;
+    public final void timedPair(byte[] field, byte[] value, long fieldExpireAtMillis) throws IOException {
+        elementHash.reset(0).add(field).add(value);
+        sum(fieldExpireAtMillis == NO_EXPIRY ? elementHash : elementHash.add(fieldExpireAtMillis));
+        counted((long) field.length + value.length);
+    }
+
+    @Override
+    public final void scored(byte[] member, double score) throws IOException {
         // 0 and -0 are equal as scores, and which one is stored depends on how the value was transferred.
         sum(elementHash.reset(0).add(member).add(Double.doubleToLongBits(score == 0 ? 0.0 : score)));
+        counted((long) member.length + Double.BYTES);
     }
 
     @Override
-    public final void part(StreamPart part) {
+    public final void part(StreamPart part) throws IOException {
         if (part instanceof StreamPart.Entry entry) {
-            elements++;
             add(entry.id());
+            long bytes = 0;
             for (byte[] word : entry.words()) {
                 keyHash.add(word);
+                bytes += word.length;
             }
-        } else if (part instanceof StreamPart.State state) {
+            counted(bytes);
+            return;
+        }
+        if (part instanceof StreamPart.State state) {
             add(state.lastId());
             add(state.firstId());
             add(state.maxDeletedId());
@@ -91,10 +171,29 @@ abstract class KeyDigests implements EntrySink {
             add(pending.id());
             keyHash.add(pending.deliveredMillis()).add(pending.deliveries());
         } else if (part instanceof StreamPart.Consumer consumer) {
-            // The consumer's seen time is excluded because it is not replicated.
             keyHash.add(consumer.name()).add(consumer.pending());
         } else if (part instanceof StreamPart.Claimed claimed) {
             add(claimed.id());
+        } else {
+            producerPart(part);
+        }
+        consumed(2L * Long.BYTES);
+    }
+
+    private void producerPart(StreamPart part) {
+        if (part instanceof StreamPart.Producers settings) {
+            messagesExpiredMillis = nowMillis - 1000 * settings.durationSeconds();
+            if (settings.durationSeconds() != DEFAULT_PRODUCER_SETTING || settings.max() != DEFAULT_PRODUCER_SETTING) {
+                keyHash.add(settings.durationSeconds()).add(settings.max());
+            }
+        } else if (part instanceof StreamPart.Producer next) {
+            producer = next.name();
+        } else if (part instanceof StreamPart.Message message) {
+            StreamId id = message.id();
+            if (messagesExpiredMillis < 0 || Long.compareUnsigned(id.millis(), messagesExpiredMillis) > 0) {
+                elementHash.reset(0).add(producer).add(message.name());
+                sum(elementHash.add(id.millis()).add(id.sequence()));
+            }
         }
     }
 
@@ -108,13 +207,14 @@ abstract class KeyDigests implements EntrySink {
         sumLow += element.low();
     }
 
-    @Override
-    public final void end() {
-        finish();
+    private void counted(long elementBytes) throws IOException {
+        elements++;
+        consumed(elementBytes);
     }
 
-    private void finish() {
+    @Override
+    public final void end() {
         keyHash.add(elements).add(sumHigh).add(sumLow).finish();
-        key(db, key, type, expireAtMillis, elements, keyHash);
+        key(db, key, new KeyDigest(type.typeName(), expireAtMillis, elements, keyHash.high(), keyHash.low()));
     }
 }

@@ -15,8 +15,12 @@ public final class KeyText {
 
     /** Formats {@code bytes}. The result contains no spaces. */
     public static String of(byte[] bytes) {
+        return of(bytes, MAX_BYTES);
+    }
+
+    static String of(byte[] bytes, int maxBytes) {
         StringBuilder text = new StringBuilder();
-        for (int i = 0; i < Math.min(bytes.length, MAX_BYTES); i++) {
+        for (int i = 0; i < Math.min(bytes.length, maxBytes); i++) {
             byte b = bytes[i];
             if (b > ' ' && b < 0x7F && b != '\\') {
                 text.append((char) b);
@@ -24,6 +28,6 @@ public final class KeyText {
                 text.append("\\x").append(HexFormat.of().toHexDigits(b));
             }
         }
-        return bytes.length > MAX_BYTES ? text.append("...").toString() : text.toString();
+        return bytes.length > maxBytes ? text.append("...").toString() : text.toString();
     }
 }

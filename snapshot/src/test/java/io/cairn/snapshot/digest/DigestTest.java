@@ -2,12 +2,18 @@ package io.cairn.snapshot.digest;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.engine.entry.EntrySink;
+import io.cairn.engine.entry.StreamId;
+import io.cairn.engine.entry.StreamPart;
 import io.cairn.engine.entry.ValueType;
 import io.cairn.snapshot.rdb.Dump;
 import io.cairn.snapshot.rdb.RandomDump;
+import io.cairn.wal.simulation.Seeded;
+import java.io.ByteArrayInputStream;
+import java.io.EOFException;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -83,7 +89,7 @@ class DigestTest {
 
     @Test
     void staysTheSameOverReleases() throws IOException {
-        // Two nodes of different releases compare their digests: a new value here needs a new name for the digest.
+        // Two nodes of different releases compare their digests: a new value here needs a new KeyDigests.VERSION.
         assertEquals(
                 "keys=1 elements=2 digest=fd19a9f615f13e6dc83420a1f2e91a37",
                 of(ValueType.HASH, "a", "b").toString());
@@ -133,6 +139,105 @@ class DigestTest {
                         "db=7 key=value set value differs elements=1"),
                 Set.copyOf(diff.differences(10)));
         assertEquals(2, diff.differences(2).size());
+    }
+
+    @Test
+    void streamsLongStringsToTheSameDigest() throws IOException {
+        for (int length : new int[] {0, 100, 65_536, 65_537, 131_072, 200_013}) {
+            byte[] value = new byte[length];
+            new Random(length).nextBytes(value);
+            DumpDigest streamed = new DumpDigest();
+            streamed.longString(0, Dump.bytes("k"), -1, length, new ByteArrayInputStream(value));
+            assertEquals(ofString(value), streamed.sum());
+            assertThrows(
+                    EOFException.class,
+                    () -> streamed.longString(0, Dump.bytes("k"), -1, length + 1, new ByteArrayInputStream(value)));
+        }
+    }
+
+    @Test
+    void ignoresTheEncodingOfAHyperLogLog() throws IOException {
+        byte[] dense = Arrays.copyOf(Dump.bytes("HYLL"), 16 + 12_288);
+        dense[16] = (byte) 0xC0; // register 1 is 7
+        dense[17] = 1;
+        byte[] sparse = Arrays.copyOf(Dump.bytes("HYLL\1"), 20);
+        System.arraycopy(new byte[] {0, (byte) 0x98, 0x7F, (byte) 0xFD}, 0, sparse, 16, 4);
+        assertEquals(ofString(dense), ofString(sparse));
+        for (int at = 0; at < sparse.length; at++) {
+            for (int bit = 0; bit < 8; bit++) {
+                byte[] changed = sparse.clone();
+                changed[at] ^= (byte) (1 << bit);
+                assertNotEquals(ofString(dense), ofString(changed));
+            }
+            assertNotEquals(ofString(dense), ofString(Arrays.copyOf(sparse, at)));
+        }
+    }
+
+    @Seeded(runs = 1, longRuns = 100)
+    void acceptsAnyStringThatLooksLikeAHyperLogLog(long seed) throws IOException {
+        Random random = new Random(seed);
+        for (int i = 0; i < 2000; i++) {
+            // A run of zeros that ends near the last register, followed by arbitrary runs.
+            byte[] value = new byte[18 + random.nextInt(4)];
+            random.nextBytes(value);
+            System.arraycopy(Dump.bytes("HYLL\1"), 0, value, 0, 5);
+            value[16] = 0x7F;
+            value[17] |= (byte) 0xF0;
+            assertEquals(1, ofString(value).keys());
+        }
+    }
+
+    @Test
+    void seesFieldExpiryAndFunctionLibraries() throws IOException {
+        DumpDiff diff = new DumpDiff();
+        for (long expiry : new long[] {-1, 5}) {
+            put(diff.left(), "h" + expiry, ValueType.HASH, -1, "a");
+            diff.right().beginTimedHash(7, Dump.bytes("h" + expiry), -1, 1, 5);
+            diff.right().timedPair(Dump.bytes("a"), Dump.bytes("value of a"), expiry);
+            diff.right().end();
+        }
+        diff.left().library(Dump.bytes("#!lua name=lib\none"));
+        diff.right().library(Dump.bytes("#!lua name=lib\ntwo"));
+        assertEquals(
+                Set.of("db=7 key=h5 hash value differs elements=1", "library=lib code differs"),
+                Set.copyOf(diff.differences(10)));
+    }
+
+    @Test
+    void seesProducersButNotTheirCountsOrExpiredMessages() throws IOException {
+        StreamPart defaults = new StreamPart.Producers(100, 100, 1);
+        StreamPart producer = new StreamPart.Producer(Dump.bytes("p"), 1);
+        StreamPart message = new StreamPart.Message(Dump.bytes("m"), new StreamId(1000, 0));
+        KeyDigest plain = ofStream(0);
+        assertEquals(plain, ofStream(0, defaults, new StreamPart.Sent(3, 4)));
+        assertNotEquals(plain, ofStream(0, new StreamPart.Producers(100, 99, 0)));
+        assertNotEquals(plain, ofStream(100_999, defaults, producer, message));
+        assertEquals(plain, ofStream(101_000, defaults, producer, message));
+        assertNotEquals(
+                ofStream(0, defaults, producer, message),
+                ofStream(0, defaults, new StreamPart.Producer(Dump.bytes("q"), 1), message));
+    }
+
+    private static KeyDigest ofStream(long nowMillis, StreamPart... parts) throws IOException {
+        List<KeyDigest> digests = new ArrayList<>();
+        KeyDigests sink = new KeyDigests(nowMillis) {
+            @Override
+            protected void key(int db, byte[] key, KeyDigest digest) {
+                digests.add(digest);
+            }
+        };
+        sink.begin(0, Dump.bytes("k"), -1, ValueType.STREAM, 0);
+        for (StreamPart part : parts) {
+            sink.part(part);
+        }
+        sink.end();
+        return digests.get(0);
+    }
+
+    private static DumpDigest.Sum ofString(byte[] value) throws IOException {
+        DumpDigest digest = new DumpDigest();
+        digest.string(0, Dump.bytes("k"), -1, value);
+        return digest.sum();
     }
 
     private static DumpDigest.Sum digest(Dump dump) throws IOException {

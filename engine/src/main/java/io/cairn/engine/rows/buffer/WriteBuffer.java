@@ -334,9 +334,14 @@ public final class WriteBuffer {
      * @throws StoreFullException if the disk is full; the memtable stays frozen and is flushed before the next one
      */
     public void flush() {
+        flush(Runnable::run);
+    }
+
+    /** Flushes exactly what has been added when {@code guard} runs its argument, which does no I/O. */
+    public void flush(Consumer<Runnable> guard) {
         between(() -> {
             flushFrozen();
-            freeze();
+            guard.accept(this::freeze);
             flushFrozen();
         });
     }

@@ -43,6 +43,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Consumer;
 import java.util.function.DoubleConsumer;
 import java.util.function.ToLongFunction;
 import java.util.random.RandomGenerator;
@@ -535,8 +536,12 @@ public final class RocksRowStore implements RowStore {
 
     @Override
     public void link(Path directory) {
+        link(directory, Runnable::run);
+    }
+
+    private void link(Path directory, Consumer<Runnable> guard) {
         buffer.between(() -> {
-            buffer.flush();
+            buffer.flush(guard);
             writer.linkFlushed(directory);
         });
     }
@@ -556,7 +561,12 @@ public final class RocksRowStore implements RowStore {
 
     @Override
     public RowView checkpoint(Path directory) {
-        link(directory);
+        return checkpoint(directory, Runnable::run);
+    }
+
+    @Override
+    public RowView checkpoint(Path directory, Consumer<Runnable> guard) {
+        link(directory, guard);
         return RocksCheckpoint.open(directory, options, true);
     }
 

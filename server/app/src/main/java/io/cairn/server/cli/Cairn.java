@@ -8,6 +8,7 @@ import io.cairn.server.load.LoadTool;
 import io.cairn.server.preflight.ConfigCommand;
 import io.cairn.server.rdb.RdbCommand;
 import io.cairn.server.rebalance.RebalanceTool;
+import io.cairn.server.replicas.CheckReplicasCommand;
 import io.cairn.server.status.StatusCommand;
 import io.cairn.server.tool.CommandLines;
 import io.cairn.server.tool.Console;
@@ -72,6 +73,7 @@ public final class Cairn {
         all.add(new CommandLine(new StatusCommand(console)));
         all.add(ConfigCommand.commands(console));
         all.add(new CommandLine(new CheckCommand(console)));
+        all.add(new CommandLine(new CheckReplicasCommand(console)));
         all.add(new CommandLine(new LogCommand(console)));
         all.add(BackupTool.commands(console));
         all.add(new CommandLine(new LoadTool(console)));

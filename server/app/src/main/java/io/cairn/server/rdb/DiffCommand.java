@@ -6,8 +6,8 @@ import io.cairn.server.tool.ExitStatus;
 import io.cairn.server.tool.Json;
 import io.cairn.server.tool.JsonOption;
 import io.cairn.server.tool.ToolException;
+import io.cairn.snapshot.digest.Difference;
 import io.cairn.snapshot.digest.DumpDiff;
-import io.cairn.snapshot.digest.DumpDiff.Difference;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -22,7 +22,8 @@ import picocli.CommandLine.Parameters;
         name = "diff",
         description = {
             "Lists the keys that differ between two RDB files.",
-            "Types, values and expiry times are compared; encoding and order are not. This needs about 300 bytes of"
+            "Types, values, the expiry of keys and hash fields, stream groups and producers, and function libraries are"
+                    + " compared; encoding and order are not. This needs about 300 bytes of"
                     + " heap per key. For larger files, use cairn rdb digest."
         },
         exitCodeOnExecutionException = 2,

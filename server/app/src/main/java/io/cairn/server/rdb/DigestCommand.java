@@ -19,7 +19,7 @@ import picocli.CommandLine.Parameters;
         name = "digest",
         description = {
             "Verifies RDB files and prints a digest of the contents of each.",
-            "Files with the same keys, values and expiry times have the same digest. Memory use does not grow with the"
+            "Files in which cairn rdb diff finds no difference have the same digest. Memory use does not grow with the"
                     + " number of keys."
         })
 @Examples("cairn rdb digest redis.rdb cairn.rdb")

@@ -3,6 +3,7 @@ package io.cairn.server.status;
 import io.cairn.engine.entry.SlotRanges;
 import io.cairn.server.Main;
 import io.cairn.server.tool.ClusterNode;
+import io.cairn.server.tool.InfoFields;
 import io.cairn.server.tool.ServerAddress;
 import io.cairn.server.tool.ServerSession;
 import java.io.IOException;

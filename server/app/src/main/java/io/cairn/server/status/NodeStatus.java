@@ -1,5 +1,6 @@
 package io.cairn.server.status;
 
+import io.cairn.server.tool.InfoFields;
 import io.cairn.server.tool.ServerSession;
 import java.io.IOException;
 import java.time.Instant;
@@ -30,6 +31,7 @@ record NodeStatus(
         @Nullable Long diskFreeBytes,
         @Nullable Link primary,
         List<Replica> replicas,
+        @Nullable ReplicaCheck replicaCheck,
         @Nullable Quorum quorum,
         @Nullable Wal wal,
         @Nullable Backups backups) {
@@ -55,6 +57,10 @@ record NodeStatus(
             @Nullable Long lagMillis,
             @Nullable Boolean counts,
             @Nullable String reason) {}
+
+    /** The last result of {@code cairn check-replicas}. A replica counts only itself. */
+    record ReplicaCheck(
+            Instant time, long equalReplicas, long differentReplicas, long uncheckedReplicas, long differentKeys) {}
 
     /** Synchronous replication as a primary sees it. */
     record Quorum(
@@ -112,6 +118,7 @@ record NodeStatus(
                 info.optionalNumber("disk_free_bytes"),
                 isReplica ? link(info) : null,
                 replicas(info),
+                info.number("replica_check_last_time") > 0 ? replicaCheck(info) : null,
                 info.has("quorum_state") ? quorum(info) : null,
                 info.number("wal_enabled") == 1 ? wal(info) : null,
                 info.has("backup_last_time") ? backups(info) : null);
@@ -170,6 +177,15 @@ record NodeStatus(
                     replica.values().get("reason")));
         }
         return replicas;
+    }
+
+    private static ReplicaCheck replicaCheck(InfoFields info) {
+        return new ReplicaCheck(
+                Instant.ofEpochSecond(info.number("replica_check_last_time")),
+                info.number("replica_check_equal_replicas"),
+                info.number("replica_check_different_replicas"),
+                info.number("replica_check_unchecked_replicas"),
+                info.number("replica_check_different_keys"));
     }
 
     private static Quorum quorum(InfoFields info) {

@@ -9,6 +9,7 @@ import io.cairn.server.status.NodeStatus.Backups;
 import io.cairn.server.status.NodeStatus.Link;
 import io.cairn.server.status.NodeStatus.Quorum;
 import io.cairn.server.status.NodeStatus.Replica;
+import io.cairn.server.status.NodeStatus.ReplicaCheck;
 import io.cairn.server.status.NodeStatus.Wal;
 import io.cairn.server.tool.Console;
 import java.util.List;
@@ -42,6 +43,9 @@ final class StatusText {
         }
         for (int i = 0; i < node.replicas().size(); i++) {
             table.add(i == 0 ? "Replicas" : "", replica(node.replicas().get(i)));
+        }
+        if (node.replicaCheck() != null) {
+            table.add("Checked", replicaCheck(node.replicaCheck()));
         }
         if (node.quorum() != null) {
             table.add("Quorum", quorum(node.quorum()));
@@ -145,6 +149,13 @@ final class StatusText {
             return scaledSize(bytes);
         }
         return scaledSize(bytes) + ", " + (millis < 1000 ? millis + " ms" : duration(millis / 1000));
+    }
+
+    private static String replicaCheck(ReplicaCheck check) {
+        return "last at " + check.time() + ": " + count(check.equalReplicas(), "replica") + " equal, "
+                + check.differentReplicas() + " different"
+                + (check.differentKeys() == 0 ? "" : " in " + count(check.differentKeys(), "key"))
+                + (check.uncheckedReplicas() == 0 ? "" : ", " + check.uncheckedReplicas() + " not checked");
     }
 
     private static String quorum(Quorum quorum) {

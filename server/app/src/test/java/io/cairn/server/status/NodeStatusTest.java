@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.server.tool.Console;
+import io.cairn.server.tool.InfoFields;
 import io.cairn.wal.simulation.Seeded;
 import java.io.ByteArrayOutputStream;
 import java.util.Random;

@@ -52,7 +52,7 @@ final class CommandTableIT {
         theirs.putAll(described(PeerServer.REDIS_8_6));
         Map<String, String> mine = ours();
         mine.remove("rename-asking"); // Cairn nodes send it each other
-        mine.remove("backup"); // Cairn has it alone
+        mine.keySet().removeIf(name -> name.equals("backup") || name.startsWith("replcheck")); // only in Cairn
         mine.remove("cluster|syncslots"); // takes the connection over: neither in transactions nor from scripts
         mine.keySet().removeAll(Set.of("cluster|replicate", "script|debug")); // take the further arguments of Valkey
         mine.keySet().removeAll(Set.of("cluster|shards", "cluster|slots")); // not available while loading

@@ -103,6 +103,7 @@ record Health(List<Problem> problems) {
         refusals(snapshot, found);
         asReplica(snapshot, found);
         asPrimary(snapshot, found);
+        replicaCheck(snapshot, found);
         quorum(snapshot, found);
         resources(snapshot, found);
         backups(snapshot, found);
@@ -227,6 +228,19 @@ record Health(List<Problem> problems) {
                         "Check its disk and network. This node retains WAL for it, and disconnects it at repl-log-bytes-max.");
             }
         });
+    }
+
+    private static void replicaCheck(InfoValues snapshot, List<Problem> found) {
+        if (snapshot.number("replica_check_different_replicas") > 0) {
+            long keys = snapshot.number("replica_check_different_keys");
+            critical(
+                    found,
+                    "replica_differs",
+                    "The last replica check found " + keys + (keys == 1 ? " key that differs" : " keys that differ")
+                            + " between a primary and a replica.",
+                    "Run cairn check-replicas to list the keys. Rewrite them on the primary or resynchronize the replica,"
+                            + " then run it again.");
+        }
     }
 
     private static void quorum(InfoValues snapshot, List<Problem> found) {

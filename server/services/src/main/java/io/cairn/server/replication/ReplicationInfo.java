@@ -13,6 +13,7 @@ import io.cairn.server.config.Configuration;
 import io.cairn.server.config.Directives;
 import io.cairn.server.info.InfoSection;
 import io.cairn.server.info.InfoValues;
+import io.cairn.server.replication.check.ReplicaChecks;
 import io.cairn.wal.LogIdentity;
 import io.cairn.wal.Wal;
 import java.io.IOException;
@@ -41,8 +42,11 @@ final class ReplicationInfo {
         this.quorum = new QuorumInfo(engine, replication);
     }
 
-    InfoSection section() {
-        return new InfoSection("Replication", true, this::fields);
+    InfoSection section(ReplicaChecks checks) {
+        return new InfoSection("Replication", true, fields -> {
+            fields(fields);
+            checks.addTo(fields);
+        });
     }
 
     /** Returns Redis's resynchronization counters. */

@@ -22,6 +22,7 @@ import io.cairn.server.execution.Pause;
 import io.cairn.server.info.InfoSection;
 import io.cairn.server.peers.SourceAddress;
 import io.cairn.server.persistence.DumpFile;
+import io.cairn.server.replication.check.ReplicaChecks;
 import io.cairn.server.session.Sessions;
 import io.cairn.server.stats.Counters;
 import io.cairn.server.tls.Tls;
@@ -57,6 +58,7 @@ public final class ReplicationService implements AutoCloseable {
     private final Executor threads;
     private final RoleRules rules;
     private final ReplicaCatchUp lastWrites;
+    private final ReplicaChecks checks;
     private volatile Supplier<@Nullable String> nodeId = () -> null;
     private final Waiters waiters;
 
@@ -110,6 +112,7 @@ public final class ReplicationService implements AutoCloseable {
         rules = new RoleRules(engine, replication, configuration);
         lastWrites = new ReplicaCatchUp(
                 engine, feeds, pause, () -> 1000 * configuration.number(Directives.SHUTDOWN_TIMEOUT));
+        checks = new ReplicaChecks(engine, replication);
         withPrimary(replication::expect);
     }
 
@@ -217,6 +220,7 @@ public final class ReplicationService implements AutoCloseable {
         commands.addAll(
                 new FailoverCommand(engine, failover, replication, configuration.isYes(ClusterDirectives.ENABLED))
                         .commands());
+        commands.add(checks.command());
         return commands;
     }
 
@@ -238,7 +242,7 @@ public final class ReplicationService implements AutoCloseable {
 
     /** Returns the Replication section of INFO. */
     public InfoSection section() {
-        return new ReplicationInfo(engine, replication, failover, configuration).section();
+        return new ReplicationInfo(engine, replication, failover, configuration).section(checks);
     }
 
     /** Returns the replication fields of the Stats section of INFO. */
@@ -269,6 +273,7 @@ public final class ReplicationService implements AutoCloseable {
 
     @Override
     public void close() {
+        checks.close();
         replication.close();
         network.close();
     }

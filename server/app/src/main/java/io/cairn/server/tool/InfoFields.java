@@ -1,20 +1,25 @@
-package io.cairn.server.status;
+package io.cairn.server.tool;
 
 import java.util.HashMap;
 import java.util.Map;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** The fields of INFO or CLUSTER INFO, or the subfields of one field. Control characters are replaced. */
-record InfoFields(Map<String, String> values) {
+/**
+ * The fields of INFO or CLUSTER INFO, or the subfields of one field. Control characters are replaced.
+ *
+ * <p><i>Immutable.</i>
+ */
+public record InfoFields(Map<String, String> values) {
     private static final Pattern CONTROL = Pattern.compile("\\p{Cc}");
 
-    static InfoFields parse(String text) {
+    /** Parses a reply. */
+    public static InfoFields parse(String text) {
         return split(text, "\r?\n", ':');
     }
 
     /** The {@code name=value} subfields of a field. */
-    InfoFields parts(String name) {
+    public InfoFields parts(String name) {
         return split(text(name), ",", '=');
     }
 
@@ -31,24 +36,24 @@ record InfoFields(Map<String, String> values) {
         return new InfoFields(values);
     }
 
-    boolean has(String name) {
+    /** Whether the field exists. */
+    public boolean has(String name) {
         return values.containsKey(name);
     }
 
     /** A value, or an empty string if the field is missing. */
-    String text(String name) {
+    public String text(String name) {
         return values.getOrDefault(name, "");
     }
 
     /** A value, or 0 if the field is missing or not an integer. */
-    long number(String name) {
+    public long number(String name) {
         Long number = optionalNumber(name);
         return number == null ? 0 : number;
     }
 
     /** A value, or null if the field is missing or not an integer. */
-    @Nullable
-    Long optionalNumber(String name) {
+    public @Nullable Long optionalNumber(String name) {
         try {
             return Long.valueOf(text(name));
         } catch (NumberFormatException e) {
