@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * <ul>
  *   <li>{@link #write} is atomic, including across a crash: the store recovers to its state after some earlier write,
  *       never to a partial one. Writes that a crash loses are replayed from the WAL.
- *   <li>The caller serializes writes with the commit lock. Any thread may read, and reads never wait for writes.
+ *   <li>The caller serializes writes with the commit lock. Any thread may read, and reads never wait for a batch.
  *   <li>A reader sees a row's new value once {@code write} has returned; during the call it sees the old or the new
  *       one.
  * </ul>

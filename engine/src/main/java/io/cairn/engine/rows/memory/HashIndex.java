@@ -2,6 +2,8 @@ package io.cairn.engine.rows.memory;
 
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
@@ -54,44 +56,62 @@ final class HashIndex {
         }
     }
 
-    /** Prefetches in stages, each for all hashes: the first slot, then its node, then the node's key and row. */
+    /** Prefetches in stages, each for all hashes: the first slot, then its node, then the matching key and row. */
     int touch(int[] hashes, int count) {
         Segment[] parts = segments;
         int seen = 0;
         for (int i = 0; i < count; i++) {
-            seen += first(parts, hashes[i]) == null ? 0 : 1;
+            seen += probe(parts, hashes[i], 0) == null ? 0 : 1;
         }
         for (int i = 0; i < count; i++) {
-            RowNode node = first(parts, hashes[i]);
-            seen += node == null ? 0 : node.hash;
+            RowNode first = probe(parts, hashes[i], 0);
+            RowNode second = probe(parts, hashes[i], 1);
+            seen += (first == null ? 0 : first.hash) + (second == null ? 0 : second.hash);
         }
         for (int i = 0; i < count; i++) {
-            RowNode node = first(parts, hashes[i]);
-            if (node != null) {
-                byte[] row = node.row;
-                seen += node.fullKey.length + (row == null ? 0 : row.length);
+            RowNode node = probe(parts, hashes[i], 0);
+            for (int step = 1; node != null && node.hash != hashes[i]; step++) {
+                node = probe(parts, hashes[i], step);
             }
+            seen += node == null ? 0 : node.touch();
         }
         return seen;
     }
 
-    /** Samples a node uniformly by drawing slots until one is occupied. Returns null if the index is empty. */
+    /** Samples a node uniformly. Returns null if the index is empty. */
     @Nullable
     RowNode random(RandomGenerator random) {
+        List<RowNode> drawn = random(1, random);
+        return drawn.isEmpty() ? null : drawn.get(0);
+    }
+
+    /**
+     * Samples about {@code wanted} nodes uniformly, with replacement, by drawing slots and keeping the occupied ones.
+     * Returns at least one node unless the index is empty.
+     */
+    List<RowNode> random(int wanted, RandomGenerator random) {
         Segment[] parts = segments;
         int maxSlots = 0;
         for (Segment part : parts) {
             maxSlots = Math.max(maxSlots, part.slots.length);
         }
-        for (int draw = 0; draw < DRAWS_MAX; draw++) {
-            RowNode[] slots = parts[random.nextInt(parts.length)].slots;
-            int at = random.nextInt(maxSlots);
-            RowNode node = at < slots.length ? (RowNode) SLOT.getAcquire(slots, at) : null;
-            if (node != null && node != DELETED && node.row != null) {
-                return node;
+        List<RowNode> drawn = new ArrayList<>(wanted);
+        @Nullable RowNode[] candidates = new RowNode[wanted];
+        for (int draws = 0; drawn.size() < wanted && draws < DRAWS_MAX; draws += wanted) {
+            for (int i = 0; i < wanted; i++) { // no branch depends on the slots, so that the cache misses overlap
+                long bits = random.nextLong();
+                RowNode[] slots = parts[(int) (bits >>> Integer.SIZE) & parts.length - 1].slots;
+                int at = (int) bits & maxSlots - 1;
+                candidates[i] = at < slots.length ? (RowNode) SLOT.getAcquire(slots, at) : null;
+            }
+            for (RowNode node : candidates) {
+                if (node != null && node != DELETED && node.row != null) {
+                    drawn.add(node);
+                }
             }
         }
-        return scanFromRandomSlot(parts, random);
+        RowNode any = drawn.isEmpty() ? scanFromRandomSlot(parts, random) : null;
+        return any == null ? drawn : List.of(any);
     }
 
     /** The fallback for a nearly empty index: scans from a random slot. */
@@ -111,9 +131,9 @@ final class HashIndex {
         return null;
     }
 
-    private static @Nullable RowNode first(Segment[] parts, int hash) {
+    private static @Nullable RowNode probe(Segment[] parts, int hash, int step) {
         RowNode[] slots = segment(parts, hash).slots;
-        return (RowNode) SLOT.getAcquire(slots, hash & slots.length - 1);
+        return (RowNode) SLOT.getAcquire(slots, hash + step & slots.length - 1);
     }
 
     /** Adds a node whose key is not in the index. Writer only. */

@@ -3,8 +3,8 @@ package io.cairn.engine.rows.memory;
 import io.cairn.engine.rows.RowChanges;
 import io.cairn.engine.rows.RowCursor;
 import java.util.Arrays;
-import java.util.Iterator;
 import java.util.Map;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -21,22 +21,19 @@ final class MemoryCursor implements RowCursor {
     private final byte[] from;
     private final byte @Nullable [] to;
 
+    // The direction and the range of the current scan.
+    private boolean upwards;
+    private byte[] low;
+    private byte @Nullable [] high;
+
     /** The current partition, or null after the last one. */
     private @Nullable Partition partition;
 
-    /**
-     * The position in the partition: the next row is beyond this key, or at it if inclusive. Null means the partition's
-     * start.
-     */
-    private byte @Nullable [] edge;
+    /** The partition's remaining live rows. */
+    private RowTree.@Nullable Scan live;
 
-    private boolean inclusive;
-    private boolean upwards;
-
-    /** The remaining live rows and the first of them, while moving forward. */
-    private @Nullable Iterator<Map.Entry<byte[], Object>> ahead;
-
-    private Map.@Nullable Entry<byte[], Object> head;
+    /** Whether {@link #live} is on a row that the cursor has not reached yet. */
+    private boolean isLiveAhead;
 
     private byte @Nullable [] key;
     private byte @Nullable [] row;
@@ -46,37 +43,28 @@ final class MemoryCursor implements RowCursor {
         this.checkpoint = checkpoint;
         this.from = from;
         this.to = to;
+        this.low = from;
     }
 
     @Override
     public void seek(byte[] at) {
-        walkUp(Arrays.compareUnsigned(at, from) < 0 ? from : at, true);
+        start(true, Arrays.compareUnsigned(at, from) < 0 ? from : at, to);
     }
 
     @Override
     public void seekToFirst() {
-        walkUp(from, true);
+        start(true, from, to);
     }
 
     @Override
     public void seekToLast() {
-        byte[] end = to;
-        if (end != null) {
-            walkDown(end, false);
-        } else {
-            enterFromAbove(partitionBelow(-1, true));
-            stepDown();
-        }
+        start(false, from, to);
     }
 
     @Override
     public void seekForPrev(byte[] at) {
         byte[] end = to;
-        if (end != null && Arrays.compareUnsigned(at, end) >= 0) {
-            walkDown(end, false);
-        } else {
-            walkDown(at, true);
-        }
+        start(false, from, end != null && Arrays.compareUnsigned(at, end) >= 0 ? end : successor(at));
     }
 
     @Override
@@ -88,9 +76,9 @@ final class MemoryCursor implements RowCursor {
     public void next() {
         byte[] at = key();
         if (upwards) {
-            stepUp();
+            step();
         } else {
-            walkUp(at, false);
+            start(true, successor(at), to);
         }
     }
 
@@ -98,9 +86,9 @@ final class MemoryCursor implements RowCursor {
     public void prev() {
         byte[] at = key();
         if (upwards) {
-            walkDown(at, false);
+            start(false, from, at);
         } else {
-            stepDown();
+            step();
         }
     }
 
@@ -124,171 +112,95 @@ final class MemoryCursor implements RowCursor {
 
     @Override
     public void close() {
-        leave();
+        enter(null);
     }
 
-    private void leave() {
-        partition = null;
-        ahead = null;
-        head = null;
+    private static byte[] successor(byte[] key) {
+        return Arrays.copyOf(key, key.length + 1);
+    }
+
+    /** Moves to the first row of a range, or to its last one if not {@code up}. */
+    private void start(boolean up, byte[] first, byte @Nullable [] end) {
+        upwards = up;
+        low = first;
+        high = end;
+        enter(
+                up
+                        ? partitionAbove(table.prefix(first), true)
+                        : partitionBelow(end == null ? -1 : table.prefix(end), true));
+        step();
+    }
+
+    /** Positions the cursor before the rows of a partition, or ends the scan if that is outside its range. */
+    private void enter(@Nullable Partition next) {
+        byte[] end = high;
+        boolean isInRange = next != null
+                && Long.compareUnsigned(next.prefix, table.prefix(low)) >= 0
+                && (end == null || Long.compareUnsigned(next.prefix, table.prefix(end)) <= 0);
+        partition = isInRange ? next : null;
+        live = next != null && isInRange ? table.scan(next, low, end, upwards) : null;
+        isLiveAhead = false;
         key = null;
         row = null;
     }
 
-    // ---- forward
-
-    private void walkUp(byte[] at, boolean including) {
-        long prefix = table.prefix(at);
-        Partition first = partitionAbove(prefix, true);
-        enterFromBelow(first);
-        if (first != null && first.prefix == prefix) {
-            edge = at;
-            inclusive = including;
-            ahead = first.rows.tailMap(at, including).entrySet().iterator();
-        }
-        stepUp();
-    }
-
-    private void enterFromBelow(@Nullable Partition next) {
-        upwards = true;
-        partition = next;
-        edge = null;
-        head = null;
-        ahead = next == null ? null : next.rows.entrySet().iterator();
-    }
-
-    private void stepUp() {
+    private void step() {
         for (Partition current = partition; current != null; current = partition) {
-            if (mergeUp(current)) {
-                byte[] end = to;
-                if (end != null && Arrays.compareUnsigned(key(), end) >= 0) {
-                    leave();
-                }
+            if (stepIn(current, Objects.requireNonNull(live))) {
                 return;
             }
-            enterFromBelow(partitionAbove(current.prefix, false));
+            enter(upwards ? partitionAbove(current.prefix, false) : partitionBelow(current.prefix, false));
         }
-        leave();
     }
 
-    private boolean mergeUp(Partition current) {
-        while (true) {
-            if (head == null && ahead != null && ahead.hasNext()) {
-                head = ahead.next();
-            }
-            Map.Entry<byte[], Object> live = head;
-            byte[] liveRow = live == null ? null : Partition.row(live.getValue());
-            Map.Entry<byte[], byte[]> saved = saved(current);
-            if (live == null && saved == null) {
+    /** Moves to the partition's next row, if there is one. A saved row hides the live row with the same key. */
+    private boolean stepIn(Partition current, RowTree.Scan rows) {
+        do {
+            isLiveAhead = isLiveAhead || rows.next();
+            byte[] liveRow = isLiveAhead ? Partition.row(rows.value()) : null;
+            Map.Entry<byte[], byte[]> saved = nextSaved(current);
+            if (saved == null && !isLiveAhead) {
                 return false;
             }
-            int order = order(live, saved);
-            if (order <= 0) {
-                head = null;
+            int order = saved == null ? -1 : isLiveAhead ? order(rows.key(), saved.getKey()) : 1;
+            if (saved == null || order < 0) {
+                key = rows.key();
+                row = liveRow;
+            } else {
+                key = saved.getKey();
+                row = saved.getValue() == RowChanges.DELETED ? null : saved.getValue();
             }
-            if (settle(order, live, liveRow, saved)) {
-                return true;
-            }
-        }
+            isLiveAhead &= order > 0;
+        } while (row == null);
+        return true;
     }
 
-    // ---- backward
-
-    private void walkDown(byte[] at, boolean including) {
-        long prefix = table.prefix(at);
-        Partition first = partitionBelow(prefix, true);
-        enterFromAbove(first);
-        if (first != null && first.prefix == prefix) {
-            edge = at;
-            inclusive = including;
-        }
-        stepDown();
+    /** Compares two keys in the direction of the scan. */
+    private int order(byte[] one, byte[] other) {
+        return upwards ? Arrays.compareUnsigned(one, other) : Arrays.compareUnsigned(other, one);
     }
 
-    private void enterFromAbove(@Nullable Partition next) {
-        upwards = false;
-        partition = next;
-        edge = null;
-        head = null;
-        ahead = null;
-    }
-
-    private void stepDown() {
-        for (Partition current = partition; current != null; current = partition) {
-            if (mergeDown(current)) {
-                if (Arrays.compareUnsigned(key(), from) < 0) {
-                    leave();
-                }
-                return;
-            }
-            enterFromAbove(partitionBelow(current.prefix, false));
-        }
-        leave();
-    }
-
-    private boolean mergeDown(Partition current) {
-        while (true) {
-            Map.Entry<byte[], Object> live = liveBelow(current);
-            byte[] liveRow = live == null ? null : Partition.row(live.getValue());
-            Map.Entry<byte[], byte[]> saved = saved(current);
-            if (live == null && saved == null) {
-                return false;
-            }
-            if (settle(-order(live, saved), live, liveRow, saved)) {
-                return true;
-            }
-        }
-    }
-
-    private Map.@Nullable Entry<byte[], Object> liveBelow(Partition current) {
-        byte[] at = edge;
-        if (at == null) {
-            return current.rows.lastEntry();
-        }
-        return inclusive ? current.rows.floorEntry(at) : current.rows.lowerEntry(at);
-    }
-
-    // ---- both directions
-
-    /** Compares the two keys. If only one entry exists, it comes first in the current direction. */
-    private int order(Map.@Nullable Entry<byte[], Object> live, Map.@Nullable Entry<byte[], byte[]> saved) {
-        if (live == null) {
-            return upwards ? 1 : -1;
-        }
-        if (saved == null) {
-            return upwards ? -1 : 1;
-        }
-        return Arrays.compareUnsigned(live.getKey(), saved.getKey());
-    }
-
-    /**
-     * Moves to the live row if {@code order < 0}, otherwise to the saved row, which wins on equal keys. Returns false
-     * if the chosen entry means that no row existed.
-     */
-    private boolean settle(
-            int order,
-            Map.@Nullable Entry<byte[], Object> live,
-            byte @Nullable [] liveRow,
-            Map.@Nullable Entry<byte[], byte[]> saved) {
-        if (order < 0 && live != null) {
-            key = live.getKey();
-            row = liveRow;
-        } else if (saved != null) {
-            key = saved.getKey();
-            row = saved.getValue() == RowChanges.DELETED ? null : saved.getValue();
-        }
-        edge = key;
-        inclusive = false;
-        return row != null;
-    }
-
-    private Map.@Nullable Entry<byte[], byte[]> saved(Partition current) {
+    /** The next row of the scan that the checkpoint has saved from the partition, or null. */
+    private Map.@Nullable Entry<byte[], byte[]> nextSaved(Partition current) {
         MemoryCheckpoint frozen = checkpoint;
         if (frozen == null) {
             return null;
         }
-        Map.Entry<byte[], byte[]> entry = frozen.nearest(table, current.prefix, edge, inclusive, upwards);
-        return entry != null && table.prefix(entry.getKey()) == current.prefix ? entry : null;
+        byte[] edge = key;
+        boolean isFirst = edge == null;
+        if (isFirst) {
+            byte[] bound = upwards ? low : high;
+            edge = bound != null && table.prefix(bound) == current.prefix ? bound : null;
+        }
+        Map.Entry<byte[], byte[]> saved = frozen.nearest(table, current.prefix, edge, isFirst && upwards, upwards);
+        return saved != null && table.prefix(saved.getKey()) == current.prefix && isInRange(saved.getKey())
+                ? saved
+                : null;
+    }
+
+    private boolean isInRange(byte[] other) {
+        byte[] end = high;
+        return Arrays.compareUnsigned(other, low) >= 0 && (end == null || Arrays.compareUnsigned(other, end) < 0);
     }
 
     private @Nullable Partition partitionAbove(long prefix, boolean including) {

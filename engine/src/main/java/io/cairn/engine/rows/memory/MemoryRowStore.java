@@ -15,6 +15,7 @@ import io.cairn.engine.rows.RowView;
 import io.cairn.engine.rows.StorageException;
 import io.cairn.engine.rows.UsageClock;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -37,10 +38,16 @@ import org.jspecify.annotations.Nullable;
  * <p><i>Thread-safe.</i>
  */
 public final class MemoryRowStore implements RowStore {
-    /** The overhead per row: the node, two array headers, and its entries in the skip list and the hash index. */
+    /** The overhead per row: the node, two array headers, and its entries in the tree and the hash index. */
     static final int INDEXED_ROW_BYTES = 112;
 
     private static final int ORDERED_ROW_BYTES = 72;
+
+    /** The maximum number of changes whose nodes are prefetched together. */
+    private static final int PREFETCH_MAX = 64;
+
+    /** The nodes of a smaller collection that is in use are already in the CPU caches. */
+    private static final int PREFETCH_MIN_ROWS = 1 << 14;
 
     private final MemoryTable[] tables =
             Arrays.stream(Family.values()).map(MemoryTable::new).toArray(MemoryTable[]::new);
@@ -132,6 +139,28 @@ public final class MemoryRowStore implements RowStore {
     }
 
     @Override
+    public List<RowCursor.Pick> random(
+            Family family, byte[] from, byte[] to, long count, int wanted, ReadOptions mode, RandomGenerator random) {
+        requireOpen();
+        MemoryTable table = tables[family.ordinal()];
+        Partition partition = family == Family.ROWS ? table.partition(table.prefix(from)) : null;
+        if (partition == null) {
+            return List.of();
+        }
+        List<RowNode> nodes = partition.index().random(wanted, random);
+        List<RowCursor.Pick> drawn = new ArrayList<>(nodes.size());
+        for (RowNode node : nodes) {
+            byte[] row = node.row;
+            if (row != null
+                    && Arrays.compareUnsigned(node.fullKey, from) >= 0
+                    && Arrays.compareUnsigned(node.fullKey, to) < 0) {
+                drawn.add(new RowCursor.Pick(1, node.fullKey, row));
+            }
+        }
+        return drawn;
+    }
+
+    @Override
     public RowBatch newBatch() {
         return new BatchRows();
     }
@@ -145,7 +174,7 @@ public final class MemoryRowStore implements RowStore {
         try {
             requireOpen();
             for (Writer writer : writers) {
-                changes.of(writer.table.family).visit(writer);
+                writer.apply(changes.of(writer.table.family));
             }
             bytes = counted;
         } finally {
@@ -284,15 +313,56 @@ public final class MemoryRowStore implements RowStore {
     }
 
     /** Applies the changes of one column family. Used under the write lock. */
-    private final class Writer implements RowChanges.Visitor {
+    private final class Writer {
         private final MemoryTable table;
+        private int seen; // keeps the prefetching from being optimized away
 
         Writer(MemoryTable table) {
             this.table = table;
         }
 
-        @Override
-        public void put(int hash, int namespace, byte[] key, byte[] row) {
+        void apply(RowChanges changes) {
+            boolean prefetches = table.family == Family.ROWS || table.family == Family.SCORES;
+            int prefetched = 0;
+            for (int i = 0; i < changes.size(); i++) {
+                if (prefetches && i == prefetched) {
+                    prefetched = prefetch(changes, i);
+                }
+                if (changes.row(i) == RowChanges.DELETED) {
+                    delete(changes.hash(i), changes.namespace(i), changes.key(i));
+                } else {
+                    put(changes.hash(i), changes.namespace(i), changes.key(i), changes.row(i));
+                }
+            }
+        }
+
+        /** Prefetches the nodes for consecutive changes to one collection, and returns the index after these changes. */
+        private int prefetch(RowChanges changes, int from) {
+            long version = table.prefix(changes.key(from));
+            int max = Math.min(changes.size(), from + PREFETCH_MAX);
+            int to = from + 1;
+            while (to < max && table.prefix(changes.key(to)) == version) {
+                to++;
+            }
+            Partition partition = to - from > 1 ? table.partition(version) : null;
+            if (partition == null || partition.rows.size() < PREFETCH_MIN_ROWS) {
+                return to;
+            }
+            byte[][] keys = new byte[to - from][];
+            int[] hashes = new int[to - from];
+            int count = 0;
+            for (int i = from; i < to; i++) {
+                hashes[i - from] = changes.hash(i);
+                if (changes.isNew(i) || changes.row(i) == RowChanges.DELETED) {
+                    keys[count++] = changes.key(i);
+                }
+            }
+            seen += partition.rows.touch(keys, count)
+                    + (table.isIndexed() ? partition.index().touch(hashes, hashes.length) : 0);
+            return to;
+        }
+
+        private void put(int hash, int namespace, byte[] key, byte[] row) {
             Partition partition = table.partitionOrNew(table.prefix(namespace, key), epoch);
             if (!table.isIndexed()) {
                 save(partition, key);
@@ -327,11 +397,18 @@ public final class MemoryRowStore implements RowStore {
             account(partition, INDEXED_ROW_BYTES + node.fullKey.length + (row == null ? 0 : row.length));
         }
 
-        @Override
-        public void delete(int hash, int namespace, byte[] key) {
+        private void delete(int hash, int namespace, byte[] key) {
             Partition partition = table.partition(table.prefix(namespace, key));
-            if (partition != null) {
-                delete(partition, table.family.fullKey(namespace, key));
+            if (partition == null) {
+                return;
+            }
+            if (!table.isIndexed()) {
+                delete(partition, key);
+                return;
+            }
+            RowNode node = partition.index().find(hash, key);
+            if (node != null) {
+                delete(partition, node.fullKey);
             }
         }
 
@@ -347,7 +424,7 @@ public final class MemoryRowStore implements RowStore {
                 account(
                         partition,
                         -(table.isIndexed() ? INDEXED_ROW_BYTES : ORDERED_ROW_BYTES) - fullKey.length - row.length);
-                if (table.dropsEmpty() && partition.rows.isEmpty()) {
+                if (table.dropsEmpty() && partition.rows.size() == 0) {
                     drop(partition);
                 }
             }
@@ -371,7 +448,9 @@ public final class MemoryRowStore implements RowStore {
                 if (prefix != end && Arrays.compareUnsigned(from, table.minKey(prefix)) <= 0) {
                     drop(partition);
                 } else {
-                    partition.rows.subMap(from, true, to, false).keySet().forEach(key -> delete(partition, key));
+                    for (RowTree.Scan rows = table.scan(partition, from, to, true); rows.next(); ) {
+                        delete(partition, rows.key());
+                    }
                 }
             }
         }

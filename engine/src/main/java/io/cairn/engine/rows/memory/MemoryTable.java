@@ -68,10 +68,18 @@ final class MemoryTable {
     Partition partitionOrNew(long prefix, int epoch) {
         Partition partition = partitions.get(prefix);
         if (partition == null) {
-            partition = new Partition(prefix, epoch, newIndex());
+            partition = new Partition(prefix, prefixBytes, epoch, newIndex());
             partitions.put(prefix, partition);
         }
         return partition;
+    }
+
+    /** Scans the rows of a partition that lie in a range. The range must overlap the partition's. */
+    RowTree.Scan scan(Partition partition, byte[] from, byte @Nullable [] to, boolean upwards) {
+        return partition.rows.scan(
+                prefix(from) == partition.prefix ? from : RowTree.FIRST,
+                to != null && prefix(to) == partition.prefix ? to : null,
+                upwards);
     }
 
     /** Whether rows have a hash index in addition to the key order. */

@@ -1,7 +1,5 @@
 package io.cairn.engine.rows.memory;
 
-import java.util.Arrays;
-import java.util.concurrent.ConcurrentSkipListMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -19,15 +17,16 @@ final class Partition {
     /** The epoch in which it was created. A checkpoint from an earlier epoch does not see it. */
     final int createdEpoch;
 
-    final ConcurrentSkipListMap<byte[], Object> rows = new ConcurrentSkipListMap<>(Arrays::compareUnsigned);
+    final RowTree rows;
     private final @Nullable HashIndex index;
 
     /** The size of its keys and values. Writer only. */
     long bytes;
 
-    Partition(long prefix, int createdEpoch, @Nullable HashIndex index) {
+    Partition(long prefix, int prefixBytes, int createdEpoch, @Nullable HashIndex index) {
         this.prefix = prefix;
         this.createdEpoch = createdEpoch;
+        this.rows = new RowTree(prefixBytes);
         this.index = index;
     }
 

@@ -20,6 +20,16 @@ class RowNode {
         this.row = row;
     }
 
+    /** Prefetches the key and the row. The result is meaningless. */
+    int touch() {
+        byte[] value = row;
+        return last(fullKey) + (value == null ? 0 : last(value));
+    }
+
+    private static int last(byte[] bytes) {
+        return bytes.length == 0 ? 0 : bytes[bytes.length - 1];
+    }
+
     /** Whether this node belongs to the key, ignoring the first {@code skip} bytes of its full key. */
     boolean isFor(int hash, byte[] key, int skip) {
         return this.hash == hash
