@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * The cached ranges of one collection in a {@link RangeCache}, sorted and non-overlapping.
  *
  * <p>The data needed for searching is kept in parallel arrays, so that a search or a random sample dereferences one
- * range instead of a dozen.
+ * range instead of a dozen. The arrays have spare capacity at both ends, because a queue adds and removes ranges there.
  *
  * <p><i>Guarded by its shard's lock.</i>
  */
@@ -33,6 +33,9 @@ final class CollectionRanges {
 
     /** The number of rows in each range. */
     private short[] sizes = new short[INITIAL];
+
+    /** The position of the first range in the arrays. */
+    private int first;
 
     private int size;
     private int joints;
@@ -57,7 +60,7 @@ final class CollectionRanges {
     }
 
     Iterable<CachedRange> all() {
-        return Arrays.asList(list).subList(0, size);
+        return Arrays.asList(list).subList(first, first + size);
     }
 
     // ---- searches
@@ -69,7 +72,7 @@ final class CollectionRanges {
         int high = size;
         while (low < high) {
             int middle = (low + high) >>> 1;
-            int order = Long.compareUnsigned(heads[middle], head);
+            int order = Long.compareUnsigned(heads[first + middle], head);
             if (order < 0 || order == 0 && Arrays.compareUnsigned(at(middle).from, key) <= 0) {
                 low = middle + 1;
             } else {
@@ -92,7 +95,7 @@ final class CollectionRanges {
     }
 
     private CachedRange at(int index) {
-        return Objects.requireNonNull(list[index]);
+        return Objects.requireNonNull(list[first + index]);
     }
 
     private @Nullable CachedRange orNull(int index) {
@@ -137,31 +140,57 @@ final class CollectionRanges {
 
     void add(CachedRange range) {
         int index = floor(range.from) + 1;
-        if (size == list.length) {
-            list = Arrays.copyOf(list, 2 * size);
-            heads = Arrays.copyOf(heads, 2 * size);
-            sizes = Arrays.copyOf(sizes, 2 * size);
+        boolean isLow = index < size / 2;
+        if (isLow ? first == 0 : first + size == list.length) {
+            reallocate();
         }
-        move(index, index + 1);
+        if (isLow) {
+            shift(0, index, -1);
+            first--;
+        } else {
+            shift(index, size, 1);
+        }
         size++;
-        list[index] = range;
-        heads[index] = head(range.from);
-        sizes[index] = (short) range.rows.size();
+        list[first + index] = range;
+        heads[first + index] = head(range.from);
+        sizes[first + index] = (short) range.rows.size();
         joints += joints(index);
     }
 
     void remove(CachedRange range) {
         int index = index(range);
         joints -= joints(index);
-        move(index + 1, index);
-        list[--size] = null; // a stale reference would keep rows reachable after their eviction
+        // A stale reference would keep rows reachable after their eviction.
+        if (index < size / 2) {
+            shift(0, index, 1);
+            list[first++] = null;
+        } else {
+            shift(index + 1, size, -1);
+            list[first + size - 1] = null;
+        }
+        size--;
     }
 
-    /** Shifts all ranges from an index onwards. */
-    private void move(int from, int to) {
-        System.arraycopy(list, from, list, to, size - from);
-        System.arraycopy(heads, from, heads, to, size - from);
-        System.arraycopy(sizes, from, sizes, to, size - from);
+    /** Shifts the ranges from index {@code from} to {@code to} (exclusive) within the arrays. */
+    private void shift(int from, int to, int by) {
+        System.arraycopy(list, first + from, list, first + from + by, to - from);
+        System.arraycopy(heads, first + from, heads, first + from + by, to - from);
+        System.arraycopy(sizes, first + from, sizes, first + from + by, to - from);
+    }
+
+    /** Moves the ranges to the middle of new arrays. */
+    private void reallocate() {
+        int spare = size / 2 + 1;
+        @Nullable CachedRange[] newList = new CachedRange[size + 2 * spare];
+        long[] newHeads = new long[newList.length];
+        short[] newSizes = new short[newList.length];
+        System.arraycopy(list, first, newList, spare, size);
+        System.arraycopy(heads, first, newHeads, spare, size);
+        System.arraycopy(sizes, first, newSizes, spare, size);
+        list = newList;
+        heads = newHeads;
+        sizes = newSizes;
+        first = spare;
     }
 
     private int index(CachedRange range) {
@@ -170,7 +199,7 @@ final class CollectionRanges {
 
     /** Records that a range's row count has changed. */
     void resized(CachedRange range) {
-        sizes[index(range)] = (short) range.rows.size();
+        sizes[first + index(range)] = (short) range.rows.size();
     }
 
     /** The number of neighbors that a range is adjacent to, from 0 to 2. */
@@ -216,7 +245,7 @@ final class CollectionRanges {
         for (int tries = wanted * TRIES; drawn < wanted && tries > 0; tries--) {
             indexes[drawn] = random.nextInt(size);
             rows[drawn] = random.nextInt(RangeShard.MAX_ROWS);
-            drawn += rows[drawn] < sizes[indexes[drawn]] ? 1 : 0;
+            drawn += rows[drawn] < sizes[first + indexes[drawn]] ? 1 : 0;
         }
         for (int i = 0; i < drawn; i++) {
             unused += at(indexes[i]).rows.size();
