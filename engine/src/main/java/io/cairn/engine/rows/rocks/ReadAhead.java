@@ -25,8 +25,7 @@ import org.slf4j.LoggerFactory;
  * <p>Streams are kept in a lossy hash table, where a collision costs only cache misses. Correctness does not depend on
  * this class.
  *
- * <p>The row cache is not filled, because it would hold elements that are about to be popped. Keeping newly written
- * list blocks there instead would help only until the next restart.
+ * <p>The row cache is not filled, because it would hold elements that are about to be popped.
  *
  * <p><i>Thread-safe.</i>
  */

@@ -12,7 +12,10 @@ import io.cairn.engine.rows.StorageException;
 import io.cairn.engine.rows.WouldBlockException;
 import io.cairn.engine.types.element.BatchElements;
 import java.io.IOException;
+import java.lang.invoke.MethodHandles;
+import java.lang.invoke.VarHandle;
 import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
@@ -32,6 +35,7 @@ final class ListRows {
     private static final int HEAD = 8;
     private static final int COUNT = 16;
     private static final int PAYLOAD = 24;
+    private static final VarHandle LONG = MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.BIG_ENDIAN);
 
     private final CommandBatch batch;
     private final long version;
@@ -61,7 +65,7 @@ final class ListRows {
     }
 
     static ListRows create(CommandBatch batch, long expireAtMillis) {
-        return new ListRows(batch, batch.rows().newVersion(), expireAtMillis, 0, 0);
+        return new ListRows(batch, batch.rows().newVersionOfElements(), expireAtMillis, 0, 0);
     }
 
     static long count(byte[] row) {
@@ -78,10 +82,10 @@ final class ListRows {
 
     /** Key of a block. */
     static byte[] key(long version, long number) {
-        return ByteBuffer.allocate(ListBlocks.KEY_BYTES)
-                .putLong(version)
-                .putLong(number ^ Long.MIN_VALUE)
-                .array();
+        byte[] key = new byte[ListBlocks.KEY_BYTES];
+        LONG.set(key, 0, version);
+        LONG.set(key, Long.BYTES, number ^ Long.MIN_VALUE);
+        return key;
     }
 
     /** Returns the key of an item stored in its own row, which sorts directly after its block. */

@@ -14,6 +14,8 @@ import io.cairn.engine.rows.disk.RocksRowStore;
 import io.cairn.engine.rows.rocks.RocksOptions;
 import io.cairn.engine.types.Workbench;
 import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import org.junit.jupiter.api.Test;
@@ -138,6 +140,23 @@ class ColdListTest {
     @Test
     void isPoppedAtItsTail() throws InterruptedException {
         pops(false);
+    }
+
+    @Test
+    void aNewListIsPoppedFromTheRowCacheAfterAFlush() {
+        try (RowStore store = open()) {
+            on(store);
+            byte[][] items = new byte[1000][];
+            Arrays.setAll(items, ColdListTest::item);
+            inBatch(new CommandBatch(context, true), batch -> Lists.push(batch, 0, KEY, null, false, items, 0));
+            store.flush();
+            CommandBatch loop = new CommandBatch(context, false);
+            for (byte[] item : items) {
+                List<byte[]> popped = inBatch(loop, batch -> Lists.pop(batch, 0, KEY, row(batch), true, 1));
+                assertEquals(text(item), text(popped.get(0)));
+            }
+            assertEquals(0, store.stats().get("element_cache_misses"));
+        }
     }
 
     @Test
