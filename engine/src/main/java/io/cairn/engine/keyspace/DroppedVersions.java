@@ -36,7 +36,7 @@ final class DroppedVersions {
         return allocated(version);
     }
 
-    /** Records that an allocated version holds collection elements, which are looked up before they are added. */
+    /** Records that an allocated version holds collection elements, which are read by point lookups. */
     long ofElements(long version) {
         ofElements.add(version);
         return version;

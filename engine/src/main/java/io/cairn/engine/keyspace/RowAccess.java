@@ -92,10 +92,16 @@ public final class RowAccess {
     }
 
     /**
-     * Modifies part of a row that {@link #get} returned. The edit is in place if the batch already has its own copy.
+     * Returns the batch's own copy of a row that {@link #get} returned, for {@link #edit}. The copy remains the key's
+     * row until the key is set or deleted, or the batch ends or rolls back.
      */
-    public void edit(Family family, byte[] key, byte[] row, RowEdit edit) {
-        undo.edit(rows.of(family), key, row, edit);
+    public byte[] writable(Family family, byte[] key, byte[] row) {
+        return undo.writable(rows.of(family), key, row);
+    }
+
+    /** Modifies part of a {@link #writable} row in place. */
+    public void edit(byte[] row, RowEdit edit) {
+        undo.edit(row, edit);
     }
 
     private void changeRow(Family family, byte[] key, byte[] value, boolean isNew) {
@@ -145,7 +151,7 @@ public final class RowAccess {
                         .random(family, from, to, count, wanted, access.readOptions(), random));
     }
 
-    /** Returns the value types' read-ahead buffers by version. The map is cleared when the batch ends or rolls back. */
+    /** Returns the value types' decoded state by version. The map is cleared when the batch ends or rolls back. */
     public Map<Long, Object> ahead() {
         return rows.ahead();
     }
@@ -155,7 +161,7 @@ public final class RowAccess {
         return trash.allocated(access.keyspace().newVersion());
     }
 
-    /** Like {@link #newVersion}, for a collection whose code looks up each row before adding it and declares it new. */
+    /** Like {@link #newVersion}, for a collection that is read by point lookups. Its rows are cached when written. */
     public long newVersionOfElements() {
         return trash.ofElements(newVersion());
     }

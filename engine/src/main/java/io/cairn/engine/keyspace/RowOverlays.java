@@ -79,7 +79,7 @@ final class RowOverlays {
         return gaps.computeIfAbsent(family, absent -> new Gaps());
     }
 
-    /** Returns the value types' read-ahead buffers by version. */
+    /** Returns the value types' decoded state by version. */
     Map<Long, Object> ahead() {
         return ahead;
     }

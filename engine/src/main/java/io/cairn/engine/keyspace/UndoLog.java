@@ -2,7 +2,7 @@ package io.cairn.engine.keyspace;
 
 import io.cairn.engine.entry.ValueType;
 import io.cairn.engine.rows.RowChanges;
-import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Comparator;
 import java.util.IdentityHashMap;
 import java.util.List;
@@ -39,35 +39,61 @@ final class UndoLog {
 
     private static final int KEPT = 4 * RowChanges.KEPT;
 
-    private List<Object> steps = new ArrayList<>();
+    private static final int INITIAL = 64;
+
+    private Object[] steps = new Object[INITIAL];
+    private int size;
 
     int size() {
-        return steps.size();
+        return size;
     }
 
     boolean isEmpty() {
-        return steps.isEmpty();
+        return size == 0;
     }
 
     void clear() {
-        if (steps.size() > KEPT) {
-            steps = new ArrayList<>();
+        if (steps.length > KEPT) {
+            steps = new Object[INITIAL];
         } else {
-            steps.clear();
+            Arrays.fill(steps, 0, size, NOTHING);
         }
+        size = 0;
+    }
+
+    private void add(Object what, @Nullable Object before) {
+        reserve();
+        steps[size++] = what;
+        steps[size++] = before == null ? NOTHING : before;
+    }
+
+    private void add(Object where, Object what, @Nullable Object before) {
+        reserve();
+        steps[size++] = where;
+        steps[size++] = what;
+        steps[size++] = before == null ? NOTHING : before;
+    }
+
+    private void reserve() {
+        if (steps.length - size < 3) {
+            steps = Arrays.copyOf(steps, size + size / 2);
+        }
+    }
+
+    private Object removeLast() {
+        Object last = steps[--size];
+        steps[size] = NOTHING;
+        return last;
     }
 
     /** The entry's row is about to be replaced. */
     void meta(MetaOverlay.Entry entry) {
-        byte[] before = entry.row;
-        steps.add(entry);
-        steps.add(before == null ? NOTHING : before);
+        add(entry, entry.row);
     }
 
     /** The entry's row is about to be replaced without counting as a modification. */
     void amended(MetaOverlay.Entry entry) {
-        steps.add(new Amended(entry));
-        steps.add(entry.row == null ? NOTHING : entry.row);
+        add(new Amended(entry), entry.row);
     }
 
     /** Marks the entry as modified, though its row stays the same. */
@@ -78,21 +104,22 @@ final class UndoLog {
 
     /** A row of the overlay was replaced. */
     void row(RowOverlay overlay, byte[] key, byte @Nullable [] before) {
-        steps.add(overlay);
-        steps.add(key);
-        steps.add(before == null ? NOTHING : before);
+        add(overlay, key, before);
     }
 
-    /** Edits a row in place if it belongs to the overlay, and otherwise edits a copy that is added to the overlay. */
-    void edit(RowOverlay overlay, byte[] key, byte[] row, RowEdit edit) {
-        byte[] own = row;
-        if (overlay.find(key) != row) {
-            own = row.clone();
-            row(overlay, key, overlay.put(key, own, false));
+    /** Returns a row if it belongs to the overlay, and otherwise a copy that is added to the overlay. */
+    byte[] writable(RowOverlay overlay, byte[] key, byte[] row) {
+        if (overlay.find(key) == row) {
+            return row;
         }
-        steps.add(own);
-        steps.add(edit);
-        steps.add(NOTHING);
+        byte[] own = row.clone();
+        row(overlay, key, overlay.put(key, own, false));
+        return own;
+    }
+
+    /** Edits a {@link #writable} row in place. */
+    void edit(byte[] own, RowEdit edit) {
+        add(own, edit, null);
         edit.apply(own);
     }
 
@@ -104,16 +131,14 @@ final class UndoLog {
 
     /** Whole databases are about to be emptied or swapped. */
     void layout(Layout layout, @Nullable PendingLayout before) {
-        steps.add(layout);
-        steps.add(NOTHING);
-        steps.add(before == null ? NOTHING : before);
+        add(layout, NOTHING, before);
     }
 
-    /** Undoes everything but the first {@code size} items. */
-    void rollback(int size) {
-        while (steps.size() > size) {
-            Object before = steps.remove(steps.size() - 1);
-            Object what = steps.remove(steps.size() - 1);
+    /** Undoes everything but the first {@code kept} items. */
+    void rollback(int kept) {
+        while (size > kept) {
+            Object before = removeLast();
+            Object what = removeLast();
             if (what instanceof MetaOverlay.Entry entry) {
                 entry.becomeAgain(row(before));
                 continue;
@@ -122,7 +147,7 @@ final class UndoLog {
                 amended.entry().set(row(before));
                 continue;
             }
-            Object where = steps.remove(steps.size() - 1);
+            Object where = removeLast();
             if (what instanceof RowEdit edit) {
                 edit.revert((byte[]) where);
             } else if (where instanceof Layout layout) {
@@ -136,16 +161,16 @@ final class UndoLog {
     }
 
     /**
-     * Returns the keys changed after the first {@code size} items, ordered by when each first got its current type. A
+     * Returns the keys changed after the first {@code kept} items, ordered by when each first got its current type. A
      * key that no longer exists is ordered by when it was first deleted or first changed as a stream, so that a blocked
      * client learns of its deletion at the point where it would have been served.
      */
-    List<DbKey> changedKeys(int size) {
+    List<DbKey> changedKeys(int kept) {
         IdentityHashMap<MetaOverlay.Entry, Changed> changed = new IdentityHashMap<>();
-        int at = steps.size();
-        while (at > size) {
-            Object before = steps.get(at - 1);
-            MetaOverlay.Entry entry = entry(steps.get(at - 2));
+        int at = size;
+        while (at > kept) {
+            Object before = steps[at - 1];
+            MetaOverlay.Entry entry = entry(steps[at - 2]);
             if (entry == null) {
                 at -= 3;
                 continue;

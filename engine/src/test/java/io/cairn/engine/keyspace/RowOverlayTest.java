@@ -131,11 +131,11 @@ class RowOverlayTest {
         RowOverlay overlay = new RowOverlay(Family.SCORES);
         UndoLog undo = new UndoLog();
         byte[] stored = {1};
-        undo.edit(overlay, END, stored, new Add(2));
+        undo.edit(undo.writable(overlay, END, stored), new Add(2));
         byte[] own = overlay.find(END);
         assertArrayEquals(new byte[] {3}, own);
         int size = undo.size();
-        undo.edit(overlay, END, own, new Add(3));
+        undo.edit(undo.writable(overlay, END, own), new Add(3));
         assertEquals(own, overlay.find(END), "a row of the batch's own is changed where it stands");
         undo.row(overlay, END, overlay.put(END, new byte[] {9}, false));
         undo.rollback(size);

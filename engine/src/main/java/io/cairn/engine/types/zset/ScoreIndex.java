@@ -24,7 +24,7 @@ import java.util.List;
  * leaf holds the counts of up to {@link ScoreNode#ENTRIES_MAX} segments, and an inner node those of as many children.
  * No score sorts as high as eight FF bytes, so the nodes sort after all members.
  *
- * <p>Counts are exact after every command: {@link #apply} descends from the root to the affected leaves using only row
+ * <p>Counts are exact after every command: {@link ScoreCounts} descends from the root to the affected leaves using only row
  * keys. The tree is rebalanced afterwards. An oversized segment is split, which is the only step that scans members,
  * and a small one is merged with its neighbour. Nodes are split and merged likewise. No result depends on how well the
  * tree is balanced.
@@ -53,9 +53,6 @@ public final class ScoreIndex {
 
     private ScoreIndex() {}
 
-    /** An added ({@code by} is 1) or removed (-1) member, identified by its SCORES key. */
-    record Change(byte[] key, int by) {}
-
     /** A key in SCORES, and the number of members before it. */
     record Place(byte[] from, long before) {}
 
@@ -78,7 +75,7 @@ public final class ScoreIndex {
         return node(batch, version, number, key(version, number));
     }
 
-    private static ScoreNode node(CommandBatch batch, long version, long number, byte[] key) {
+    static ScoreNode node(CommandBatch batch, long version, long number, byte[] key) {
         byte[] row = batch.rows().get(Family.SCORES, key);
         if (row == null) {
             throw new StorageException(
@@ -163,17 +160,11 @@ public final class ScoreIndex {
     // ---- changes
 
     /**
-     * Updates the counts for added and removed members, whose rows have already been changed. Notifies {@code ends}
-     * when the first or last segment is rebalanced, because that end may have moved far. Until then the old bounds are
-     * close enough.
+     * Rebalances the segments that contain the given SCORES keys. Notifies {@code ends} if one is the first or last
+     * segment, because that end may have moved far. Until then the old bounds are close enough.
      */
-    static void apply(CommandBatch batch, SortedSetMeta ends, long version, List<Change> changes) {
-        if (changes.size() > 1) {
-            changes.sort((one, other) -> Arrays.compareUnsigned(one.key, other.key));
-        }
-        List<byte[]> unbalanced = new ArrayList<>();
-        raise(batch, version, ROOT, changes, unbalanced);
-        for (byte[] key : unbalanced) {
+    static void rebalance(CommandBatch batch, SortedSetMeta ends, long version, List<byte[]> keys) {
+        for (byte[] key : keys) {
             ends.moved(isInFirst(batch, version, key), isInLast(batch, version, key));
             new ScoreIndexRebalancer(batch, ends, version).at(key);
         }
@@ -200,53 +191,6 @@ public final class ScoreIndex {
             node = node(batch, version, node.child(last));
         }
         return node.entries() == 1 || !node.startsAfter(node.entries() - 1, key);
-    }
-
-    /**
-     * Applies sorted changes to a subtree, and adds one key of each oversized or undersized segment to
-     * {@code unbalanced}.
-     */
-    private static void raise(
-            CommandBatch batch, long version, long number, List<Change> changes, List<byte[]> unbalanced) {
-        byte[] rowKey = key(version, number);
-        ScoreNode node = node(batch, version, number, rowKey);
-        long[] raised = new long[2 * Math.min(changes.size(), node.entries())];
-        int size = 0;
-        for (int from = 0; from < changes.size(); ) {
-            int entry = node.entryOf(changes.get(from).key);
-            int to = from;
-            long by = 0;
-            while (to < changes.size() && node.startsAfter(entry + 1, changes.get(to).key)) {
-                by += changes.get(to++).by;
-            }
-            long count = node.count(entry) + by;
-            if (count < 0) {
-                throw new StorageException("sorted set of version " + version + " has inconsistent index counts");
-            }
-            if (by != 0) {
-                raised[size++] = entry;
-                raised[size++] = by;
-            }
-            if (!node.isLeaf()) {
-                raise(batch, version, node.child(entry), changes.subList(from, to), unbalanced);
-            } else if (by > 0 ? count > SEGMENT_MAX : by < 0 && isSmall(node, number, entry, count)) {
-                unbalanced.add(changes.get(from).key);
-            }
-            from = to;
-        }
-        if (size > 0) {
-            batch.rows().edit(Family.SCORES, rowKey, node.row(), new ScoreNode.Raise(raised));
-        }
-    }
-
-    /** Returns whether a segment that has shrunk should be merged with a neighbour. */
-    private static boolean isSmall(ScoreNode leaf, long number, int entry, long count) {
-        if (leaf.entries() == 1) {
-            return count == 0 && number != ROOT;
-        }
-        return count == 0
-                || entry > 0 && count + leaf.count(entry - 1) <= SEGMENT_MADE
-                || entry + 1 < leaf.entries() && count + leaf.count(entry + 1) <= SEGMENT_MADE;
     }
 
     // ---- reads

@@ -144,8 +144,12 @@ final class ScoreNode {
         }
         int from = startAt(entry);
         int to = startAt(entry + 1);
-        if (to - from >= SCORE_BYTES && key.length >= VERSION_BYTES + SCORE_BYTES) { // the score usually decides
-            int order = Long.compareUnsigned((long) LONG.get(row, from), (long) LONG.get(key, VERSION_BYTES));
+        int scoreBytes = Math.min(SCORE_BYTES, to - from);
+        if (scoreBytes > 0 && key.length >= VERSION_BYTES + SCORE_BYTES) { // the score usually decides
+            // A truncated score is padded with zeros: the shift discards the bytes that precede it in the row.
+            long score =
+                    (long) LONG.get(row, from + scoreBytes - SCORE_BYTES) << Byte.SIZE * (SCORE_BYTES - scoreBytes);
+            int order = Long.compareUnsigned(score, (long) LONG.get(key, VERSION_BYTES));
             if (order != 0) {
                 return order > 0;
             }
@@ -168,28 +172,25 @@ final class ScoreNode {
         return low;
     }
 
-    /** Adjusts the counts of some entries. {@code changes} holds (entry, delta) pairs, padded with zeros. */
-    record Raise(long[] changes) implements RowEdit {
+    /** Adjusts the count of an entry. */
+    record Raise(int entry, long by) implements RowEdit {
         @Override
         public void apply(byte[] row) {
-            raise(row, 1);
+            add(row, by);
         }
 
         @Override
         public void revert(byte[] row) {
-            raise(row, -1);
+            add(row, -by);
         }
 
-        private void raise(byte[] row, int sign) {
-            for (int i = 0; i < changes.length; i += 2) {
-                long by = sign * changes[i + 1];
-                if (row[0] == 0) {
-                    int at = FIRST_ENTRY_AT + (int) changes[i] * LEAF_ENTRY_BYTES;
-                    INT.set(row, at, Math.toIntExact((int) INT.get(row, at) + by));
-                } else {
-                    int at = FIRST_ENTRY_AT + (int) changes[i] * INNER_ENTRY_BYTES;
-                    LONG.set(row, at, (long) LONG.get(row, at) + by);
-                }
+        private void add(byte[] row, long delta) {
+            if (row[0] == 0) {
+                int at = FIRST_ENTRY_AT + entry * LEAF_ENTRY_BYTES;
+                INT.set(row, at, Math.toIntExact((int) INT.get(row, at) + delta));
+            } else {
+                int at = FIRST_ENTRY_AT + entry * INNER_ENTRY_BYTES;
+                LONG.set(row, at, (long) LONG.get(row, at) + delta);
             }
         }
     }

@@ -23,6 +23,12 @@ import org.jspecify.annotations.Nullable;
  * <p><i>Confined to the batch's thread.</i>
  */
 public final class SortedSetEdit {
+    /** The decoded state of a set in rows, which the commands of a batch share until it commits or rolls back. */
+    private static final class Cache {
+        private @Nullable SortedSetFront front;
+        private @Nullable ScoreCounts counts;
+    }
+
     private final CommandBatch batch;
     private final int db;
     private final byte[] key;
@@ -30,11 +36,12 @@ public final class SortedSetEdit {
     private final long expireAtMillis;
     private @Nullable PackedScores packed;
     private long version;
+    private @Nullable Cache cache;
     private long count;
     private boolean listpack = true;
     private boolean counted;
     private SortedSetMeta ends = new SortedSetMeta(0);
-    private final List<ScoreIndex.Change> changes = new ArrayList<>(2);
+    private final List<ScoreCounts.Change> changes = new ArrayList<>(2);
     private byte @Nullable [] named;
     private byte[] nameKey = ElementRows.NOTHING;
     private long added;
@@ -131,7 +138,7 @@ public final class SortedSetEdit {
         if (small != null) {
             moveToRows(small);
         }
-        SortedSetFront.forget(batch, version);
+        cache().front = null;
         putRows(member, score, true);
         count++;
     }
@@ -145,7 +152,7 @@ public final class SortedSetEdit {
             small.insert(member, score);
             return;
         }
-        SortedSetFront.forget(batch, version);
+        cache().front = null;
         deleteScore(scoreKey(member, before));
         putRows(member, score, false);
     }
@@ -164,7 +171,7 @@ public final class SortedSetEdit {
             if (Double.isNaN(score)) {
                 return false;
             }
-            SortedSetFront.forget(batch, version);
+            cache().front = null;
             batch.rows().delete(Family.ROWS, rowKey(member));
             deleteScore(scoreKey(member, score));
             count--;
@@ -186,7 +193,8 @@ public final class SortedSetEdit {
         }
         List<Scored> popped = new ArrayList<>(count);
         if (packed == null) {
-            SortedSetFront front = SortedSetFront.of(batch, stored, highest, count + 1);
+            SortedSetFront front = SortedSetFront.of(batch, cache().front, stored, highest, count + 1);
+            cache().front = front;
             while (popped.size() < count) {
                 popped.add(front.take());
             }
@@ -252,7 +260,13 @@ public final class SortedSetEdit {
     /** Updates the rank index, or builds it if that costs no more than the insertions already made. */
     private void updateIndex() {
         if (counted) {
-            ScoreIndex.apply(batch, ends, version, changes);
+            ScoreCounts counts = cache().counts;
+            if (counts == null) {
+                counts = new ScoreCounts(batch, version);
+            }
+            List<byte[]> unbalanced = counts.apply(changes);
+            cache().counts = unbalanced.isEmpty() ? counts : null;
+            ScoreIndex.rebalance(batch, ends, version, unbalanced);
             return;
         }
         if (count > ScoreIndex.UNCOUNTED_MAX && count <= ScoreIndex.UNCOUNTED_MAX + 2 * added) {
@@ -260,6 +274,14 @@ public final class SortedSetEdit {
             ScoreIndex.build(batch, ends, version);
             counted = true;
         }
+    }
+
+    /** Returns the batch's cache for a set in rows. */
+    private Cache cache() {
+        if (cache == null) {
+            cache = (Cache) batch.rows().ahead().computeIfAbsent(version, absent -> new Cache());
+        }
+        return cache;
     }
 
     private Encoding encoding() {
@@ -302,15 +324,15 @@ public final class SortedSetEdit {
         ends.added(scoreKey);
         added++;
         if (counted) {
-            changes.add(new ScoreIndex.Change(scoreKey, 1));
+            changes.add(new ScoreCounts.Change(scoreKey, 1));
         }
     }
 
     /** Records that another member's SCORES key was relabelled, which does not change its rank. */
     private void moved(byte[] before, byte[] after) {
         if (counted) {
-            changes.add(new ScoreIndex.Change(before, -1));
-            changes.add(new ScoreIndex.Change(after, 1));
+            changes.add(new ScoreCounts.Change(before, -1));
+            changes.add(new ScoreCounts.Change(after, 1));
         }
     }
 
@@ -324,7 +346,7 @@ public final class SortedSetEdit {
     private void deleteScore(byte[] scoreKey) {
         batch.rows().delete(Family.SCORES, scoreKey);
         if (counted) {
-            changes.add(new ScoreIndex.Change(scoreKey, -1));
+            changes.add(new ScoreCounts.Change(scoreKey, -1));
         } else {
             ends.removed(scoreKey);
         }

@@ -6,13 +6,14 @@ import io.cairn.engine.rows.StorageException;
 import io.cairn.engine.types.element.Scored;
 import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A per-batch read-ahead buffer of the members at one end of a sorted set in rows. When the set is used as a priority
  * queue, every pop removes the first member and needs to know the next one.
  *
- * <p>The buffer holds consecutive members, starting at that end. The batch drops it on commit or rollback. A caller
- * that changes members other than through {@link #take} must call {@link #forget}.
+ * <p>The buffer holds consecutive members, starting at that end. It is valid as long as members change only through
+ * {@link #take} and nothing is rolled back.
  *
  * <p><i>Confined to the batch's thread.</i>
  */
@@ -31,25 +32,13 @@ final class SortedSetFront {
         this.highest = highest;
     }
 
-    /** Returns the buffer for one end of the set, filled with at least {@code count} members. */
-    static SortedSetFront of(CommandBatch batch, byte[] row, boolean highest, int count) {
-        long version = MetaRow.version(row);
-        SortedSetFront front = (SortedSetFront) batch.rows().ahead().get(version);
-        if (front == null || front.highest != highest) {
-            front = new SortedSetFront(highest);
-            batch.rows().ahead().put(version, front);
-        }
+    /** Returns a buffer for one end of the set with at least {@code count} members, reusing a valid earlier one. */
+    static SortedSetFront of(CommandBatch batch, @Nullable SortedSetFront earlier, byte[] row, boolean highest, int count) {
+        SortedSetFront front = earlier == null || earlier.highest != highest ? new SortedSetFront(highest) : earlier;
         if (front.members.size() - front.at < count) {
             front.read(batch, row, count);
         }
         return front;
-    }
-
-    /** Invalidates the buffer after the set was changed in another way. */
-    static void forget(CommandBatch batch, long version) {
-        if (!batch.rows().ahead().isEmpty()) {
-            batch.rows().ahead().remove(version);
-        }
     }
 
     private void read(CommandBatch batch, byte[] row, int count) {

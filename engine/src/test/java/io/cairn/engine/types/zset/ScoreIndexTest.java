@@ -20,6 +20,7 @@ import io.cairn.engine.types.Workbench;
 import io.cairn.engine.types.element.CollectionLoader;
 import io.cairn.engine.types.element.ElementRows;
 import io.cairn.engine.types.element.ScoreRange;
+import io.cairn.engine.types.element.Scored;
 import io.cairn.wal.simulation.Seeded;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -284,6 +285,64 @@ public class ScoreIndexTest {
         if (isCounted(row)) {
             checkIndex(bench, row);
         }
+    }
+
+    /** The commands of a batch share the decoded index and the members that pops have read ahead. */
+    @Seeded(runs = 3)
+    void staysExactWhenSomeCommandsOfABatchAreRolledBack(long seed) {
+        Random random = new Random(seed);
+        scores.clear();
+        ordered.clear();
+        try (Workbench bench = new Workbench(openStore(), Limits.DEFAULT)) {
+            SortedSetEdit first = edit(bench);
+            for (int i = 0; i < 8000; i++) {
+                put(first, "m" + i, random.nextInt(8000));
+            }
+            first.finish();
+            bench.commit();
+            for (int command = 1; command <= 4000; command++) {
+                if (random.nextInt(20) == 0) {
+                    changeAndRollBack(bench, random);
+                }
+                SortedSetEdit edit = edit(bench);
+                if (random.nextBoolean()) {
+                    pop(edit, random.nextInt(10) == 0, 1 + random.nextInt(3));
+                } else {
+                    put(edit, "m" + random.nextInt(12_000), 4000 + random.nextInt(100));
+                }
+                edit.finish();
+                bench.batch.endUnit();
+                if (command % 500 == 0) {
+                    checkIndex(bench, read(bench));
+                    check(bench, random);
+                }
+                if (random.nextInt(300) == 0) {
+                    bench.commit();
+                }
+            }
+            bench.commit();
+            checkIndex(bench, read(bench));
+        }
+    }
+
+    private void pop(SortedSetEdit edit, boolean highest, int count) {
+        for (Scored popped : edit.pop(highest, count)) {
+            String member = highest ? ordered.pollLast() : ordered.pollFirst();
+            assertEquals(member, text(popped.member()));
+            scores.remove(member);
+        }
+    }
+
+    /** Runs a pop and an insertion, either of which may rebalance the index, as a script that is then aborted. */
+    private static void changeAndRollBack(Workbench bench, Random random) {
+        CommandBatch.Mark mark = bench.batch.mark();
+        SortedSetEdit pop = edit(bench);
+        pop.pop(false, 1 + random.nextInt(100));
+        pop.finish();
+        SortedSetEdit add = edit(bench);
+        add.add(bytes("rolled back"), random.nextInt(8000));
+        add.finish();
+        bench.batch.rollback(mark);
     }
 
     @Seeded(runs = 4)
