@@ -315,6 +315,8 @@ public final class MemoryRowStore implements RowStore {
     /** Applies the changes of one column family. Used under the write lock. */
     private final class Writer {
         private final MemoryTable table;
+
+        @SuppressWarnings("UnusedVariable")
         private int seen; // keeps the prefetching from being optimized away
 
         Writer(MemoryTable table) {

@@ -33,7 +33,8 @@ final class SortedSetFront {
     }
 
     /** Returns a buffer for one end of the set with at least {@code count} members, reusing a valid earlier one. */
-    static SortedSetFront of(CommandBatch batch, @Nullable SortedSetFront earlier, byte[] row, boolean highest, int count) {
+    static SortedSetFront of(
+            CommandBatch batch, @Nullable SortedSetFront earlier, byte[] row, boolean highest, int count) {
         SortedSetFront front = earlier == null || earlier.highest != highest ? new SortedSetFront(highest) : earlier;
         if (front.members.size() - front.at < count) {
             front.read(batch, row, count);

@@ -78,8 +78,9 @@ class RowTreeTest {
         }
         byte[] from = key(random);
         byte[] to = key(random);
-        NavigableMap<byte[], Object> range =
-                Arrays.compareUnsigned(from, to) > 0 ? new TreeMap<>() : model.subMap(from, true, to, false);
+        NavigableMap<byte[], Object> range = Arrays.compareUnsigned(from, to) > 0
+                ? new TreeMap<>(model.comparator())
+                : model.subMap(from, true, to, false);
         assertScan(range, tree.scan(from, to, true));
         assertScan(range.descendingMap(), tree.scan(from, to, false));
         assertScan(model.tailMap(from, true).descendingMap(), tree.scan(from, null, false));
