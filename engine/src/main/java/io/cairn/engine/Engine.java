@@ -1,5 +1,6 @@
 package io.cairn.engine;
 
+import io.cairn.engine.directory.ResumeNote;
 import io.cairn.engine.directory.ActiveGeneration;
 import io.cairn.engine.directory.Checkpoint;
 import io.cairn.engine.directory.DataDirectory;
@@ -14,7 +15,7 @@ import io.cairn.engine.keyspace.Keyspace;
 import io.cairn.engine.keyspace.StepObserver;
 import io.cairn.engine.maintenance.Evictor;
 import io.cairn.engine.maintenance.Janitor;
-import io.cairn.engine.offline.DirectoryLoad;
+
 import io.cairn.engine.recovery.DirectoryOpener;
 import io.cairn.engine.recovery.SnapshotSource;
 import io.cairn.engine.recovery.StartupCheck;
@@ -131,7 +132,7 @@ public final class Engine implements Closeable {
         CommandBatch replaying = new CommandBatch(detached, true);
         DirectoryOpener opening = new DirectoryOpener(data, options, examined, detached, replaying, executor, seed);
         DataDirectory.@Nullable Current current = data.current();
-        DirectoryLoad.requireNone(data, current);
+        data.requireComplete();
         detached.primary(current == null || !current.replica());
         active.activate(opening.open(current), current != null && current.replica());
         LostWrites.deleteUnfinished(data.cutOffWrites(), identity(), offset());
@@ -319,6 +320,15 @@ public final class Engine implements Closeable {
     /** Starts receiving a keyspace that corresponds to {@code offset} in the replication history {@code id}. */
     public Staging stage(String id, long offset) throws IOException {
         return replacer.stage(id, offset);
+    }
+
+    /**
+     * Returns the generation of a full resync that was {@linkplain Staging#suspend suspended} or interrupted by a
+     * crash, or null if there is none. Its row store is not open yet.
+     */
+    public @Nullable Staging interruptedResync() throws IOException {
+        ResumeNote note = data.unfinished();
+        return note == null ? null : Staging.resume(data, options, context.limits(), note);
     }
 
     /**

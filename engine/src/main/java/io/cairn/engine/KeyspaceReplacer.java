@@ -63,17 +63,26 @@ final class KeyspaceReplacer {
     }
 
     Staging stage(String id, long offset) throws IOException {
-        return new Staging(data, options, id, offset, context.limits());
+        Staging staging = Staging.create(data, options, context.limits());
+        try {
+            staging.beginKeys(id, offset);
+            return staging;
+        } catch (IOException | RuntimeException e) {
+            staging.close();
+            throw e;
+        }
     }
 
     boolean install(Staging staging, @Nullable LogIdentity primary, BooleanSupplier isWanted) throws IOException {
-        return install(loaded(staging), isWanted, (next, detached) -> {
-            Replay.all(detached, executor);
-            if (isWanted.getAsBoolean()) {
+        try (staging) {
+return install(loaded(staging), isWanted, (next, detached) -> {
+ Replay.all(detached, executor);
+ if (isWanted.getAsBoolean()) {
                 String snapshotId = next.keyspace().state().identity().id();
                 LostWrites.keepBeforeFullResync(data, active.keyspace(), active.identity(), primary, snapshotId);
-            }
-        });
+}
+});
+}
     }
 
     private Generation loaded(Staging staging) throws IOException {

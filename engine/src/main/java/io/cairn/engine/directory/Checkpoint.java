@@ -41,6 +41,8 @@ public final class Checkpoint implements Closeable {
     /** Files that are private to the process that has the row store open. */
     private static final Pattern PRIVATE_FILES = Pattern.compile("LOG.*|LOCK|BOOT|[0-9]+\\.log");
 
+    private static final int RANGE_BYTES = 64 << 10;
+
     private final Path path;
     private final RowView view;
     private final AppliedState state;
@@ -150,11 +152,8 @@ public final class Checkpoint implements Closeable {
 
     /** Sends every key of a database to the sink, except keys that await deletion because their slot was lost. */
     public void drain(int db, EntrySink sink) throws IOException {
-        if (state.hasSlots()) {
-            BitSet kept = new BitSet();
-            kept.set(0, KeySlot.COUNT);
-            kept.andNot(state.imports().lost());
-            drain(kept, sink);
+if (state.hasSlots()) {
+            drain(spaces(), sink);
         } else {
             drain(db, SystemRows.EMPTY, key -> true, sink);
         }
@@ -177,23 +176,43 @@ public final class Checkpoint implements Closeable {
      */
     public byte @Nullable [] drain(int space, byte[] first, Predicate<byte[]> continues, EntrySink sink)
             throws IOException {
-        int db = state.hasSlots() ? 0 : space;
-        int namespace = state.namespace(space);
-        byte[] from = MetaKey.of(namespace, first);
-        byte[] to = SystemRows.namespaceStart(namespace + 1);
-        try (RowCursor cursor = view.cursor(Family.META, from, to, ReadOptions.DISK)) {
-            for (cursor.seekToFirst(); cursor.valid(); cursor.next()) {
-                if (abandoned) {
-                    throw new InterruptedIOException("checkpoint read was cancelled");
+        BitSet only = new BitSet();
+        only.set(space);
+        try (KeyScan scan = new KeyScan(view, state, only, space, first, () -> abandoned)) {
+            for (KeyRange range = scan.next(RANGE_BYTES); range != null; range = scan.next(RANGE_BYTES)) {
+                for (KeyRange.Key key : range.keys()) {
+                    if (!continues.test(key.name())) {
+                        return key.name();
+                    }
+                    range.drain(key, sink);
                 }
-                byte[] key = MetaKey.name(cursor.key());
-                if (!continues.test(key)) {
-                    return key;
-                }
-                StoredValues.drain(db, key, cursor.value(), view, sink);
             }
         }
         return null;
+    }
+
+    /** Starts a scan of the keys that {@link #drain(EntrySink)} sends, from a key in a space onwards. */
+    public KeyScan scan(int fromSpace, byte[] fromKey) {
+        return new KeyScan(view, state, spaces(), fromSpace, fromKey, () -> abandoned);
+    }
+
+    
+
+    /** Estimates the number of keys and element rows. Deleted collections count until they are compacted away. */
+    public long estimatedRows() {
+        return spaces().stream().mapToLong(state::keysOf).sum() + view.estimatedRows(Family.ROWS);
+    }
+
+    /** The spaces that have keys, except for lost slots. */
+    private BitSet spaces() {
+        BitSet spaces = new BitSet();
+        for (int space = 0; space < state.spaces(); space++) {
+            spaces.set(space, state.keysOf(space) > 0);
+        }
+        if (state.hasSlots()) {
+            spaces.andNot(state.imports().lost());
+        }
+        return spaces;
     }
 
     @Override

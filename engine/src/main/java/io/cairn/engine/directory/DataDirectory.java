@@ -1,5 +1,6 @@
 package io.cairn.engine.directory;
 
+import java.nio.file.NoSuchFileException;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -27,14 +28,13 @@ import org.slf4j.LoggerFactory;
  * <pre>
  *   LOCK                 held by the running process
  *   CURRENT              one line: "cairn 1 gen-000007 primary" (format, current generation, its {@link Stage})
- *   LOADING              names the generation that is being loaded from files, see
- *                        {@link io.cairn.engine.offline.DirectoryLoad}
+ *   LOADING              names a new generation that can be resumed, see {@link ResumeNote}
  *   gen-000007/store/    the RocksDB row store
  *   gen-000007/image     or the rows of the memory engine at a WAL offset, see {@link Image}
  *   gen-000007/wal/      the WAL
  *   gen-000007/rollback/ earlier checkpoints, see {@link RollbackPoints}
  *   gen-000007/wal.new/  a WAL that is about to replace wal/; wal.old/ is the replaced one
- *   gen-000008/          a full resync in progress, or the remains of one after a crash
+ *   gen-000008/          a new generation that is being filled, see {@link Staging}
  *   cut-off/             writes discarded by a rollback, see {@link LostWrites}
  *   checkpoints/         hard-linked copies of the row store that are being read
  *   temp-gen-000007.*    a file of that generation that is being written
@@ -341,10 +341,90 @@ public final class DataDirectory implements Closeable {
         }
     }
 
-    /** Deletes what a crash can leave behind: other generations, checkpoints and temporary files. */
+    /** Reads the resume note, or returns null if there is none. Its operation may have finished. */
+    public @Nullable ResumeNote note() throws IOException {
+        Path ofRestore = root.resolve(ResumeNote.FORMAT_1_RESTORE_FILE);
+        if (Files.exists(ofRestore)) {
+            return ResumeNote.parseFormat1Restore(new String(Files.readAllBytes(ofRestore), StandardCharsets.UTF_8));
+        }
+        byte[] text;
+        try {
+            text = Files.readAllBytes(root.resolve(ResumeNote.FILE));
+        } catch (NoSuchFileException e) {
+            return null;
+        }
+        ResumeNote note = ResumeNote.parse(new String(text, StandardCharsets.UTF_8));
+        if (note == null) {
+            throw corruptNote();
+        }
+        return note;
+    }
+
+    /** Returns the error for a resume note that cannot be parsed. */
+    public IOException corruptNote() {
+        return new IOException("file " + root.resolve(ResumeNote.FILE)
+                + " is corrupt or was written by another version of Cairn: delete it to abandon the interrupted load,"
+                + " restore or full resync");
+    }
+
+    /** Durably replaces the resume note. */
+    void note(ResumeNote note) throws IOException {
+        write(ResumeNote.FILE, note.text());
+        deleteDurably(ResumeNote.FORMAT_1_RESTORE_FILE);
+    }
+
+    /** Durably deletes the resume note. */
+    public void deleteNote() throws IOException {
+        deleteDurably(ResumeNote.FILE);
+        deleteDurably(ResumeNote.FORMAT_1_RESTORE_FILE);
+    }
+
+    private void deleteDurably(String name) throws IOException {
+        if (Files.deleteIfExists(root.resolve(name))) {
+            syncDirectory(root);
+        }
+    }
+
+    /** Returns the resume note if its generation has neither become current nor been deleted, otherwise null. */
+    public @Nullable ResumeNote unfinished() throws IOException {
+        ResumeNote note = note();
+        if (note == null) {
+            return null;
+        }
+        Current current = current();
+        if (current != null && current.stage() != Stage.MAKING && current.generation().equals(note.generation())) {
+            return null;
+        }
+        // Without its generation, the target of a restore would look like a new directory.
+        return note.kind() == ResumeNote.Kind.RESTORE || Files.isDirectory(generation(note.generation())) ? note : null;
+    }
+
+    /** Rejects a directory with an unfinished load or restore: its data is incomplete or about to be replaced. */
+    public void requireComplete() throws IOException {
+        ResumeNote note = unfinished();
+        if (note != null && note.kind() == ResumeNote.Kind.RESTORE) {
+            throw new IOException("data directory " + root + " is not restored yet: cairn-backup restore was"
+                    + " interrupted; run it again with the same arguments, or empty the directory");
+        }
+        if (note != null && note.kind() == ResumeNote.Kind.LOAD) {
+            throw new IOException("data directory " + root + " is not loaded yet: cairn-load was interrupted; run it"
+                    + " again with the same arguments to resume, or delete " + root.resolve(ResumeNote.FILE)
+                    + " to start without the loaded data");
+        }
+    }
+
+    /**
+     * Deletes what a crash can leave behind: checkpoints, temporary files, and other generations unless they can be
+     * resumed.
+     */
     public void deleteLeftovers(@Nullable String currentGeneration) throws IOException {
+        ResumeNote resumable = unfinished();
+        if (resumable == null) {
+            deleteNote();
+        }
         for (Path generation : generations()) {
-            if (!generation.getFileName().toString().equals(currentGeneration)) {
+            String name = generation.getFileName().toString();
+            if (!name.equals(currentGeneration) && (resumable == null || !name.equals(resumable.generation()))) {
                 LOG.info("deleting an unused generation of the data directory path={}", generation);
                 delete(generation);
             }

@@ -1,5 +1,6 @@
 package io.cairn.engine.directory;
 
+import java.util.function.ObjIntConsumer;
 import io.cairn.engine.entry.EntrySink;
 import io.cairn.engine.entry.StreamPart;
 import io.cairn.engine.entry.ValueType;
@@ -36,6 +37,7 @@ public final class Loader implements EntrySink {
     private final AppliedState state;
     private final Limits limits;
     private final RowBatch batch;
+    private final ObjIntConsumer<byte[]> onKey;
     private int batchBytes;
     private long versions;
 
@@ -44,11 +46,17 @@ public final class Loader implements EntrySink {
     private @Nullable CollectionLoader open;
 
     public Loader(RowSink store, AppliedState state, Limits limits) {
+        this(store, state, limits, state.versions(), (name, ofDb) -> {});
+    }
+
+    /** Creates a loader that allocates the versions above {@code versions} and reports each key with its database. */
+    Loader(RowSink store, AppliedState state, Limits limits, long versions, ObjIntConsumer<byte[]> onKey) {
         this.store = store;
         this.state = state;
         this.limits = limits;
         this.batch = store.newBatch();
-        this.versions = state.versions();
+        this.versions = versions;
+        this.onKey = onKey;
     }
 
     @Override
@@ -142,6 +150,7 @@ public final class Loader implements EntrySink {
             throw new IllegalArgumentException("database " + toDb + " does not exist here: databases is "
                     + state.databases() + ", raise it to load this data");
         }
+        onKey.accept(toKey, toDb);
         int namespace = state.namespace(toDb, toKey);
         batch.putMeta(KeyHash.of(namespace, toKey), namespace, toKey, row);
         long due = MetaRow.expireAtMillis(row);
@@ -159,11 +168,17 @@ public final class Loader implements EntrySink {
     private void wrote(int bytes) {
         batchBytes += bytes;
         if (batch.size() >= BATCH_ROWS || batchBytes >= BATCH_BYTES) {
-            flushBatch();
+            flush();
         }
     }
 
-    private void flushBatch() {
+    /** The highest version that has been allocated. */
+    long versions() {
+        return versions;
+    }
+
+    /** Writes the remaining rows. */
+    void flush() {
         store.write(batch);
         batch.clear();
         batchBytes = 0;
@@ -177,7 +192,7 @@ public final class Loader implements EntrySink {
 
     /** Writes the remaining rows together with the applied state. */
     public void finish() {
-        state.writeTo(batch, versions);
-        flushBatch();
+        state.writeTo(batch, Math.max(versions, state.versions()));
+        flush();
     }
 }

@@ -1,146 +1,421 @@
 package io.cairn.engine.directory;
 
-import io.cairn.engine.entry.EntrySink;
-import io.cairn.engine.keyspace.AppliedState;
-import io.cairn.engine.keyspace.Keyspace;
-import io.cairn.engine.keyspace.Limits;
+import org.slf4j.LoggerFactory;
+import java.io.IOException;
 import io.cairn.engine.rows.RowStore;
-import io.cairn.engine.rows.StorageException;
-import io.cairn.engine.rows.bulk.BulkLoad;
+import io.cairn.engine.rows.RowSink;
 import io.cairn.engine.rows.memory.MemoryRowStore;
+import java.util.Objects;
+import org.slf4j.Logger;
+import io.cairn.engine.keyspace.AppliedState;
+import io.cairn.engine.rows.StorageException;
+import io.cairn.engine.entry.EntrySink;
+import io.cairn.engine.keyspace.Keyspace;
+import java.nio.file.Files;
+import io.cairn.engine.keyspace.Limits;
+import io.cairn.engine.rows.bulk.BulkLoad;
+import io.cairn.engine.rows.disk.RocksRowStore;
+import java.io.Closeable;
+import org.jspecify.annotations.Nullable;
+import io.cairn.engine.rows.RowView;
+import java.nio.file.Path;
 import io.cairn.wal.LogIdentity;
 import io.cairn.wal.Wal;
-import java.io.Closeable;
-import java.io.IOException;
-import java.nio.file.Files;
-import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
-
+import java.util.UUID;
+import java.util.function.ObjIntConsumer;
 /**
- * A keyspace that is being received alongside the current one, during a full resync or an import.
+ * A new generation that is being filled beside the current one, by a full resync, a load or a restore. Until it becomes
+ * current, a crash leaves the existing data unchanged.
  *
- * <p>Keys are sent to {@link #sink()}. Then {@link io.cairn.engine.Engine#install} replaces the current keyspace with
- * this one, or {@link #close()} discards it. A crash before the installation leaves the old keyspace unchanged.
+ * <ol>
+ *   <li><b>Create</b> it, or {@link #resume} the one that the {@link ResumeNote} names.
+ *   <li><b>Fill</b> it with complete keys ({@link #beginKeys}), with files ({@link #rowsDirectory}), and then with
+ *       commands ({@link #openRows}). The applied offset of the rows serves as the position in the input, so rows and
+ *       position reach the disk atomically. Anything else that a later attempt needs is {@linkplain #record recorded}
+ *       in the note.
+ *   <li><b>Publish</b> it: with {@link io.cairn.engine.Engine#install} in a running engine, otherwise with
+ *       {@link #publish}. Or {@link #suspend} it for a later attempt, or {@link #close} it, which deletes it.
+ * </ol>
  *
- * <p><i>Confined to the loading thread.</i>
+ * <p>Any thread may call {@link #part} and {@link #cancel}.
+ *
+ * <p><i>Confined to one loading thread at a time.</i>
  */
 public final class Staging implements Closeable {
     private static final Logger LOG = LoggerFactory.getLogger(Staging.class);
 
+    /** The size of the range of versions that each {@link Part} owns. */
+    private static final long VERSIONS_PER_PART = 1L << 32;
+
+    private enum Phase {
+        FILLING,
+        COMPLETE,
+        /** The generation has been handed to the engine, or has become current. */
+        PUBLISHED,
+        CLOSED
+    }
+
     private final DataDirectory data;
     private final EngineOptions options;
+    private final Limits limits;
     private final String name;
-    private final LogIdentity identity;
-    private final AppliedState state;
-    private final Loader loader;
-    private final @Nullable BulkLoad bulk;
+    private volatile @Nullable ResumeNote note;
+    private volatile @Nullable AppliedState state;
+    private volatile @Nullable Loader loader;
+    private volatile @Nullable BulkLoad bulk;
     private volatile @Nullable RowStore store;
     private volatile @Nullable Wal wal;
     private volatile @Nullable Image image;
-    private volatile boolean complete;
-    private boolean finished;
+    private volatile Phase phase = Phase.FILLING;
 
-    public Staging(DataDirectory data, EngineOptions options, String id, long offset, Limits limits)
-            throws IOException {
+    private Staging(DataDirectory data, EngineOptions options, Limits limits, String name, @Nullable ResumeNote note) {
         this.data = data;
         this.options = options;
-        this.identity = LogIdentity.of(id);
-        this.name = data.newGeneration();
-        this.state = AppliedState.empty(identity, options.databases(), options.slots(), offset, -1);
-        if (options.memory()) {
-            MemoryRowStore memory = new MemoryRowStore();
-            this.bulk = null;
-            this.store = memory;
-            this.loader = new Loader(memory, state, limits);
-        } else {
-            BulkLoad begun = BulkLoad.begin(Files.createDirectories(data.store(name)), options.rocks());
-            this.bulk = begun;
-            this.loader = new Loader(begun, state, limits);
+        this.limits = limits;
+        this.name = name;
+        this.note = note;
+    }
+
+    // ---- create or resume
+
+    /** Creates a generation in a running engine. It can be resumed only after a call of {@link #record}. */
+    public static Staging create(DataDirectory data, EngineOptions options, Limits limits) throws IOException {
+        return new Staging(data, options, limits, data.newGeneration(), null);
+    }
+
+    /**
+     * Creates a resumable generation in a directory that no engine has open, and deletes any unfinished one. A load
+     * keeps the current generation until the new one replaces it; a restore does not.
+     */
+    public static Staging createOffline(
+            DataDirectory data, EngineOptions options, ResumeNote.Kind kind, String progress, String input)
+            throws IOException {
+        // First, so that the files which a crash leaves are recognized.
+        data.note(new ResumeNote(ResumeNote.NO_GENERATION, kind, progress, input));
+        DataDirectory.Current current = kind == ResumeNote.Kind.RESTORE ? null : data.current();
+        if (current == null) {
+            data.announceFirst();
+        }
+        data.deleteLeftovers(
+                current == null || current.stage() == DataDirectory.Stage.MAKING ? null : current.generation());
+        Staging staging = create(data, options, options.limits());
+        Files.createDirectories(staging.rowsDirectory());
+        staging.record(kind, progress, input);
+        return staging;
+    }
+
+    /** Returns the generation that a note names. It opens no file. */
+    public static Staging resume(DataDirectory data, EngineOptions options, Limits limits, ResumeNote note) {
+        return new Staging(data, options, limits, note.generation(), note);
+    }
+
+    /** Durably writes the resume note. */
+    public void record(ResumeNote.Kind kind, String progress, String input) throws IOException {
+        ResumeNote next = new ResumeNote(name, kind, progress, input);
+        note = next; // first, because the file may exist even if writing it fails
+        data.note(next);
+    }
+
+    /** Returns the resume note, which must have been recorded. */
+    public ResumeNote note() {
+        return Objects.requireNonNull(note, "nothing has been recorded");
+    }
+
+    /** Returns the generation's directory. The caller must delete its own files there before it publishes. */
+    public Path directory() {
+        return data.generation(name);
+    }
+
+    /** Returns the directory of the row store. */
+    public Path rowsDirectory() {
+        return data.store(name);
+    }
+
+    /** Reads the applied state that an earlier attempt made durable, or returns null if there is none. */
+    public @Nullable AppliedState storedState() throws IOException {
+        if (!Files.exists(rowsDirectory().resolve("CURRENT"))) {
+            return null;
+        }
+        try (RowView rows = RocksRowStore.openReadOnly(rowsDirectory(), options.rocks())) {
+            return Keyspace.readState(rows, options.databases());
         }
     }
 
-    private void closeRows() {
+    /** Returns the applied state of the keys or rows that are being filled. */
+    public AppliedState state() {
+        return Objects.requireNonNull(state, "nothing is being filled");
+    }
+
+    // ---- fill with keys
+
+    /** Starts loading keys into an empty row store, under the given replication ID. */
+    public void beginKeys(String id, long offset) throws IOException {
+        DataDirectory.delete(rowsDirectory());
+        state = AppliedState.empty(LogIdentity.of(id), options.databases(), options.slots(), offset, -1);
+        if (options.memory()) {
+            store = new MemoryRowStore();
+        } else {
+            bulk = BulkLoad.begin(Files.createDirectories(rowsDirectory()), options.rocks());
+        }
+        loader = new Loader(rows(), state(), limits);
+    }
+
+    /** Continues loading keys after the {@link #storedState}. */
+    public void resumeKeys(AppliedState stored) {
+        state = stored;
+        bulk = BulkLoad.resume(rowsDirectory(), options.rocks(), stored.versions());
+        loader = new Loader(rows(), stored, limits);
+    }
+
+    private RowSink rows() {
         BulkLoad loading = bulk;
-        if (loading != null) {
-            loading.close();
-        }
-        RowStore open = store;
-        store = null;
-        if (open != null) {
-            open.close();
-        }
+        return loading != null ? loading : Objects.requireNonNull(store, "no keys are being loaded");
+    }
+
+    private Loader loader() {
+        return Objects.requireNonNull(loader, "no keys are being loaded");
     }
 
     /** Returns the sink for the keys. Each key must be sent only once. */
     public EntrySink sink() {
-        return loader;
+        return loader();
     }
 
-    /**
-     * Persists all keys after the last one has been received. This is the slow part of an installation.
-     *
-     * @param streamDb the database that the stream has selected at the keyspace's offset, or -1 for none
-     */
-    public void complete(int streamDb) throws IOException {
-        if (finished) {
-            throw new IllegalStateException("staging is finished or closed");
+    /** Makes the keys so far durable, together with their position in the input. */
+    public void keep(long position, int db) {
+        loader().finish(position, db);
+        BulkLoad loading = bulk;
+        if (loading != null) {
+            loading.keep();
         }
-        loader.finish(state.offset(), streamDb);
+    }
+
+    /** Like {@link #keep}, after the last key. It also compacts the column families that need it. */
+    public void endKeys(long position, int db) {
+        loader().finish(position, db);
+        loader = null;
         BulkLoad loading = bulk;
         if (loading != null) {
             loading.finish();
         }
-        RowStore memory = store;
-        if (memory != null) {
-            image = Generation.firstImage(data, options, name, memory, state.offset());
-        }
-        if (options.log()) {
-            wal = Generation.openWal(data, options, name, state.offset(), streamDb, identity.id());
-        }
-        complete = true;
     }
 
-    /** Opens the received data for use. */
+    // ---- fill with keys in parallel
+
+    /** The number of parts that can be loaded at once with this node's processors and memory. */
+    public int parallelism() {
+        return BulkLoad.parallelism(options.rocks());
+    }
+
+    /** The size of the input of a part whose rows are written as one SST file per column family. */
+    public long partBytes() {
+        return BulkLoad.tableBytes(options.rocks()) / 2;
+    }
+
+    /**
+     * Starts a part of the keys, as an alternative to {@link #sink}. Parts own ascending, disjoint ranges of versions,
+     * so the files of parts with ascending keys do not overlap.
+     *
+     * @param number counts from 0
+     * @param onKey receives the name and the database of each key
+     */
+    public Part part(int number, ObjIntConsumer<byte[]> onKey) {
+        return new Part(number, onKey);
+    }
+
+    /** Keys that one thread loads. They count as loaded after {@link #flush} and {@link #commit}. */
+    public final class Part {
+        private final int number;
+        private final AppliedState counts;
+        private final BulkLoad.@Nullable Writer files;
+        private final Loader keys;
+
+        private Part(int number, ObjIntConsumer<byte[]> onKey) {
+            BulkLoad loading = bulk;
+            BulkLoad.Writer writer = loading == null ? null : loading.newWriter();
+            this.number = number;
+            this.counts = AppliedState.empty(state().identity(), options.databases(), options.slots(), 0, -1);
+            this.files = writer;
+            this.keys = new Loader(writer == null ? rows() : writer, counts, limits, number * VERSIONS_PER_PART, onKey);
+        }
+
+        /** Returns the sink for the keys. */
+        public EntrySink sink() {
+            return keys;
+        }
+
+        /** Makes the rows durable after the last key. */
+        public void flush() {
+            keys.flush();
+            if (files != null) {
+                files.flush();
+            }
+        }
+
+        /**
+         * Durably adds the key counts to the applied state, whose offset becomes the number of committed parts. Parts
+         * must be committed in order, one at a time.
+         */
+        public void commit() {
+            state().add(counts, keys.versions());
+            keep(number + 1L, -1);
+        }
+    }
+
+    // ---- fill with commands
+
+    /**
+     * Opens the row store for commands, which are not logged. A flush of the store makes them durable. An image among
+     * the files in {@link #rowsDirectory} is converted first.
+     */
+    public Keyspace openRows() throws IOException {
+        // Commands since the last flush are executed again, so their effects must not be recovered from the journal, as
+        // they would be under the same boot ID.
+        String noBoot = UUID.randomUUID().toString();
+        if (Files.exists(rowsDirectory().resolve(Image.FILE))) {
+            Path aside = data.temporary(name + ".image");
+            Files.move(rowsDirectory().resolve(Image.FILE), aside);
+            try (RowStore loaded = RocksRowStore.open(rowsDirectory(), options.rocks(), noBoot)) {
+                Image.load(aside, loaded);
+                loaded.flush();
+            }
+            Files.delete(aside);
+        }
+        DataDirectory.syncDirectory(rowsDirectory());
+        RowStore opened = RocksRowStore.open(rowsDirectory(), options.rocks(), noBoot);
+        store = opened;
+        return new Keyspace(opened, null, readState(opened));
+    }
+
+    private AppliedState readState(RowStore rows) throws IOException {
+        AppliedState stored = Keyspace.readState(rows, options.databases());
+        if (stored == null) {
+            throw new IOException(
+                    "the files in " + rowsDirectory() + " have no applied state: they are not a Cairn data store");
+        }
+        state = stored;
+        return stored;
+    }
+
+    // ---- publish
+
+    /**
+     * Persists all keys after the last one has been received. This is the slow part of an installation.
+     *
+     * @param offset the replication offset of the keys
+     * @param streamDb the database that the stream has selected at that offset, or -1 for none
+     */
+    public void complete(long offset, int streamDb) throws IOException {
+        if (phase != Phase.FILLING) {
+            throw new IllegalStateException("staging is finished or closed");
+        }
+        endKeys(offset, streamDb);
+        RowStore memory = store;
+        if (memory != null) {
+            image = Generation.firstImage(data, options, name, memory, offset);
+        }
+        if (options.log()) {
+            createWal();
+        }
+        phase = Phase.COMPLETE;
+    }
+
+    /** Like {@link #complete(long, int)}, at the offset that {@link #beginKeys} was given. */
+    public void complete(int streamDb) throws IOException {
+        complete(state().offset(), streamDb);
+    }
+
+    private void createWal() throws IOException {
+        AppliedState at = state();
+        DataDirectory.delete(data.wal(name)); // an earlier attempt may have created it
+        Wal created = Generation.openWal(data, options, name, at.offset(), at.streamDb(), at.identity().id());
+        wal = created;
+        created.sync();
+    }
+
+    /** Opens the generation for a running engine. The caller makes it current or deletes it, and then calls close. */
     public Generation finish() throws IOException {
-        if (!complete) {
+        if (phase != Phase.COMPLETE) {
             complete(-1);
         }
         RowStore loaded = store;
         RowStore opened = loaded == null ? Generation.openStore(data, options, name) : loaded;
         store = opened;
-        Wal log = wal;
-        if (log != null) {
-            log.sync();
-        }
-        AppliedState stored = Keyspace.readState(opened, options.databases());
-        if (stored == null) {
-            throw new IllegalStateException("completed load has no applied state");
-        }
-        finished = true;
+        LogIdentity identity = state().identity();
+        AppliedState stored = readState(opened);
         stored.restored(identity);
-        return Generation.running(data, name, new Keyspace(opened, log, stored), log, image);
+        Generation generation = Generation.running(data, name, new Keyspace(opened, wal, stored), wal, image);
+        phase = Phase.PUBLISHED;
+        return generation;
     }
 
-    /** Discards the received data unless it has been installed. */
+    /** Makes the {@linkplain #openRows rows} the current generation of a primary, and deletes the previous one. */
+    public void publish() throws IOException {
+        Objects.requireNonNull(store, "the rows are not open").flush();
+        createWal();
+        closeFiles();
+        phase = Phase.PUBLISHED;
+        data.current(name, DataDirectory.Stage.PRIMARY);
+        data.deleteLeftovers(name);
+    }
+
+    // ---- give up
+
+    /** Makes the threads that load keys fail soon. */
+    public void cancel() {
+        BulkLoad loading = bulk;
+        if (loading != null) {
+            loading.close();
+        }
+    }
+
+    private void closeFiles() throws IOException {
+        cancel();
+        RowStore open = store;
+        Wal log = wal;
+        store = null;
+        wal = null;
+        try (log) {
+            if (open != null) {
+                open.close();
+            }
+        }
+    }
+
+    /** Closes the files and keeps them for a later attempt. A generation without a resume note is deleted. */
+    public void suspend() throws IOException {
+        if (note == null) {
+            close();
+        } else if (phase == Phase.FILLING || phase == Phase.COMPLETE) {
+            phase = Phase.CLOSED;
+            closeFiles();
+        }
+    }
+
+    /** Deletes the generation unless it has been published or suspended, and the resume note unless it is suspended. */
     @Override
     public void close() {
-        if (finished) {
-            return;
-        }
-        finished = true;
+        Phase before = phase;
+        phase = Phase.CLOSED;
         try {
-            closeRows();
-            Wal log = wal;
-            if (log != null) {
-                log.close();
+            if (before == Phase.FILLING || before == Phase.COMPLETE) {
+                discard();
+            } else if (before == Phase.PUBLISHED && note != null) {
+                data.deleteNote();
             }
-            data.delete(name);
         } catch (IOException | StorageException e) {
-            LOG.warn(
-                    "failed to delete an unused copy of the data; the next start will delete it generation={}",
-                    name,
-                    e);
+            LOG.warn("failed to delete an unused copy of the data; the next start will delete it generation={}", name, e);
         }
+    }
+
+    private void discard() throws IOException {
+        try {
+            if (note != null) {
+                data.deleteNote(); // first, because a partly deleted generation must not be resumed
+            }
+        } finally {
+            closeFiles();
+        }
+        data.delete(name);
     }
 }

@@ -6,7 +6,7 @@ import io.cairn.engine.directory.ImageView;
 import io.cairn.engine.keyspace.AppliedState;
 import io.cairn.engine.keyspace.Divergence;
 import io.cairn.engine.keyspace.Keyspace;
-import io.cairn.engine.offline.DirectoryLoad;
+
 import io.cairn.engine.rows.CorruptStoreException;
 import io.cairn.engine.rows.RowView;
 import io.cairn.engine.rows.StorageException;
@@ -74,7 +74,7 @@ public final class DirectoryCheck {
                         + " check a snapshot of the file system");
             }
             DataDirectory.Current current = data.current();
-            DirectoryLoad.requireNone(data, current);
+            data.requireComplete();
             if (current == null || current.stage() == DataDirectory.Stage.MAKING) {
                 report.note("The directory holds no data yet.");
             } else {

@@ -270,6 +270,15 @@ public final class AppliedState {
         count(db, key, 1, withExpiry ? 1 : 0);
     }
 
+    /** Adds the key counts and slot imports of a separately loaded part, whose versions end at {@code lastVersion}. */
+    public void add(AppliedState part, long lastVersion) {
+        for (int space = 0; space < spaces(); space++) {
+            count(space, part.keysOf(space), part.expiresOf(space));
+        }
+        part.imports().arriving().forEach(this::loading);
+        versions = Math.max(versions, lastVersion);
+    }
+
     /** Adds both state rows to a batch, for stores that are filled outside the commit path. */
     public void writeTo(RowBatch batch, long versionHighWaterMark) {
         versions = versionHighWaterMark;

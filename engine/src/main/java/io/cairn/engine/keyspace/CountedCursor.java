@@ -7,14 +7,14 @@ import io.cairn.engine.rows.RowCursor;
  *
  * <p><i>Confined to the calling thread.</i>
  */
-final class CountedCursor implements RowCursor {
+public final class CountedCursor implements RowCursor {
     private final RowCursor rows;
     private final Runnable each;
 
     /**
      * @param each called for every row; throws to abort the command if there are too many
      */
-    CountedCursor(RowCursor rows, Runnable each) {
+    public CountedCursor(RowCursor rows, Runnable each) {
         this.rows = rows;
         this.each = each;
     }

@@ -1,5 +1,7 @@
 package io.cairn.engine.offline;
 
+import io.cairn.engine.directory.Staging;
+import io.cairn.engine.directory.ResumeNote;
 import io.cairn.engine.directory.DataDirectory;
 import io.cairn.engine.directory.EngineOptions;
 import io.cairn.engine.directory.Generation;
@@ -31,17 +33,14 @@ import org.jspecify.annotations.Nullable;
  * Loads data into a data directory that no server has open, and resumes an interrupted load.
  *
  * <p>The load has two phases: complete keys are ingested as SST files, and then commands are executed against them. The
- * applied offset of the rows serves as the position in the input. Rows and position therefore reach the disk
- * atomically, and nothing is lost or loaded twice however the process exits. (A separate position file could get ahead
- * of the rows.) The final position becomes the WAL's first offset.
+ * final position in the input becomes the WAL's first offset. The {@link ResumeNote} has this progress:
  *
  * <pre>
- *   LOADING := 'cairn 1 ' generation ' ' begun ' ' taken ' ' commands LF input
+ *   progress := begun ' ' taken ' ' commands
  *       begun      Unix milliseconds of the first attempt, so that every attempt treats the same keys as expired
  *       taken      position up to which keys may be stored although the applied offset does not cover them yet;
  *                  they must be loaded as complete keys again
  *       commands   position at which the command phase starts; -1 during the key phase
- *       input      the caller's description of the input
  * </pre>
  *
  * <p>The generation becomes current when it is complete. Until then the directory keeps its previous data, and no
@@ -50,48 +49,29 @@ import org.jspecify.annotations.Nullable;
  * <p><i>Confined to the loading thread.</i>
  */
 public final class DirectoryLoad implements LoadSteps, Closeable {
-    private static final String FILE = "LOADING";
-    private static final String FORMAT = "cairn 1";
     private static final int STEPS_EACH = 1024;
 
-    /** The contents of the LOADING file. */
-    private record Note(String generation, long begunMillis, long takenTo, long commandsFrom, String input) {
-        Note with(long taken, long commands) {
-            return new Note(generation, begunMillis, taken, commands, input);
+    private record Progress(long begunMillis, long takenTo, long commandsFrom) {
+        static Progress parse(DataDirectory data, String text) throws IOException {
+            if (!text.matches("[0-9]{1,18} [0-9]{1,18} (-1|[0-9]{1,18})")) {
+                throw data.corruptNote();
+            }
+            String[] words = text.split(" ", -1);
+            return new Progress(Long.parseLong(words[0]), Long.parseLong(words[1]), Long.parseLong(words[2]));
         }
 
-        static @Nullable Note read(DataDirectory data) throws IOException {
-            Path file = data.root().resolve(FILE);
-            if (!Files.exists(file)) {
-                return null;
-            }
-            String[] parts = Files.readString(file, StandardCharsets.UTF_8).split("\n", 2);
-            String[] words = parts[0].split(" ", -1);
-            if (parts.length < 2
-                    || !parts[0].matches(FORMAT + " gen-[0-9]+ [0-9]{1,18} [0-9]{1,18} (-1|[0-9]{1,18})")) {
-                throw new IOException(
-                        "file " + file + " is corrupt or was written by another version of Cairn: delete it to abandon"
-                                + " the interrupted load");
-            }
-            return new Note(
-                    words[2], Long.parseLong(words[3]), Long.parseLong(words[4]), Long.parseLong(words[5]), parts[1]);
-        }
-
-        void write(DataDirectory data) throws IOException {
-            data.write(
-                    FILE,
-                    FORMAT + " " + generation + " " + begunMillis + " " + takenTo + " " + commandsFrom + "\n" + input);
+        String text() {
+            return begunMillis + " " + takenTo + " " + commandsFrom;
         }
     }
 
     private final DataDirectory data;
     private final EngineOptions options;
+    private final Staging staging;
     private final long keepNanos;
     private final EngineContext context = new EngineContext();
     private final boolean isResumed;
-    private Note note;
-    private @Nullable Loader loader; // set during the key phase
-    private @Nullable BulkLoad bulk;
+    private Progress progress;
     private @Nullable RowStore store; // set during the command phase
     private volatile AppliedState state; // other threads read its counts to report progress
     private boolean discardOnClose;
@@ -101,13 +81,15 @@ public final class DirectoryLoad implements LoadSteps, Closeable {
     private long commandsFrom;
     private long keptNanos = System.nanoTime();
 
-    private DirectoryLoad(DataDirectory data, EngineOptions options, long keepMillis, Note note, boolean isResumed)
+    private DirectoryLoad(DataDirectory data, EngineOptions options, long keepMillis, Staging staging)
             throws IOException {
         this.data = data;
         this.options = options;
+        this.staging = staging;
         this.keepNanos = TimeUnit.MILLISECONDS.toNanos(keepMillis);
-        this.note = note;
-        AppliedState stored = isResumed ? stored(data, options, note.generation()) : null;
+        Progress recorded = Progress.parse(data, staging.note().progress());
+        AppliedState stored = staging.storedState();
+        this.progress = stored == null ? new Progress(recorded.begunMillis(), 0, -1) : recorded;
         this.isResumed = stored != null;
         this.discardOnClose = !this.isResumed;
         this.state = stored == null
@@ -130,59 +112,26 @@ public final class DirectoryLoad implements LoadSteps, Closeable {
         DataDirectory data = DataDirectory.open(options);
         try {
             DataDirectory.@Nullable Current current = data.current();
-            Note left = unfinished(data, current);
-            if (left != null && left.input().equals(input)) {
-                return new DirectoryLoad(data, options, keepMillis, left, true);
+            ResumeNote left = data.unfinished();
+            if (left != null && left.kind() == ResumeNote.Kind.RESYNC) {
+                left = null; // a replica can repeat it
+            }
+            if (left != null && left.kind() == ResumeNote.Kind.LOAD && left.input().equals(input)) {
+                return new DirectoryLoad(data, options, keepMillis, Staging.resume(data, options, options.limits(), left));
             }
             if (left != null && !replaces) {
                 throw new DirectoryInUseException("data directory " + data.root()
-                        + " holds an interrupted load of different or modified files:\n"
+                        + (left.kind() == ResumeNote.Kind.LOAD ? " holds an interrupted load of different or modified files:\n" : " holds an interrupted restore:\n")
                         + left.input());
             }
             if (!replaces && current != null && holdsData(data, options, current)) {
                 throw new DirectoryInUseException("data directory " + data.root() + " holds data already");
             }
-            if (current == null) {
-                data.announceFirst();
-            }
-            Files.deleteIfExists(data.root().resolve(FILE));
-            data.deleteLeftovers(
-                    current == null || current.stage() == DataDirectory.Stage.MAKING ? null : current.generation());
-            Note begun = new Note(data.newGeneration(), options.wallMillis().getAsLong(), 0, -1, input);
-            begun.write(data);
-            return new DirectoryLoad(data, options, keepMillis, begun, false);
+            String begun = new Progress(options.wallMillis().getAsLong(), 0, -1).text();
+            return new DirectoryLoad(data, options, keepMillis, Staging.createOffline(data, options, ResumeNote.Kind.LOAD, begun, input));
         } catch (IOException | RuntimeException e) {
             data.close();
             throw e;
-        }
-    }
-
-    /** Returns the record of an unfinished earlier load, or null. Deletes the record of a load that has finished. */
-    private static @Nullable Note unfinished(DataDirectory data, DataDirectory.@Nullable Current current)
-            throws IOException {
-        Note note = Note.read(data);
-        if (note == null) {
-            return null;
-        }
-        boolean isWhole = current != null
-                && current.stage() != DataDirectory.Stage.MAKING
-                && current.generation().equals(note.generation());
-        if (isWhole || !Files.isDirectory(data.generation(note.generation()))) {
-            Files.delete(data.root().resolve(FILE));
-            return null;
-        }
-        return note;
-    }
-
-    /** Rejects a directory with an unfinished load or restore: its data is incomplete or about to be replaced. */
-    public static void requireNone(DataDirectory data, DataDirectory.@Nullable Current current) throws IOException {
-        DirectoryRestore.requireNone(data.root());
-        if (unfinished(data, current) != null) {
-            throw new IOException(
-                    "data directory " + data.root() + " is not loaded yet: cairn-load was interrupted; run it"
-                            + " again with the same arguments to resume, or delete "
-                            + data.root().resolve(FILE)
-                            + " to start without the loaded data");
         }
     }
 
@@ -200,16 +149,6 @@ public final class DirectoryLoad implements LoadSteps, Closeable {
         return log.end() > 0 || !log.identity().formers().isEmpty();
     }
 
-    private static @Nullable AppliedState stored(DataDirectory data, EngineOptions options, String name)
-            throws IOException {
-        if (!Files.exists(data.store(name).resolve("CURRENT"))) {
-            return null;
-        }
-        try (RowView rows = RocksRowStore.openReadOnly(data.store(name), options.rocks())) {
-            return Keyspace.readState(rows, options.databases());
-        }
-    }
-
     // ---- progress
 
     /** Returns whether this load resumes an earlier attempt. */
@@ -220,27 +159,27 @@ public final class DirectoryLoad implements LoadSteps, Closeable {
     /** Returns the input position up to which everything has been loaded. */
     @Override
     public long position() {
-        return Math.max(state.offset(), note.commandsFrom());
+        return Math.max(state.offset(), progress.commandsFrom());
     }
 
     @Override
     public int db() {
-        return state.offset() < note.commandsFrom() ? -1 : state.streamDb();
+        return state.offset() < progress.commandsFrom() ? -1 : state.streamDb();
     }
 
     /** Returns whether the key phase is complete. */
     public boolean isAtCommands() {
-        return note.commandsFrom() >= 0;
+        return progress.commandsFrom() >= 0;
     }
 
     @Override
     public long commandsFrom() {
-        return note.commandsFrom();
+        return progress.commandsFrom();
     }
 
     @Override
     public long begunMillis() {
-        return note.begunMillis();
+        return progress.begunMillis();
     }
 
     /** Returns the number of keys loaded so far. */
@@ -268,7 +207,7 @@ public final class DirectoryLoad implements LoadSteps, Closeable {
             loadKeys(load);
         }
         runCommands(load);
-        makeCurrent();
+        staging.publish();
     }
 
     private interface Work {
@@ -285,32 +224,19 @@ public final class DirectoryLoad implements LoadSteps, Closeable {
     }
 
     private void loadKeys(InitialData load) throws IOException {
-        Path rows = data.store(note.generation());
         reachedPosition = state.offset();
         reachedDb = state.streamDb();
-        if (!isResumed) {
-            DataDirectory.delete(rows);
-            Files.createDirectories(rows);
-            note = note.with(0, -1);
+        if (isResumed) {
+            staging.resumeKeys(state);
+        } else {
+            staging.beginKeys(state.identity().id(), 0);
+            state = staging.state();
         }
-        BulkLoad taking = isResumed
-                ? BulkLoad.resume(rows, options.rocks(), state.versions())
-                : BulkLoad.begin(rows, options.rocks());
-        try (taking) {
-            Loader sink = new Loader(taking, state, options.limits());
-            bulk = taking;
-            loader = sink;
-            readInput(() -> load.into(sink));
-            // Record the end of the last key, so that the input after it is read again after a crash.
-            recordKeyPosition(reachedPosition);
-            sink.finish(reachedPosition, reachedDb);
-            taking.finish();
-        } finally {
-            loader = null;
-            bulk = null;
-        }
-        note = note.with(note.takenTo(), commandsFrom);
-        note.write(data);
+        readInput(() -> load.into(staging.sink()));
+        // Record the end of the last key, so that the input after it is read again after a crash.
+        record(reachedPosition, -1);
+        staging.endKeys(reachedPosition, reachedDb);
+        record(reachedPosition, commandsFrom);
     }
 
     @Override
@@ -320,14 +246,11 @@ public final class DirectoryLoad implements LoadSteps, Closeable {
         if (++steps % STEPS_EACH != 0 || System.nanoTime() - keptNanos < keepNanos) {
             return;
         }
-        Loader taking = loader;
-        BulkLoad rows = bulk;
         RowStore running = store;
-        if (taking != null && rows != null) {
-            recordKeyPosition(position);
-            taking.finish(position, db);
-            rows.keep();
-        } else if (running != null) {
+        if (running == null) {
+            record(position, -1);
+            staging.keep(position, db);
+        } else {
             running.flush(); // the rows include their position
         }
         keptNanos = System.nanoTime();
@@ -335,58 +258,34 @@ public final class DirectoryLoad implements LoadSteps, Closeable {
 
     @Override
     public void keysEnd(long position) {
-        if (position < note.takenTo()) {
+        if (position < progress.takenTo()) {
             throw new StorageException(
                     "the interrupted load had more memory to track keys: resume it with the same heap size");
         }
         commandsFrom = position;
     }
 
-    private void recordKeyPosition(long position) {
+    private void record(long takenTo, long commandsAt) {
+        progress = new Progress(progress.begunMillis(), takenTo, commandsAt);
         try {
-            note = note.with(position, -1);
-            note.write(data);
+            staging.record(ResumeNote.Kind.LOAD, progress.text(), staging.note().input());
         } catch (IOException e) {
-            throw new StorageException("file " + FILE + " could not be written: " + e.getMessage(), e);
+            throw new StorageException("file LOADING could not be written: " + e.getMessage(), e);
         }
     }
 
     private void runCommands(InitialData load) throws IOException {
-        // Commands since the last flush are executed again, so their effects must not be recovered from the journal, as
-        // they would be under the same boot ID.
-        String noBoot = UUID.randomUUID().toString();
-        try (RowStore rows = RocksRowStore.open(data.store(note.generation()), options.rocks(), noBoot)) {
-            AppliedState stored = Keyspace.readState(rows, options.databases());
-            if (stored == null) {
-                throw new IOException("the partially loaded data in " + data.root() + " is missing: restart the load");
+        Keyspace keyspace = staging.openRows();
+        state = keyspace.state();
+        store = keyspace.store();
+        context.keyspace(keyspace);
+        Collector collector = new Collector(context);
+        readInput(() -> load.run(new CommandBatch(context, true), () -> {
+            while (collector.runOnce()) {
+                // Repeat until no garbage is left.
             }
-            state = stored;
-            store = rows;
-            Keyspace keyspace = new Keyspace(rows, null, stored);
-            context.keyspace(keyspace);
-            Collector collector = new Collector(context);
-            readInput(() -> load.run(new CommandBatch(context, true), () -> {
-                while (collector.runOnce()) {
-                    // Repeat until no garbage is left.
-                }
-            }));
-            keyspace.setPosition(Math.max(1, position()), -1); // offset 0 always denotes the empty keyspace
-            rows.flush();
-        } finally {
-            store = null;
-        }
-    }
-
-    private void makeCurrent() throws IOException {
-        String name = note.generation();
-        DataDirectory.delete(data.wal(name));
-        try (Wal log = Generation.openWal(
-                data, options, name, state.offset(), -1, state.identity().id())) {
-            log.sync();
-        }
-        data.current(name, DataDirectory.Stage.PRIMARY);
-        Files.delete(data.root().resolve(FILE));
-        data.deleteLeftovers(name);
+        }));
+        keyspace.setPosition(Math.max(1, position()), -1); // offset 0 always denotes the empty keyspace
     }
 
     /** Releases the directory, and restores its previous state if the load produced nothing worth keeping. */
@@ -394,9 +293,10 @@ public final class DirectoryLoad implements LoadSteps, Closeable {
     public void close() throws IOException {
         try {
             if (discardOnClose) {
-                data.delete(note.generation());
-                Files.delete(data.root().resolve(FILE));
-            }
+                staging.close();
+ } else {
+ staging.suspend();
+}
         } finally {
             data.close();
         }

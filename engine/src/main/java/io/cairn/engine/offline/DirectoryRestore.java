@@ -1,5 +1,7 @@
 package io.cairn.engine.offline;
 
+import io.cairn.engine.directory.Staging;
+import io.cairn.engine.directory.ResumeNote;
 import io.cairn.engine.directory.DataDirectory;
 import io.cairn.engine.directory.EngineOptions;
 import io.cairn.engine.directory.Generation;
@@ -36,12 +38,8 @@ import org.jspecify.annotations.Nullable;
  * Builds a data directory from the files of a {@link io.cairn.engine.directory.Checkpoint} and the commands that were
  * logged after it.
  *
- * <pre>
- *   RESTORING := 'cairn 1 ' generation ' ' stage LF what
- *       stage      copying: files are still missing
- *                  running: all files are present, and the applied offset shows how far the replay has got
- *       what       the caller's description of what is being restored
- * </pre>
+ * <p>The progress in the {@link ResumeNote} is {@code copying} while files are missing. It is {@code running} once all
+ * files are present and the applied offset shows how far the replay has got.
  *
  * <p>{@link #open} locks a directory that is empty or holds an interrupted restore. The caller copies the files into
  * {@link #directory}, opens them with {@link #rows}, executes commands through {@link #context} and calls
@@ -51,10 +49,8 @@ import org.jspecify.annotations.Nullable;
  * <p><i>Confined to the restoring thread.</i>
  */
 public final class DirectoryRestore implements Closeable {
-    private static final String FILE = "RESTORING";
-    private static final String FORMAT = "cairn 1 ";
-    private static final String COPYING = " copying\n";
-    private static final String RUNNING = " running\n";
+    private static final String COPYING = "copying";
+    private static final String RUNNING = "running";
 
     /** The directory that a newly created file system contains. */
     private static final String LOST_AND_FOUND = "lost+found";
@@ -72,16 +68,16 @@ public final class DirectoryRestore implements Closeable {
     private final DataDirectory data;
     private final EngineOptions options;
     private final String what;
-    private final String generation;
+    private final Staging staging;
     private final Leftover left;
     private final EngineContext context = new EngineContext();
-    private @Nullable RowStore store;
+    
 
-    private DirectoryRestore(DataDirectory data, EngineOptions options, String what, String generation, Leftover left) {
+    private DirectoryRestore(DataDirectory data, EngineOptions options, String what, Staging staging, Leftover left) {
         this.data = data;
         this.options = options;
         this.what = what;
-        this.generation = generation;
+        this.staging = staging;
         this.left = left;
         context.limits(options.limits());
         context.primary(false); // commands that failed on the original node must fail here too
@@ -99,9 +95,9 @@ public final class DirectoryRestore implements Closeable {
         if (isLocked(root.resolve("LOCK"))) {
             throw new DirectoryInUseException("directory " + root + " is in use by a running process");
         }
-        if (Files.exists(root.resolve(FILE))) {
-            return;
-        }
+        if (earlierAttempt(DataDirectory.unlocked(root)) != null) {
+ return;
+ }
         try (Stream<Path> files = Files.list(root)) {
             List<String> names = files.map(file -> file.getFileName().toString())
                     .filter(name -> !name.equals(LOST_AND_FOUND))
@@ -111,6 +107,11 @@ public final class DirectoryRestore implements Closeable {
                 throw new DirectoryInUseException("directory " + root + " is not empty: it holds " + names.get(0));
             }
         }
+    }
+
+    private static @Nullable ResumeNote earlierAttempt(DataDirectory data) throws IOException {
+        ResumeNote note = data.note();
+        return note != null && note.kind() == ResumeNote.Kind.RESTORE ? note : null;
     }
 
     private static boolean isLocked(Path lock) throws IOException {
@@ -134,34 +135,19 @@ public final class DirectoryRestore implements Closeable {
         requireFree(options.directory());
         DataDirectory data = DataDirectory.open(options);
         try {
-            Path file = data.root().resolve(FILE);
-            String note = Files.exists(file) ? Files.readString(file, StandardCharsets.UTF_8) : "";
-            String generation = note.startsWith(FORMAT) ? note.split(" ", 4)[2] : "";
-            if (!generation.isEmpty()
-                    && note.equals(FORMAT + generation + RUNNING + what)
-                    && Files.isDirectory(data.store(generation))) {
-                return new DirectoryRestore(data, options, what, generation, Leftover.ROWS);
+            ResumeNote note = earlierAttempt(data);
+            if (note != null
+                    && note.progress().equals(RUNNING)
+                    && note.input().equals(what)
+                    && Files.isDirectory(data.store(note.generation()))) {
+                Staging resumed = Staging.resume(data, options, options.limits(), note);
+                return new DirectoryRestore(data, options, what, resumed, Leftover.ROWS);
             }
-            data.write(FILE, FORMAT + "- copying\n"); // first, so that the files a crash leaves are recognized
-            data.announceFirst();
-            data.deleteLeftovers(null);
-            String made = data.newGeneration();
-            Files.createDirectories(data.store(made));
-            data.write(FILE, FORMAT + made + COPYING + what);
-            return new DirectoryRestore(
-                    data, options, what, made, note.isEmpty() ? Leftover.NOTHING : Leftover.USELESS);
+            Staging created = Staging.createOffline(data, options, ResumeNote.Kind.RESTORE, COPYING, what);
+            return new DirectoryRestore(data, options, what, created, note == null ? Leftover.NOTHING : Leftover.USELESS);
         } catch (IOException | RuntimeException e) {
             data.close();
             throw e;
-        }
-    }
-
-    /** Rejects a directory with an unfinished restore. */
-    static void requireNone(Path root) throws IOException {
-        if (Files.exists(root.resolve(FILE))) {
-            throw new IOException(
-                    "data directory " + root + " is not restored yet: cairn-backup restore was interrupted;"
-                            + " run it again with the same arguments, or empty the directory");
         }
     }
 
@@ -175,7 +161,7 @@ public final class DirectoryRestore implements Closeable {
      * {@link Leftover#ROWS already present}.
      */
     public Path directory() {
-        return data.store(generation);
+        return staging.rowsDirectory();
     }
 
     /**
@@ -183,7 +169,7 @@ public final class DirectoryRestore implements Closeable {
      * either reused or deleted first.
      */
     public static long spaceBytes(Path root) throws IOException {
-        return usableBytes(root) + (Files.exists(root.resolve(FILE)) ? bytes(root) : 0);
+        return usableBytes(root) + (earlierAttempt(DataDirectory.unlocked(root)) != null ? bytes(root) : 0);
     }
 
     private static long bytes(Path root) throws IOException {
@@ -206,28 +192,10 @@ public final class DirectoryRestore implements Closeable {
 
     /** Opens the row store and returns its applied state, which advances as commands are executed. */
     public AppliedState rows() throws IOException {
-        // Commands since the last flush are executed again, so their effects must not be recovered from the journal.
-        String noBoot = UUID.randomUUID().toString();
-        Path image = directory().resolve(Image.FILE);
-        if (left != Leftover.ROWS && Files.exists(image)) {
-            Path aside = data.temporary(generation + ".image");
-            Files.move(image, aside);
-            try (RowStore loaded = RocksRowStore.open(directory(), options.rocks(), noBoot)) {
-                Image.load(aside, loaded);
-                loaded.flush();
-            }
-            Files.delete(aside);
-        }
-        DataDirectory.syncDirectory(directory());
-        RowStore opened = RocksRowStore.open(directory(), options.rocks(), noBoot);
-        store = opened;
-        AppliedState state = Keyspace.readState(opened, options.databases());
-        if (state == null) {
-            throw new IOException("the restored files have no applied state: they are not a Cairn data store");
-        }
-        context.keyspace(new Keyspace(opened, null, state));
-        data.write(FILE, FORMAT + generation + RUNNING + what);
-        return state;
+        Keyspace keyspace = staging.openRows();
+        context.keyspace(keyspace);
+        staging.record(ResumeNote.Kind.RESTORE, RUNNING, what);
+        return keyspace.state();
     }
 
     /** Returns the context in which commands are executed. */
@@ -250,7 +218,7 @@ public final class DirectoryRestore implements Closeable {
 
     /** Marks the rows as not resumable: after an interruption the restore starts from the beginning. */
     public void restart() throws IOException {
-        data.write(FILE, FORMAT + generation + COPYING + what);
+        staging.record(ResumeNote.Kind.RESTORE, COPYING, what);
     }
 
     /** Receives keys and hash fields with their expiry times. */
@@ -301,42 +269,27 @@ public final class DirectoryRestore implements Closeable {
         keyspace.setPosition(Math.max(1, state.offset()), -1); // offset 0 always denotes the empty keyspace
         keyspace.identity(own);
         keyspace.flush();
-        closeRows();
-        DataDirectory.delete(data.wal(generation));
-        try (Wal log = Generation.openWal(data, options, generation, state.offset(), -1, own.id())) {
-            log.sync();
-        }
-        data.current(generation, DataDirectory.Stage.PRIMARY);
-        Files.delete(data.root().resolve(FILE));
-        data.deleteLeftovers(generation);
-        DataDirectory.syncDirectory(data.root());
+        staging.publish();
         return state.allKeys();
     }
 
     /** Deletes everything that the restore has written. */
     public void discard() throws IOException {
-        closeRows();
-        data.delete(generation);
+        restart();
+        staging.suspend();
+        data.delete(staging.note().generation());
         data.deleteLeftovers(null);
         Files.deleteIfExists(data.root().resolve("CURRENT"));
-        Files.deleteIfExists(data.root().resolve(FILE));
+        data.deleteNote(); // last, so that the files which a crash leaves are recognized
         Files.deleteIfExists(data.root().resolve("LOCK"));
-    }
-
-    private void closeRows() {
-        RowStore open = store;
-        store = null;
-        if (open != null) {
-            open.close();
-        }
     }
 
     /** Releases the directory. An unfinished restore is kept for the next attempt. */
     @Override
     public void close() throws IOException {
         try {
-            closeRows();
-        } finally {
+ staging.suspend();
+ } finally {
             data.close();
         }
     }

@@ -37,6 +37,11 @@ public interface RowView extends AutoCloseable {
      */
     default void reading(Family family, byte[] key, byte[] last, boolean missed) {}
 
+    /** Estimates the number of rows in a column family of a checkpoint. Other views return 0. */
+    default long estimatedRows(Family family) {
+        return 0;
+    }
+
     @Override
     void close();
 }

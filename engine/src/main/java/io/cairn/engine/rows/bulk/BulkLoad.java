@@ -1,5 +1,9 @@
 package io.cairn.engine.rows.bulk;
 
+import java.util.Arrays;
+import io.cairn.engine.rows.RowCursor;
+import io.cairn.engine.rows.ReadOptions;
+import java.util.concurrent.atomic.AtomicInteger;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.RowBatch;
 import io.cairn.engine.rows.RowRange;
@@ -31,11 +35,17 @@ import org.jspecify.annotations.Nullable;
  * an early close or a crash, the directory is valid up to the last {@link #keep}, and {@link #resume} resumes from
  * there. Without such a call, the directory is unusable.
  *
+ * <p>Other threads can add rows through {@link #newWriter writers} of their own, and any thread may close the load.
+ *
  * <p><i>Confined to the loading thread.</i>
  */
 public final class BulkLoad implements RowSink, AutoCloseable {
     private static final int LEVEL_0_FILES_MAX = 12;
     private static final int WRITERS_MAX = 4;
+    private static final int PARALLELISM_MAX = 8;
+
+    /** Every {@link #keep} adds small files to SYSTEM and EXPIRES, which are compacted when there are this many. */
+    private static final int SMALL_FILES_MAX = 256;
 
     /** A key that sorts after all keys that start with a version. */
     private static final byte[] AFTER_ALL_VERSIONS = {-1};
@@ -43,12 +53,10 @@ public final class BulkLoad implements RowSink, AutoCloseable {
     private final RocksDatabase database;
     private final RocksWriter writer;
     private final SstIngester files;
-    private final NewFiles pending;
-    private final RowBatch batch = new Rows();
-    private final int writersMax;
-    private final Deque<Thread> writers = new ArrayDeque<>(); // one table each, which bounds memory
+    private final long tableBytes;
+    private final Writer own;
     private final AtomicReference<@Nullable Throwable> failure = new AtomicReference<>();
-    private int tables;
+    private final AtomicInteger tables = new AtomicInteger();
 
     private BulkLoad(Path directory, RocksOptions options, boolean isNew) {
         RocksTuning tuning = new RocksTuning(options, RocksTuning.Purpose.BULK_LOAD);
@@ -61,8 +69,20 @@ public final class BulkLoad implements RowSink, AutoCloseable {
             writer.close();
             throw e;
         }
-        this.pending = NewFiles.outsideHeap(Math.min(64 << 20, options.blockCacheBytes() / 4), this::write);
-        this.writersMax = Math.max(1, Math.min(WRITERS_MAX, options.backgroundJobs() / 2));
+        this.tableBytes = tableBytes(options);
+        // The first tables are small, so that file writing starts early.
+        this.own = new Writer(tableBytes / 8, Math.max(1, Math.min(WRITERS_MAX, options.backgroundJobs() / 2)));
+    }
+
+    /** The memory in which one writer collects rows before it writes a file. */
+    public static long tableBytes(RocksOptions options) {
+        return Math.min(64 << 20, options.blockCacheBytes() / 4);
+    }
+
+    /** The number of writers that should run at once. Each fills one table while it writes another. */
+    public static int parallelism(RocksOptions options) {
+        long fitting = options.blockCacheBytes() / (2 * tableBytes(options));
+        return (int) Math.min(fitting, Math.min(PARALLELISM_MAX, Runtime.getRuntime().availableProcessors()));
     }
 
     /** Starts a load in a new or empty directory. */
@@ -79,9 +99,8 @@ public final class BulkLoad implements RowSink, AutoCloseable {
         try {
             byte[] later = ByteBuffer.allocate(Long.BYTES).putLong(versions + 1).array();
             for (Family family : List.of(Family.ROWS, Family.SCORES)) {
-                load.writer.delete(new RowRange(family, later, AFTER_ALL_VERSIONS));
+                load.deleteFrom(family, later);
             }
-            load.writer.flush();
         } catch (RuntimeException e) {
             load.close();
             throw e;
@@ -89,27 +108,80 @@ public final class BulkLoad implements RowSink, AutoCloseable {
         return load;
     }
 
+    /** Leaves no range tombstone, which would overlap all later files and keep them out of the last level. */
+    private void deleteFrom(Family family, byte[] from) {
+        byte[] last;
+        try (RowCursor rows = database.cursor(family, from, AFTER_ALL_VERSIONS, ReadOptions.DISK_ONCE)) {
+            rows.seekToLast();
+            if (!rows.valid()) {
+                return;
+            }
+            last = rows.key();
+        }
+        writer.deleteFiles(new RowRange(family, from, Arrays.copyOf(last, last.length + 1)));
+    }
+
     @Override
     public RowBatch newBatch() {
-        return batch;
+        return own.newBatch();
     }
 
-    /** Only reports failures, because rows are consumed as soon as they are put into the batch. */
     @Override
     public void write(RowBatch rows) {
-        awaitAtMost(writersMax);
-        rows.clear();
+        own.write(rows);
     }
 
-    /**
-     * Writes a table in the background. SYSTEM rows are made durable last, so that they never describe missing rows.
-     */
-    private void write(Table table) {
-        awaitAtMost(table.family() == Family.SYSTEM ? 0 : writersMax - 1);
-        Thread thread = new Thread(() -> add(table), "bulk-" + (tables++ % writersMax + 1));
-        thread.setDaemon(true);
-        thread.start();
-        writers.add(thread);
+    /** Creates a writer for another thread. May be called from any thread. */
+    public Writer newWriter() {
+        return new Writer(tableBytes, 1);
+    }
+
+    /** Collects the rows of one thread and writes them as SST files. */
+    public final class Writer implements RowSink {
+        private final RowBatch batch;
+        private final NewFiles pending;
+        private final int threadsMax;
+        private final Deque<Thread> threads = new ArrayDeque<>(); // one table each, which bounds memory
+
+        private Writer(long firstTableBytes, int threadsMax) {
+            this.threadsMax = threadsMax;
+            this.pending = NewFiles.outsideHeap(firstTableBytes, tableBytes, this::write);
+            this.batch = new Rows(pending);
+        }
+
+        @Override
+        public RowBatch newBatch() {
+            return batch;
+        }
+
+        /** Only reports failures, because rows are consumed as soon as they are put into the batch. */
+        @Override
+        public void write(RowBatch rows) {
+            awaitAtMost(threadsMax);
+            rows.clear();
+        }
+
+        /** Writes a table in the background. SYSTEM rows are written last, so that they never describe missing rows. */
+        private void write(Table table) {
+            awaitAtMost(table.family() == Family.SYSTEM ? 0 : threadsMax - 1);
+            Thread thread = new Thread(() -> add(table), "bulk-" + (tables.getAndIncrement() % PARALLELISM_MAX + 1));
+            thread.setDaemon(true);
+            thread.start();
+            threads.add(thread);
+        }
+
+        private void awaitAtMost(int count) {
+            while (threads.size() > count) {
+                ThreadEnd.await(threads.remove());
+            }
+            requireNoFailure();
+        }
+
+        /** Makes all rows of this writer durable. */
+        public void flush() {
+            pending.finish();
+            awaitAtMost(0);
+        }
     }
 
     private void add(Table table) {
@@ -122,10 +194,7 @@ public final class BulkLoad implements RowSink, AutoCloseable {
         }
     }
 
-    private void awaitAtMost(int count) {
-        while (writers.size() > count) {
-            ThreadEnd.await(writers.remove());
-        }
+    private void requireNoFailure() {
         Throwable failed = failure.get();
         if (failed != null) {
             throw failed instanceof StorageException known
@@ -136,8 +205,12 @@ public final class BulkLoad implements RowSink, AutoCloseable {
 
     /** Makes all rows so far durable as a resume point. SYSTEM rows may be written again afterwards. */
     public void keep() {
-        pending.finish();
-        awaitAtMost(0);
+        own.flush();
+        for (Family family : List.of(Family.SYSTEM, Family.EXPIRES)) {
+            if (database.level0Files(family) > SMALL_FILES_MAX) {
+                writer.compact(family);
+            }
+        }
     }
 
     /** Makes all rows durable, compacts if necessary, and closes the load. */
@@ -162,8 +235,13 @@ public final class BulkLoad implements RowSink, AutoCloseable {
     }
 
     /** A batch that passes its rows directly to the tables. */
-    private final class Rows implements RowBatch {
+    private static final class Rows implements RowBatch {
+        private final NewFiles pending;
         private int size;
+
+        Rows(NewFiles pending) {
+            this.pending = pending;
+        }
 
         @Override
         public void putMeta(int hash, int namespace, byte[] key, byte[] row) {

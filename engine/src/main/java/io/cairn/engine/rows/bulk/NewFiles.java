@@ -38,12 +38,9 @@ public final class NewFiles implements RowFiles {
         return new NewFiles(bytes, bytes, 0, files);
     }
 
-    /**
-     * Creates a collector for a bulk load. The first tables are small, so that file writing starts early. The consumer
-     * of a table must retire its records.
-     */
-    static NewFiles outsideHeap(long bytesMax, Consumer<Table> files) {
-        return new NewFiles(bytesMax / 8, bytesMax, Long.MAX_VALUE, files);
+    /** Creates a collector for a bulk load. The consumer of a table must retire its records. */
+    static NewFiles outsideHeap(long firstBytes, long bytesMax, Consumer<Table> files) {
+        return new NewFiles(firstBytes, bytesMax, Long.MAX_VALUE, files);
     }
 
     /** Includes an extra 50% for sorting. */

@@ -116,6 +116,11 @@ final class MemoryCheckpoint implements RowView {
         return new MemoryCursor(tables[family.ordinal()], this, from, to);
     }
 
+    @Override
+    public long estimatedRows(Family family) {
+        return tables[family.ordinal()].rows();
+    }
+
     long rowsKept() {
         return Arrays.stream(saved).mapToLong(family -> family.rows.size()).sum();
     }

@@ -67,6 +67,11 @@ public final class RocksCheckpoint implements RowView {
     }
 
     @Override
+    public long estimatedRows(Family family) {
+        return database.property(family, "rocksdb.estimate-num-keys");
+    }
+
+    @Override
     public void close() {
         if (database.close() && links) {
             remove(directory);

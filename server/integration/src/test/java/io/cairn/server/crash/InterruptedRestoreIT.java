@@ -54,14 +54,14 @@ final class InterruptedRestoreIT {
         }
         Path restored = path.resolve("restored");
         Path rows = restored.resolve("gen-000001/store");
-        killWhen(restored, () -> Files.exists(restored.resolve("RESTORING")));
+        killWhen(restored, () -> Files.exists(restored.resolve("LOADING")));
         killWhen(
                 restored,
-                () -> Files.exists(restored.resolve("RESTORING"))
-                        && Files.readString(restored.resolve("RESTORING")).contains(" running")
+                () -> Files.exists(restored.resolve("LOADING"))
+                        && Files.readString(restored.resolve("LOADING")).contains(" running")
                         && Files.exists(rows));
         assertTrue(
-                Files.exists(restored.resolve("RESTORING")),
+                Files.exists(restored.resolve("LOADING")),
                 "it was done before it was killed: more commands are needed");
         try (ServerChild server = archived.startPlain("restored")) {
             assertFalse(server.listened(), "a server starts with what is not whole");

@@ -1,0 +1,83 @@
+package io.cairn.engine.directory;
+
+import io.cairn.engine.types.StoredValues;
+import java.io.IOException;
+import io.cairn.engine.rows.ReadOptions;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import io.cairn.engine.rows.Family;
+import io.cairn.engine.keyspace.CountedCursor;
+import io.cairn.engine.rows.RowCursor;
+import io.cairn.engine.keyspace.MetaRow;
+import io.cairn.engine.entry.ValueType;
+import io.cairn.engine.entry.EntrySink;
+import io.cairn.engine.rows.RowView;
+/**
+ * Consecutive keys of a checkpoint. Their meta rows have been read, and their elements are read on demand.
+ *
+ * <p><i>Confined to the calling thread.</i>
+ */
+public final class KeyRange {
+    /**
+     * A key with its meta row.
+     *
+     * @param space the key's slot in cluster mode, otherwise its database
+     */
+    public record Key(int space, int db, byte[] name, byte[] row) {}
+
+    private final RowView view;
+    private final List<Key> keys;
+    private long rowsRead;
+
+    KeyRange(RowView view, List<Key> keys) {
+        this.view = view;
+        this.keys = keys;
+    }
+
+    /** The keys in order. There is at least one. */
+    public List<Key> keys() {
+        return keys;
+    }
+
+    /** Sends one of the keys to a sink. */
+    public void drain(Key key, EntrySink sink) throws IOException {
+        rowsRead++;
+        RowView elements = MetaRow.inRows(key.row()) ? new CountingView(key) : view;
+        StoredValues.drain(key.db(), key.name(), key.row(), elements, sink);
+    }
+
+    /** The work that {@link #drain} has done so far, in the unit of {@link Checkpoint#estimatedRows}. */
+    public long rowsRead() {
+        return rowsRead;
+    }
+
+    /** Counts one row per element. A sorted set is read from SCORES, which has as many rows for it as ROWS. */
+    private final class CountingView implements RowView {
+        private final Family counted;
+
+        CountingView(Key key) {
+            counted = MetaRow.type(key.row()) == ValueType.ZSET ? Family.SCORES : Family.ROWS;
+        }
+
+        @Override
+        public byte @Nullable [] get(Family family, byte[] key, ReadOptions mode) {
+            return view.get(family, key, mode);
+        }
+
+        @Override
+        public byte @Nullable [] meta(int hash, int namespace, byte[] key, ReadOptions mode) {
+            return view.meta(hash, namespace, key, mode);
+        }
+
+        @Override
+        public RowCursor cursor(Family family, byte[] from, byte @Nullable [] to, ReadOptions mode) {
+            RowCursor cursor = view.cursor(family, from, to, mode);
+            return family == counted ? new CountedCursor(cursor, () -> rowsRead++) : cursor;
+        }
+
+        @Override
+        public void close() {
+            // The checkpoint owns the view.
+        }
+    }
+}
