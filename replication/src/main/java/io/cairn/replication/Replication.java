@@ -1,5 +1,6 @@
 package io.cairn.replication;
 
+import io.cairn.engine.directory.Staging;
 import io.cairn.engine.Engine;
 import io.cairn.replication.primary.ReplicaFeeds;
 import io.cairn.replication.quorum.Address;
@@ -239,7 +240,21 @@ public final class Replication {
         });
     }
 
+    /** Runs on the link thread, after the link has closed the files and before another link can open them. */
+    private void discardInterruptedResync() {
+        try {
+            Staging interrupted = engine.interruptedResync();
+            if (interrupted != null) {
+                LOG.info("deleting an interrupted full resync because this node is a primary");
+                interrupted.close();
+            }
+        } catch (IOException e) {
+            LOG.warn("cannot delete an interrupted full resync", e);
+        }
+    }
+
     private void promoteEngine() {
+        context.connector().execute(this::discardInterruptedResync);
         if (!engine.isReplica()) {
             return;
         }
@@ -343,7 +358,7 @@ public final class Replication {
             leader.stop();
             stopLink();
         });
-        feeds.dropAll("this node is shutting down");
+        feeds.close();
         node.close();
     }
 }

@@ -35,5 +35,11 @@ public final class Capabilities {
     /** The start of the status reply to {@link #QUORUM}. */
     public static final String QUORUM_REPLY = "QUORUM ";
 
+    /**
+     * The replica accepts a snapshot in chunks, which the primary announces with a {@link ChunkedSnapshot}. A replica
+     * that has part of one appends {@code :token:position}.
+     */
+    public static final String SNAPSHOT_CHUNKS = "snapshot-chunks";
+
     private Capabilities() {}
 }

@@ -19,6 +19,8 @@ import org.jspecify.annotations.Nullable;
  * @param databases number of databases
  * @param clusterNodeId this node's cluster node id, or null
  * @param backupFollower backup-follower: see {@link Capabilities#BACKUP_FOLLOWER}
+ * @param fullSyncBytesPerSecond repl-full-sync-max-bytes-per-second, or 0 for no limit
+ * @param fullSyncRetentionMillis repl-full-sync-retention-seconds: how long an interrupted full resync can be resumed
  */
 public record ReplicationSettings(
         int listeningPort,
@@ -31,10 +33,10 @@ public record ReplicationSettings(
         long replicaLogBytesMax,
         int databases,
         @Nullable String clusterNodeId,
-        boolean backupFollower) {
+        boolean backupFollower, long fullSyncBytesPerSecond, long fullSyncRetentionMillis) {
     /** The defaults for a node that listens on the given port. */
     public static ReplicationSettings defaults(int listeningPort) {
         return new ReplicationSettings(
-                listeningPort, null, null, null, 60_000, 10_000, true, 16L << 30, 16, null, false);
+                listeningPort, null, null, null, 60_000, 10_000, true, 16L << 30, 16, null, false, 0, 1_800_000);
     }
 }

@@ -1,5 +1,6 @@
 package io.cairn.replication.primary;
 
+import io.cairn.replication.peer.SyncProgress;
 import io.cairn.engine.directory.Checkpoint;
 import io.cairn.replication.peer.PeerChannel;
 import io.cairn.replication.quorum.Eligibility;
@@ -65,6 +66,8 @@ public final class ReplicaFeed {
     private volatile long lastReceivedMillis;
     private long sentPosition; // WAL position up to which data was queued for sending
     private volatile @Nullable SnapshotSender sender;
+    private volatile @Nullable SyncProgress progress;
+    private volatile @Nullable String token; // identifies the transfer of a snapshot in chunks
     private volatile @Nullable Pin pin;
     private SharedCheckpoints.@Nullable Lease lease;
     private @Nullable WalReader reader;
@@ -112,6 +115,15 @@ public final class ReplicaFeed {
     /** The wall-clock time of the last message from the replica. */
     public long lastReceivedMillis() {
         return lastReceivedMillis;
+    }
+
+    /** The progress of the snapshot, or null if the replica is not in a full resync or the checkpoint is not ready. */
+    public @Nullable SyncProgress progress() {
+        return progress;
+    }
+
+    boolean isTransfer(String withToken) {
+        return withToken.equals(token);
     }
 
     /** The options that the replica announced. */
@@ -167,6 +179,12 @@ public final class ReplicaFeed {
 
     private void goOnline(long position) throws IOException {
         WalReader opened = wal.replicaReader(position);
+        SharedCheckpoints.Lease held = lease;
+        lease = null;
+        progress = null;
+        if (held != null) {
+            held.close();
+        }
         caughtUpOffset = caughtUpOffset < 0 ? caughtUpOffset : wal.end();
         reader = opened;
         sentPosition = position;
@@ -175,6 +193,12 @@ public final class ReplicaFeed {
     }
 
     // ---- full resync
+
+    /** Takes responsibility for a lease, which is suspended if the connection closes. */
+    void hold(SharedCheckpoints.Lease held) {
+        lease = held;
+        token = held.token();
+    }
 
     /**
      * Starts the full resync once the checkpoint exists. Returns false if the connection was closed in the meantime.
@@ -186,12 +210,13 @@ public final class ReplicaFeed {
         Checkpoint checkpoint = held.checkpoint();
         long offset = checkpoint.state().offset();
         replicationId = checkpoint.state().identity().id();
-        lease = held;
+ hold(held);
         if (!hello.rdbOnly()) {
             pin = wal.pin(offset);
             caughtUpOffset = Long.MAX_VALUE;
         }
         sender = withSender;
+ progress = withSender.progress();
         acknowledged = offset;
         resyncAnnounced = true;
         if (isPsync) {
@@ -201,20 +226,22 @@ public final class ReplicaFeed {
         return true;
     }
 
-    /** Called when the snapshot has been sent. */
-    void sent(boolean withMark) throws IOException {
+    /** Called when the snapshot has been sent. One in chunks stays resumable until the replica acknowledges it. */
+    void sent(boolean awaitsAck) throws IOException {
         sender = null;
         SharedCheckpoints.Lease held = lease;
-        lease = null;
         if (held == null || state == State.CLOSED) {
             return;
         }
         long offset = held.checkpoint().state().offset();
-        held.close();
+ if (token == null) {
+ lease = null;
+ held.close();
+ }
         sentPosition = offset;
         if (hello.rdbOnly()) {
             state(State.WAIT_ACK, "only the snapshot was requested");
-        } else if (withMark) {
+        } else if (awaitsAck) {
             state(State.WAIT_ACK, "offset=" + offset);
         } else {
             goOnline(offset);
@@ -256,6 +283,10 @@ public final class ReplicaFeed {
     /** Handles a bare newline, which a busy replica sends as a keepalive. */
     public void onKeepalive(long nowMillis) {
         lastReceivedMillis = nowMillis;
+        SnapshotSender sending = sender;
+        if (sending != null && token != null) {
+            sending.output().replicaIsBusy();
+        }
         FeedQuorum attached = quorum;
         if (attached != null) {
             attached.heard(nowMillis);
@@ -266,7 +297,7 @@ public final class ReplicaFeed {
     public void onWritable() {
         SnapshotSender sending = sender;
         if (sending != null) {
-            sending.writable();
+            sending.output().writable();
         } else {
             pump();
         }
@@ -338,7 +369,7 @@ public final class ReplicaFeed {
 
     /** Periodic work: sends keepalives before a snapshot, and enforces the timeout and the limit on retained WAL. */
     void tick(long nowMillis, long timeoutMillis, long logBytesMax) {
-        if (isSilent() && nowMillis - keepaliveMillis >= KEEPALIVE_MILLIS) {
+        if (allowsKeepalive() && nowMillis - keepaliveMillis >= KEEPALIVE_MILLIS) {
             keepaliveMillis = nowMillis;
             peer.send("\n");
         }
@@ -367,15 +398,19 @@ public final class ReplicaFeed {
                     state,
                     wait);
         }
+        SharedCheckpoints.Lease held = lease;
+        if (held != null) {
+            held.close(Resync.Reason.RESUME_WAL_LIMIT);
+        }
         drop(reason);
     }
 
-    /** Whether nothing is being sent, because the checkpoint or the temporary snapshot file is still being created. */
-    private boolean isSilent() {
+    /** Whether the replica ignores a newline now, which it does before a snapshot and between chunks. */
+    private boolean allowsKeepalive() {
         SnapshotSender sending = sender;
         return state == State.WAIT_SNAPSHOT
                 ? !resyncAnnounced
-                : state == State.SEND_SNAPSHOT && sending != null && !sending.hasBegun();
+                : state == State.SEND_SNAPSHOT && sending != null && sending.output().allowsKeepalive();
     }
 
     /** Closes the feed and its connection, and logs the reason. */
@@ -396,9 +431,9 @@ public final class ReplicaFeed {
         SharedCheckpoints.Lease held = lease;
         lease = null;
         if (held != null) {
-            held.close();
-        }
-        Pin pinned = pin;
+            held.suspend();
+ }
+ Pin pinned = pin;
         pin = null;
         if (pinned != null) {
             pinned.close();

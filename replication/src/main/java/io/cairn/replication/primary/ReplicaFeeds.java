@@ -1,5 +1,7 @@
 package io.cairn.replication.primary;
 
+import java.util.function.BooleanSupplier;
+import io.cairn.snapshot.chunk.ChunkPosition;
 import io.cairn.engine.Engine;
 import io.cairn.engine.keyspace.CommandBatch;
 import io.cairn.engine.replay.UnconfirmedTail;
@@ -53,6 +55,7 @@ public final class ReplicaFeeds {
     private final Executor snapshots;
     private final LongSupplier wallMillis;
     private final SharedCheckpoints checkpoints;
+ private final SnapshotThrottle throttle;
     private final CopyOnWriteArrayList<ReplicaFeed> feeds = new CopyOnWriteArrayList<>();
     private final AckWaiters waiters = new AckWaiters(this);
     private final FullSyncBackoff fullSyncBackoff = new FullSyncBackoff();
@@ -80,7 +83,8 @@ public final class ReplicaFeeds {
         this.settings = settings;
         this.snapshots = snapshots;
         this.wallMillis = wallMillis;
-        this.checkpoints = new SharedCheckpoints(engine, snapshots);
+        this.checkpoints = new SharedCheckpoints(engine, settings, snapshots, wallMillis);
+ this.throttle = new SnapshotThrottle(settings, wallMillis);
         this.batch = new CommandBatch(engine.context(), true);
         for (Resync.Reason reason : Resync.Reason.values()) {
             decisions.put(reason, new LongAdder());
@@ -90,6 +94,16 @@ public final class ReplicaFeeds {
     /** Lets the replicas that connect from now on take part in the failover protocol. */
     public void reportTo(Leader primary) {
         leader = primary;
+    }
+
+    /** Makes the senders of snapshots slow down while the condition holds. */
+    public void yieldWhile(BooleanSupplier clientsWait) {
+        throttle.yieldWhile(clientsWait);
+    }
+
+    /** The number of interrupted full resyncs whose checkpoint and WAL are retained. */
+    public int retainedSnapshots() {
+        return checkpoints.retained();
     }
 
     /** Whether there are replicas, or clients that wait for replicas. */
@@ -159,6 +173,11 @@ public final class ReplicaFeeds {
             peer.send("-NOMASTERLINK " + retryReason + "\r\n"); // replicas retry after this error
             return null;
         }
+        ResumeRequest request = resync.partial() || !sendsChunks(hello, id != null) ? null : ResumeRequest.of(hello);
+        SharedCheckpoints.Lease resumed = request == null ? null : resume(feed, request.token());
+        if (request != null) {
+            resync = new Resync(false, -1, resumed != null ? Resync.Reason.RESUMED : checkpoints.reasonNotResumed(request.token()));
+        }
         count(resync, feed, ids, offset, identity, wal);
         if (!hello.rdbOnly()) {
             engine.context().followed();
@@ -169,9 +188,36 @@ public final class ReplicaFeeds {
             return null;
         }
         if (!resync.partial() || !startPartialResync(feed, resync, identity, wal)) {
-            snapshots.execute(() -> fullResync(feed, id != null));
+            ChunkPosition start = request != null && resumed != null ? request.position() : ChunkPosition.START;
+            Resync.Reason reason = resync.partial() ? Resync.Reason.TOO_OLD : resync.reason();
+            snapshots.execute(() -> fullResync(feed, id != null, resumed, start, reason));
+        }
+        if (resumed == null && hello.chunks() != null) {
+            checkpoints.forget(feed.name()); // after a partial resync has pinned the WAL
         }
         return feed;
+    }
+
+    private boolean sendsChunks(ReplicaHello hello, boolean isPsync) {
+        return hello.chunks() != null
+                && isPsync
+                && settings.get().diskless()
+                && !hello.rdbOnly()
+                && hello.contents() == ReplicaHello.Contents.ALL;
+    }
+
+    /** Hands an interrupted transfer to a new feed, and drops its earlier connection. Returns null if it is gone. */
+    private SharedCheckpoints.@Nullable Lease resume(ReplicaFeed feed, String token) {
+        SharedCheckpoints.Lease lease = checkpoints.resume(feed.name(), token);
+        for (ReplicaFeed earlier : feeds) {
+            if (earlier.isTransfer(token)) {
+                earlier.peer().execute(() -> earlier.drop("the replica has connected again"));
+            }
+        }
+        if (lease != null) {
+            feed.hold(lease);
+        }
+        return lease;
     }
 
     /**
@@ -252,7 +298,7 @@ public final class ReplicaFeeds {
                 identity.previousEnd(),
                 wal.start(),
                 wal.end());
-        if (!resync.partial() && resync.reason() != Resync.Reason.REQUESTED) {
+        if (!resync.partial() && resync.reason() != Resync.Reason.REQUESTED && resync.reason() != Resync.Reason.RESUMED) {
             lastRefused = "replica=" + feed.name() + ",reason="
                     + resync.reason().code() + ",id=" + id + ",offset=" + offset + ",own_id="
                     + identity.id() + ",own_offset=" + wal.end();
@@ -296,48 +342,69 @@ public final class ReplicaFeeds {
         }
     }
 
-    private void fullResync(ReplicaFeed feed, boolean isPsync) {
-        SharedCheckpoints.@Nullable Lease lease = null;
-        PeerChannel peer = feed.peer();
+    /**
+     * Sends a snapshot; runs on its own thread.
+     *
+     * @param resumed the lease of the transfer to continue at {@code start}, or null for a new transfer
+     */
+    private void fullResync(
+            ReplicaFeed feed, boolean isPsync, SharedCheckpoints.@Nullable Lease resumed, ChunkPosition start, Resync.Reason reason) {
+        SharedCheckpoints.Lease lease = resumed;
+        SnapshotOutput output = null;
         try {
-            ReplicationSettings now = settings.get();
-            SharedCheckpoints.Lease acquired = feed.hello().rdbOnly()
-                    ? checkpoints.acquireUnshared()
-                    : checkpoints.acquire(now.replicaLogBytesMax() / 2);
-            lease = acquired;
-            SnapshotSender sender = new SnapshotSender(peer, now.timeoutMillis(), feed.hello());
-            boolean withMark = feed.hello().eof() && now.diskless() && isPsync;
-            onPeerThread(feed, () -> {
-                if (!feed.begin(acquired, sender, isPsync)) {
-                    acquired.close();
-                    sender.cancel();
-                }
-            });
-            long startedMillis = wallMillis.getAsLong();
-            var header = SnapshotSender.header(acquired.checkpoint(), startedMillis);
-            if (withMark) {
-                sender.sendUntilMark(
-                        acquired.checkpoint(), engine.options().newId().get(), header);
-            } else {
-                sender.sendWithLength(acquired.checkpoint(), engine.options().directory(), header);
-            }
-            LOG.info(
-                    "snapshot sent replica={} keys={} bytes={} millis={}",
-                    feed.name(),
-                    acquired.checkpoint().keys(),
-                    sender.sentBytes(),
-                    wallMillis.getAsLong() - startedMillis);
-            onPeerThread(feed, () -> feed.sent(withMark));
+            lease = resumed != null ? resumed : acquire(feed, isPsync);
+            long offset = lease.checkpoint().state().offset();
+            output = new SnapshotOutput(
+                    feed.peer(), settings.get().timeoutMillis(), throttle, wallMillis, () -> engine.offset() - offset);
+            SnapshotSender sender = new SnapshotSender(feed.name(), feed.hello(), lease.checkpoint(), start, output, wallMillis);
+            send(feed, lease, sender, isPsync, reason);
         } catch (IOException | RuntimeException | Error e) {
             LOG.warn("cannot send snapshot replica={} reason=\"{}\"", feed.name(), e.toString());
-            SharedCheckpoints.Lease unused = lease;
-            peer.execute(() -> {
-                feed.drop("cannot send snapshot");
-                if (unused != null) {
-                    unused.close();
+            // A closed connection has suspended the lease already. A checkpoint that cannot be read is not retained.
+            SharedCheckpoints.Lease unusable = output != null && output.hasTimedOut() ? null : lease;
+            feed.peer().execute(() -> {
+                if (unusable != null) {
+                    unusable.close();
                 }
+                feed.drop("cannot send snapshot");
             });
         }
+    }
+
+    private SharedCheckpoints.Lease acquire(ReplicaFeed feed, boolean isPsync) throws IOException {
+        if (feed.hello().rdbOnly()) {
+            return checkpoints.acquireUnshared(feed.name());
+        }
+        return checkpoints.acquire(feed.name(), sendsChunks(feed.hello(), isPsync) ? engine.options().newId().get() : null);
+    }
+
+    private void send(
+            ReplicaFeed feed, SharedCheckpoints.Lease lease, SnapshotSender sender, boolean isPsync, Resync.Reason reason)
+            throws IOException {
+        String token = lease.token();
+        boolean withMark = feed.hello().eof() && settings.get().diskless() && isPsync;
+        onPeerThread(feed, () -> {
+            if (!feed.begin(lease, sender, isPsync)) {
+                lease.close();
+                sender.cancel();
+            }
+        });
+        long startedMillis = wallMillis.getAsLong();
+        if (token != null) {
+            sender.sendChunks(token, reason, snapshots);
+        } else if (withMark) {
+            sender.sendUntilMark(engine.options().newId().get(), sender.header(startedMillis));
+        } else {
+            sender.sendWithLength(engine.options().directory(), sender.header(startedMillis));
+        }
+        sender.progress().finish();
+        onPeerThread(feed, () -> feed.sent(token != null || withMark));
+        LOG.info(
+                "snapshot sent replica={} keys={} bytes={} millis={}",
+                feed.name(),
+                lease.checkpoint().keys(),
+                sender.output().sentBytes(),
+                wallMillis.getAsLong() - startedMillis);
     }
 
     private interface PeerTask {
@@ -377,6 +444,12 @@ public final class ReplicaFeeds {
         for (ReplicaFeed feed : feeds) {
             feed.peer().execute(() -> feed.drop(reason));
         }
+    }
+
+    /** Disconnects all replicas and deletes all checkpoints. */
+    public void close() {
+        dropAll("this node is shutting down");
+        checkpoints.close();
     }
 
     private synchronized void watch(Wal wal) {
@@ -470,6 +543,7 @@ public final class ReplicaFeeds {
             feed.peer().execute(() -> feed.tick(now, current.timeoutMillis(), current.replicaLogBytesMax()));
         }
         waiters.tick(now);
+ checkpoints.tick();
         ping(now, current.pingPeriodMillis());
         boolean keepsOffset = quiet || engine.context().isPaused(); // a replica may be catching up with a fixed offset
         long committed = keepsOffset ? -1 : engine.context().committed().takeUnrecorded();

@@ -26,6 +26,7 @@ import org.jspecify.annotations.Nullable;
  *     {@link Capabilities#ID})
  * @param backupFollower whether it announced capa {@link Capabilities#BACKUP_FOLLOWER}
  * @param greeting its greeting in the failover protocol (capa {@link Capabilities#QUORUM}), or null
+ * @param chunks what follows the name of capa {@link Capabilities#SNAPSHOT_CHUNKS}, or null if it was not announced
  */
 public record ReplicaHello(
         int listeningPort,
@@ -38,7 +39,8 @@ public record ReplicaHello(
         boolean formerIds,
         List<String> ids,
         boolean backupFollower,
-        @Nullable Greeting greeting) {
+        @Nullable Greeting greeting,
+ @Nullable String chunks) {
     /** What a snapshot contains (rdb-filter-only). */
     public enum Contents {
         ALL,
@@ -48,7 +50,7 @@ public record ReplicaHello(
 
     /** The defaults for a replica that announced nothing. */
     public static final ReplicaHello NONE = new ReplicaHello(
-            0, null, false, false, false, Contents.ALL, RdbDialect.COMMON, false, List.of(), false, null);
+            0, null, false, false, false, Contents.ALL, RdbDialect.COMMON, false, List.of(), false, null, null);
 
     /** Makes a defensive copy of the ids. */
     public ReplicaHello {
@@ -68,13 +70,13 @@ public record ReplicaHello(
     /** Returns a copy with the given greeting. */
     public ReplicaHello withGreeting(Greeting sent) {
         return new ReplicaHello(
-                listeningPort, ip, eof, psync2, rdbOnly, contents, dialect, formerIds, ids, backupFollower, sent);
+                listeningPort, ip, eof, psync2, rdbOnly, contents, dialect, formerIds, ids, backupFollower, sent, chunks);
     }
 
     /** Returns a copy with the given port. */
     public ReplicaHello withPort(int port) {
         return new ReplicaHello(
-                port, ip, eof, psync2, rdbOnly, contents, dialect, formerIds, ids, backupFollower, greeting);
+                port, ip, eof, psync2, rdbOnly, contents, dialect, formerIds, ids, backupFollower, greeting, chunks);
     }
 
     /** Returns a copy with the given address. */
@@ -90,13 +92,14 @@ public record ReplicaHello(
                 formerIds,
                 ids,
                 backupFollower,
-                greeting);
+                greeting, chunks);
     }
 
     /** Returns a copy with an additional capability. Unknown capabilities are ignored. */
     public ReplicaHello withCapability(String name) {
         String known = name.toLowerCase(Locale.ROOT);
-        List<String> all = new ArrayList<>(ids);
+        boolean isChunks = known.equals(Capabilities.SNAPSHOT_CHUNKS) || known.startsWith(Capabilities.SNAPSHOT_CHUNKS + ":");
+ List<String> all = new ArrayList<>(ids);
         if (known.startsWith(Capabilities.ID) && all.size() < Capabilities.MAX_IDS) {
             all.add(known.substring(Capabilities.ID.length()));
         }
@@ -112,8 +115,7 @@ public record ReplicaHello(
                         : atLeast(known.equals("rdb-channel-repl") ? RdbDialect.REDIS_8 : RdbDialect.COMMON),
                 formerIds || known.equals(Capabilities.FORMER_IDS),
                 all,
-                backupFollower || known.equals(Capabilities.BACKUP_FOLLOWER),
-                greeting);
+                backupFollower || known.equals(Capabilities.BACKUP_FOLLOWER), greeting, isChunks ? known.substring(Capabilities.SNAPSHOT_CHUNKS.length()) : chunks);
     }
 
     /** Returns a copy for the version that a Valkey replica announced, such as 9.1.0. An invalid version is ignored. */
@@ -130,7 +132,7 @@ public record ReplicaHello(
                 formerIds,
                 ids,
                 backupFollower,
-                greeting);
+                greeting, chunks);
     }
 
     private RdbDialect atLeast(RdbDialect other) {
@@ -140,7 +142,7 @@ public record ReplicaHello(
     /** Returns a copy with the given rdb-only flag. */
     public ReplicaHello withRdbOnly(boolean only) {
         return new ReplicaHello(
-                listeningPort, ip, eof, psync2, only, contents, dialect, formerIds, ids, backupFollower, greeting);
+                listeningPort, ip, eof, psync2, only, contents, dialect, formerIds, ids, backupFollower, greeting, chunks);
     }
 
     /**
@@ -161,12 +163,12 @@ public record ReplicaHello(
                         formerIds,
                         ids,
                         backupFollower,
-                        greeting);
+                        greeting, chunks);
     }
 
     /** Returns a copy with the given snapshot contents. */
     public ReplicaHello withContents(Contents only) {
         return new ReplicaHello(
-                listeningPort, ip, eof, psync2, rdbOnly, only, dialect, formerIds, ids, backupFollower, greeting);
+                listeningPort, ip, eof, psync2, rdbOnly, only, dialect, formerIds, ids, backupFollower, greeting, chunks);
     }
 }

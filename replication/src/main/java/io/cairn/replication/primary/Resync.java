@@ -35,7 +35,19 @@ public record Resync(boolean partial, long position, Reason reason) {
         /** The replica is ahead of this node, which is itself a replica and will catch up. It must retry later. */
         BEHIND,
         /** The replica's last full resync exceeded the limit on retained WAL. It must retry later. */
-        TOO_SLOW;
+        TOO_SLOW,
+        /** The replica continues an interrupted full resync. */
+        RESUMED,
+        /** The interrupted full resync was not resumed within the retention time. */
+        RESUME_EXPIRED,
+        /** The interrupted full resync exceeded the limit on retained WAL. */
+        RESUME_WAL_LIMIT,
+        /** The checkpoint of the interrupted full resync was deleted because disk space was low. */
+        RESUME_DISK_SPACE,
+        /** This node's replication ID or WAL has been replaced since the interrupted full resync began. */
+        RESUME_HISTORY_CHANGED,
+        /** This node does not know the interrupted full resync, for example because it has restarted. */
+        RESUME_UNKNOWN;
 
         /** The name used in logs, INFO and metrics. */
         public String code() {

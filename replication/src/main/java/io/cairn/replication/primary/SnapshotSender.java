@@ -1,5 +1,15 @@
 package io.cairn.replication.primary;
 
+import io.cairn.replication.peer.SyncProgress;
+import io.cairn.snapshot.chunk.Chunk;
+import org.jspecify.annotations.Nullable;
+import java.util.function.LongSupplier;
+import io.cairn.replication.peer.ChunkedSnapshot;
+import io.cairn.snapshot.chunk.ChunkPosition;
+import io.cairn.engine.directory.KeyScan;
+import io.cairn.engine.directory.KeyRange;
+import io.cairn.snapshot.chunk.ChunkSource;
+import java.util.concurrent.Executor;
 import io.cairn.engine.directory.Checkpoint;
 import io.cairn.engine.keyspace.AppliedState;
 import io.cairn.replication.peer.PeerChannel;
@@ -22,53 +32,100 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sends a checkpoint to a replica as an RDB stream, at the rate at which the replica reads it.
+ * Sends a checkpoint to a replica as RDB data.
  *
  * <pre>
+ *   between Cairn nodes: {@link ChunkedSnapshot} CRLF  {@link Chunk}*
  *   with capa eof:   "$EOF:" mark(40) CRLF  rdb  mark(40)
  *   else:            "$" length CRLF  rdb                       written to a file first to find its length
  * </pre>
  *
- * <p><i>Confined to a snapshot thread</i>, except for {@link #writable} and {@link #cancel}.
+ * <p><i>Confined to a snapshot thread</i>, except for {@link #output}, {@link #progress} and {@link #cancel}.
  */
-final class SnapshotSender implements RdbOutput {
+final class SnapshotSender {
     private static final Logger LOG = LoggerFactory.getLogger(SnapshotSender.class);
     private static final int COPY_BYTES = 256 << 10;
 
+    private static final int RANGE_BYTES = 64 << 10;
+    private static final int ENCODERS_MAX = 8;
+
+    private final String replica;
+    private final Checkpoint checkpoint;
     private final RdbWriteOptions options;
     private final ReplicaHello.Contents contents;
-    private final PeerChannel peer;
-    private final long timeoutMillis;
-    private final ReentrantLock lock = new ReentrantLock();
-    private final Condition changed = lock.newCondition();
-    private boolean canSend = true; // guarded by lock
-    private boolean cancelled; // guarded by lock
-    private long sentBytes;
-    private boolean begun; // confined to the connection's thread
+    private final SnapshotOutput output;
+    private final ChunkPosition start;
+    private final long rows;
+    private final SyncProgress progress;
+    private volatile @Nullable ChunkSource chunks;
+    private @Nullable KeyRange range; // being written to a plain RDB stream, after earlierRows
+    private long earlierRows;
 
-    SnapshotSender(PeerChannel peer, long timeoutMillis, ReplicaHello hello) {
+    /** @param start the position from which chunks are sent */
+    SnapshotSender(
+            String replica, ReplicaHello hello, Checkpoint checkpoint, ChunkPosition start, SnapshotOutput output, LongSupplier wallMillis) {
+        this.replica = replica;
+        this.checkpoint = checkpoint;
         this.options = RdbWriteOptions.STREAM.withDialect(hello.dialect());
         this.contents = hello.contents();
-        this.peer = peer;
-        this.timeoutMillis = timeoutMillis;
+        this.output = output;
+        this.start = start;
+        this.rows = checkpoint.estimatedRows();
+        this.progress = new SyncProgress(start.rows(), rows, wallMillis);
     }
 
-    long sentBytes() {
-        return sentBytes;
+    SnapshotOutput output() {
+        return output;
     }
 
-    void sendUntilMark(Checkpoint checkpoint, String mark, RdbHeader header) throws IOException {
-        write(text("$EOF:" + mark + "\r\n"));
-        drain(checkpoint, header, this);
-        write(text(mark));
+    SyncProgress progress() {
+        return progress;
     }
 
-    void sendWithLength(Checkpoint checkpoint, Path directory, RdbHeader header) throws IOException {
+    /** Makes the sender fail with an exception. */
+    void cancel() {
+        output.cancel();
+        ChunkSource source = chunks;
+        if (source != null) {
+            source.cancel();
+        }
+    }
+
+    /** Sends chunks, which are encoded on all processors but one. */
+    void sendChunks(String token, Resync.Reason reason, Executor threads) throws IOException {
+        AppliedState state = checkpoint.state();
+        String line = new ChunkedSnapshot(token, state.streamDb(), rows, state.hasSlots(), reason.code()).encode();
+        output.send(text(line + "\r\n"), !start.isEnd());
+        int encoders = Math.max(1, Math.min(ENCODERS_MAX, Runtime.getRuntime().availableProcessors() - 1));
+        try (ChunkSource source = ChunkSource.start(checkpoint, start, threads, encoders)) {
+            chunks = source;
+            for (ChunkPosition position = start; !position.isEnd(); ) {
+                Chunk chunk = source.next();
+                position = chunk.end(position);
+                output.send(chunk.bytes(), !position.isEnd());
+                advance(position.rows());
+            }
+        }
+    }
+
+    private void advance(long doneRows) {
+        if (progress.advance(doneRows)) {
+            LOG.info("sending snapshot replica={} {} bytes={}", replica, progress, output.sentBytes());
+        }
+    }
+
+    void sendUntilMark(String mark, RdbHeader header) throws IOException {
+        output.write(text("$EOF:" + mark + "\r\n"));
+        drain(header, output);
+        output.write(text(mark));
+    }
+
+    void sendWithLength(Path directory, RdbHeader header) throws IOException {
         Path file = Files.createTempFile(directory, "temp-repl-", ".rdb");
         try (FileChannel channel = FileChannel.open(
                 file, StandardOpenOption.READ, StandardOpenOption.WRITE, StandardOpenOption.DELETE_ON_CLOSE)) {
-            drain(checkpoint, header, RdbOutput.to(channel));
-            write(text("$" + channel.size() + "\r\n"));
+            drain(header, RdbOutput.to(channel));
+            output.write(text("$" + channel.size() + "\r\n"));
             ByteBuffer buffer = ByteBuffer.allocateDirect(COPY_BYTES);
             for (long at = 0; at < channel.size(); ) {
                 buffer.clear();
@@ -77,14 +134,14 @@ final class SnapshotSender implements RdbOutput {
                     throw new IOException("snapshot file " + file + " was truncated while it was being sent");
                 }
                 at += read;
-                write(buffer.flip());
+                output.write(buffer.flip());
             }
         } finally {
             Files.deleteIfExists(file);
         }
     }
 
-    static RdbHeader header(Checkpoint checkpoint, long wallMillis) {
+    RdbHeader header(long wallMillis) {
         AppliedState state = checkpoint.state();
         return new RdbHeader(
                 wallMillis / 1000,
@@ -92,14 +149,17 @@ final class SnapshotSender implements RdbOutput {
                 new RdbOrigin(state.identity().id(), state.offset(), state.streamDb()));
     }
 
-    private void drain(Checkpoint checkpoint, RdbHeader header, RdbOutput output) throws IOException {
-        RdbWriter writer = new RdbWriter(output, options);
+    private void drain(RdbHeader header, RdbOutput destination) throws IOException {
+        RdbWriter writer = new RdbWriter(bytes -> {
+ destination.write(bytes);
+ advance(rowsDone());
+}, options);
         writer.header(header);
         if (contents != ReplicaHello.Contents.NOTHING) {
             checkpoint.drainLibraries(writer);
         }
         if (contents == ReplicaHello.Contents.ALL) {
-            drainKeys(checkpoint, writer);
+            drainKeys(writer);
         }
         writer.finish();
         if (writer.untimedHashes() > 0) {
@@ -116,90 +176,31 @@ final class SnapshotSender implements RdbOutput {
         }
     }
 
-    private static void drainKeys(Checkpoint checkpoint, RdbWriter writer) throws IOException {
+    private void drainKeys(RdbWriter writer) throws IOException {
         checkpoint.drainImports(writer);
         AppliedState state = checkpoint.state();
-        for (int db = 0; db < state.databases(); db++) {
-            if (state.keys(db) > 0) {
-                writer.database(db, state.keys(db), state.expires(db));
-                checkpoint.drain(db, writer);
+        int db = -1;
+        try (KeyScan scan = checkpoint.scan(0, new byte[0])) {
+            for (KeyRange next = scan.next(RANGE_BYTES); next != null; next = scan.next(RANGE_BYTES)) {
+                earlierRows = rowsDone();
+                range = next;
+                for (KeyRange.Key key : next.keys()) {
+                    if (key.db() != db) {
+                        db = key.db();
+                        writer.database(db, state.keys(db), state.expires(db));
+                    }
+                    next.drain(key, writer);
+                }
             }
         }
+    }
+
+    private long rowsDone() {
+        return earlierRows + (range == null ? 0 : range.rowsRead());
     }
 
     private static ByteBuffer text(String text) {
         return ByteBuffer.wrap(text.getBytes(StandardCharsets.US_ASCII));
     }
 
-    /** Passes bytes to the connection's thread, blocking while the connection is not writable. */
-    @Override
-    public void write(ByteBuffer bytes) throws IOException {
-        awaitWritable();
-        ByteBuffer copy = ByteBuffer.allocate(bytes.remaining());
-        sentBytes += bytes.remaining();
-        copy.put(bytes).flip();
-        lock.lock();
-        try {
-            canSend = false;
-        } finally {
-            lock.unlock();
-        }
-        peer.execute(() -> {
-            begun = true;
-            peer.send(copy);
-            if (peer.isWritable()) {
-                writable();
-            }
-        });
     }
-
-    private void awaitWritable() throws IOException {
-        lock.lock();
-        try {
-            long left = TimeUnit.MILLISECONDS.toNanos(timeoutMillis);
-            while (!canSend && !cancelled) {
-                if (left <= 0) {
-                    throw new IOException("the replica read no data for " + timeoutMillis + " ms");
-                }
-                left = changed.awaitNanos(left);
-            }
-            if (cancelled) {
-                throw new IOException("the connection to the replica was closed");
-            }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            throw new IOException("interrupted while sending a snapshot", e);
-        } finally {
-            lock.unlock();
-        }
-    }
-
-    /** Signals that the connection is writable again. Called on the connection's thread. */
-    void writable() {
-        lock.lock();
-        try {
-            canSend = true;
-            changed.signalAll();
-        } finally {
-            lock.unlock();
-        }
-    }
-
-    /**
-     * Whether the first bytes were sent, after which no keepalive may be inserted. Called on the connection's thread.
-     */
-    boolean hasBegun() {
-        return begun;
-    }
-
-    /** Makes the sender fail with an exception. May be called from any thread. */
-    void cancel() {
-        lock.lock();
-        try {
-            cancelled = true;
-            changed.signalAll();
-        } finally {
-            lock.unlock();
-        }
-    }
-}

@@ -17,6 +17,9 @@ public final class LinkStatistics {
     private final AtomicLong fullResyncs = new AtomicLong();
     private final AtomicLong requested = new AtomicLong();
     private final AtomicLong refused = new AtomicLong();
+    private final AtomicLong resumed = new AtomicLong();
+    private final AtomicLong corruptChunks = new AtomicLong();
+    private volatile @Nullable String lastRestartReason;
     private volatile long downSinceMillis;
     private volatile long upSinceMillis;
     private volatile @Nullable String lastRefused;
@@ -61,6 +64,33 @@ public final class LinkStatistics {
     /** The last partial resync that the primary refused, formatted for INFO, or null if there was none. */
     public @Nullable String lastRefused() {
         return lastRefused;
+    }
+
+    /** The number of times that an interrupted full resync was resumed. */
+    public long fullResyncsResumed() {
+        return resumed.get();
+    }
+
+    /** The reason code for which an interrupted full resync last started over, or null if none did. */
+    public @Nullable String lastRestartReason() {
+        return lastRestartReason;
+    }
+
+    /** The number of snapshot chunks that failed verification and were requested again. */
+    public long corruptChunks() {
+        return corruptChunks.get();
+    }
+
+    void fullResyncResumed() {
+        resumed.incrementAndGet();
+    }
+
+    void fullResyncRestarted(String reason) {
+        lastRestartReason = reason;
+    }
+
+    void corruptChunk() {
+        corruptChunks.incrementAndGet();
     }
 
     /** The total duration of the outages that have ended. */

@@ -1,5 +1,7 @@
 package io.cairn.replication.replica;
 
+import io.cairn.replication.peer.SyncProgress;
+import io.cairn.snapshot.chunk.CorruptChunkException;
 import io.cairn.engine.Engine;
 import io.cairn.engine.directory.Staging;
 import io.cairn.engine.replay.Applier;
@@ -49,7 +51,7 @@ public final class ReplicaLink {
     private volatile LinkState state = LinkState.CONNECT;
     private volatile long lastReceivedMillis;
     private volatile boolean stopped;
-    private volatile @Nullable SnapshotDownload transfer;
+    private volatile @Nullable Download transfer; // null until the snapshot is announced
 
     private @Nullable PeerChannel channel;
     private int attempt;
@@ -66,7 +68,8 @@ public final class ReplicaLink {
     private final ResyncPolicy resync;
     private final Voter voter;
     private LinkQuorum quorum;
-    private long snapshotOffset;
+    private final Downloads downloads;
+ private SnapshotPoint snapshot = new SnapshotPoint("", 0); // from the last +FULLRESYNC
 
     /**
      * Creates a link without starting it.
@@ -97,6 +100,7 @@ public final class ReplicaLink {
         this.historyChanged = historyChanged;
         this.resync = new ResyncPolicy(forceFullResync);
         this.statistics = new LinkStatistics(wallMillis.getAsLong());
+ this.downloads = new Downloads(context, space, statistics);
     }
 
     // ---- readable by all threads
@@ -139,14 +143,20 @@ public final class ReplicaLink {
 
     /** The length of the snapshot being received, or -1 if the primary did not announce it. */
     public long transferTotalBytes() {
-        SnapshotDownload current = transfer;
+        Download current = transfer;
         return current == null ? -1 : current.totalBytes();
     }
 
     /** The number of bytes received of the current snapshot. */
     public long transferReadBytes() {
-        SnapshotDownload current = transfer;
+        Download current = transfer;
         return current == null ? 0 : current.readBytes();
+    }
+
+    /** The progress of the snapshot being received, or null if there is none or it has not been announced yet. */
+    public @Nullable SyncProgress transferProgress() {
+        Download current = transfer;
+        return current == null ? null : current.progress();
     }
 
     /** Whether reading is paused because the apply lag is too large or the disk is nearly full. */
@@ -190,7 +200,7 @@ public final class ReplicaLink {
     }
 
     /**
-     * Stops the link permanently. Work in progress is discarded; data in the WAL is kept. May be called from any
+     * Stops the link permanently. Data in the WAL is kept, and so is a snapshot that can be resumed. May be called from any
      * thread.
      */
     public void stop() {
@@ -216,7 +226,7 @@ public final class ReplicaLink {
                 }
             }
             case CONNECTING, HANDSHAKE, PSYNC, TRANSFER -> {
-                SnapshotDownload current = transfer;
+                Download current = transfer;
                 if (current != null && !current.isStarved()) {
                     lastReceivedMillis = now; // received data is still being stored
                 }
@@ -261,9 +271,9 @@ public final class ReplicaLink {
         if (isHalted()) {
             state(LinkState.STOPPED, "the stream cannot be applied");
             return;
-        }
-        lastReceivedMillis = wallMillis.getAsLong();
-        statistics.connecting();
+ }
+ downloads.reopen();
+ lastReceivedMillis = wallMillis.getAsLong(); statistics.connecting();
         int current = ++attempt;
         state(LinkState.CONNECTING, "attempt=" + current);
         connector.connect(host, port, new Connector.Events() {
@@ -309,12 +319,17 @@ public final class ReplicaLink {
         if (open != null) {
             open.close();
         }
-        SnapshotDownload interrupted = transfer;
+        Download interrupted = transfer;
         boolean complete = interrupted != null && !stopped && interrupted.isComplete();
         if (interrupted != null && !complete) {
             transfer = null;
             interrupted.cancel();
-        }
+ }
+ if (space.neededBytes() > 0) {
+ downloads.discard();
+ } else if (stopped) {
+ downloads.suspend();
+ }
         LinkStream ended = stream;
         stream = null;
         if (ended != null) {
@@ -382,7 +397,7 @@ public final class ReplicaLink {
     private void startHandshake(PeerChannel opened) {
         channel = opened;
         lastReceivedMillis = wallMillis.getAsLong();
-        Handshake begun = new Handshake(settings.get(), engine.identity(), engine.offset(), quorum.greeting());
+        Handshake begun = new Handshake(settings.get(), engine.identity(), engine.offset(), quorum.greeting(), downloads.capability());
         handshake = begun;
         state(LinkState.HANDSHAKE, "connected");
         send(begun.ping());
@@ -401,13 +416,23 @@ public final class ReplicaLink {
                 backpressure.begin(channel);
                 return;
             }
-            SnapshotDownload current = transfer;
-            if (current != null && current.hasBegun()) {
-                current.receive(bytes);
+            Download current = transfer;
+            if (current != null) {
+                receive(current, bytes);
+                if (transfer == null) {
+                    return; // the download has failed, and the connection is closed
+                }
             }
             input.append(bytes);
             processInput();
         });
+    }
+
+    private void receive(Download download, ByteBuffer bytes) throws IOException {
+        download.receive(bytes);
+        if (download.progress().advance(download.done())) {
+            LOG.info("receiving snapshot primary={}:{} {} bytes={}", host, port, download.progress(), download.readBytes());
+        }
     }
 
     private void settle() {
@@ -433,6 +458,10 @@ public final class ReplicaLink {
             onProtocolError(e);
         } catch (UnitFailedException e) {
             engine.applier().stop(e.command(), String.valueOf(e.getMessage()));
+        } catch (CorruptChunkException e) {
+            LOG.warn("requesting a snapshot chunk again primary={}:{} reason=\"{}\"", host, port, e.getMessage());
+            statistics.corruptChunk();
+            disconnect(String.valueOf(e.getMessage()));
         } catch (IOException e) {
             disconnect(e.toString());
         } catch (RuntimeException e) {
@@ -445,7 +474,7 @@ public final class ReplicaLink {
     private void processInput() throws IOException, Handshake.RefusedException {
         while (state == LinkState.HANDSHAKE
                 || state == LinkState.PSYNC
-                || (state == LinkState.TRANSFER && transfer != null && !transfer.hasBegun())) {
+                || (state == LinkState.TRANSFER && transfer == null)) {
             String line = state == LinkState.HANDSHAKE ? input.answer() : input.line();
             if (line == null) {
                 return;
@@ -455,7 +484,7 @@ public final class ReplicaLink {
             }
         }
         if (state == LinkState.TRANSFER && transfer != null) {
-            transfer.receive(input.unread());
+            receive(transfer, input.unread());
         } else if (state == LinkState.CONNECTED && stream != null) {
             stream.take(input.unread());
         }
@@ -482,8 +511,8 @@ public final class ReplicaLink {
             }
         } else if (state == LinkState.PSYNC) {
             psyncAnswered(line);
-        } else if (transfer != null) {
-            transfer.announced(line);
+        } else {
+ transfer = downloads.announced(snapshot, line, new Received());
         }
     }
 
@@ -561,7 +590,8 @@ public final class ReplicaLink {
             }
             historyChanged.accept("primary continues under id " + primary.id());
         }
-        statistics.partialResyncCompleted();
+        downloads.discard();
+ statistics.partialResyncCompleted();
         goOnline("partial resynchronization");
     }
 
@@ -592,18 +622,19 @@ public final class ReplicaLink {
                 "full resynchronization primary={} reason={}",
                 positions,
                 resync.needsFullResync() ? "requested" : "refused");
-        statistics.fullResyncStarted(resync.needsFullResync(), positions);
+        if (!downloads.hasPartOf(point)) {
+ statistics.fullResyncStarted(resync.needsFullResync(), positions);
+ }
         beginTransfer(point);
     }
 
     private void beginTransfer(SnapshotPoint point) throws IOException {
         space.require(0);
-        snapshotOffset = point.offset();
-        transfer = new SnapshotDownload(context, point, space, new Received());
+        snapshot = point;
         state(LinkState.TRANSFER, "waiting for the snapshot");
     }
 
-    private final class Received implements SnapshotDownload.Events {
+    private final class Received implements Download.Events {
         @Override
         public void reading(boolean on) {
             PeerChannel open = channel;
@@ -640,7 +671,7 @@ public final class ReplicaLink {
         transfer = null;
         state(LinkState.INSTALL, "keys=" + keys + " bytes=" + bytes);
         try {
-            quorum.beforeInstall(snapshotOffset);
+            quorum.beforeInstall(snapshot.offset());
             historyChanged.accept("keyspace replaced by a full resynchronization");
             if (!engine.install(staging, primaryIds, this::isFollowed)) {
                 return;

@@ -1,5 +1,6 @@
 package io.cairn.replication.replica;
 
+import io.cairn.replication.peer.SyncProgress;
 import io.cairn.engine.directory.Staging;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -9,28 +10,16 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The link thread's side of one snapshot transfer: parses the length or EOF mark, forwards the bytes to a
+ * The link thread's side of the transfer of a plain RDB stream: parses the length or EOF mark, forwards the bytes to a
  * {@link SnapshotReception} and reports the result.
  *
  * <p>The byte counters may be read by any thread.
  *
  * <p><i>Confined to the link thread.</i>
  */
-final class SnapshotDownload {
-    /** Callbacks to the link. They run on the link thread, and never after {@link #cancel}. */
-    interface Events {
-        /** Resumes or pauses reading from the connection. */
-        void reading(boolean on);
-
-        /** All keys are stored durably. {@code rest} holds the bytes that followed the snapshot. */
-        void received(Staging staging, ByteBuffer rest, long keys, long bytes);
-
-        /** The snapshot cannot be used. */
-        void failed(Exception cause);
-    }
-
-    private static final int MARK_BYTES = 40;
-    private static final long SPACE_CHECK_BYTES = 16 << 20;
+final class SnapshotDownload implements Download {
+private static final int MARK_BYTES = 40;
+    
 
     private final LinkContext context;
     private final SnapshotPoint point;
@@ -38,6 +27,7 @@ final class SnapshotDownload {
     private final Events events;
     private final AtomicLong readBytes = new AtomicLong();
     private volatile long totalBytes = -1;
+ private volatile SyncProgress progress;
     private @Nullable SnapshotReception reception;
     private boolean cancelled;
     private long remainingBytes;
@@ -50,24 +40,31 @@ final class SnapshotDownload {
         this.point = point;
         this.space = space;
         this.events = events;
+ this.progress = new SyncProgress(0, -1, context.wallMillis());
     }
 
-    /** The announced length, or -1 if the snapshot ends with an EOF mark. */
-    long totalBytes() {
+    @Override
+ public long totalBytes() {
         return totalBytes;
     }
 
-    long readBytes() {
+    @Override
+ public SyncProgress progress() {
+ return progress;
+ }
+
+ @Override
+ public long readBytes() {
         return readBytes.get();
     }
 
-    /** Whether the snapshot was announced, so that the next bytes belong to it. */
-    boolean hasBegun() {
-        return reception != null;
-    }
+    @Override
+ public long done() {
+ return readBytes();
+ }
 
-    /** Whether all received bytes have been processed. */
-    boolean isStarved() {
+ @Override
+ public boolean isStarved() {
         SnapshotReception receiving = reception;
         return receiving == null || receiving.isStarved();
     }
@@ -92,7 +89,8 @@ final class SnapshotDownload {
                 throw new IOException("primary sent \"" + line + "\" instead of the snapshot length", e);
             }
             totalBytes = remainingBytes;
-            space.require(totalBytes);
+            progress = new SyncProgress(0, totalBytes, context.wallMillis());
+ space.require(totalBytes);
         }
         SnapshotReception begun = new SnapshotReception(
                 context.engine(),
@@ -106,7 +104,8 @@ final class SnapshotDownload {
     }
 
     /** Forwards snapshot bytes. Bytes that follow a snapshot of known length are left in the buffer. */
-    void receive(ByteBuffer bytes) throws IOException {
+    @Override
+ public void receive(ByteBuffer bytes) throws IOException {
         SnapshotReception receiving = reception;
         if (receiving == null || remainingBytes == 0) {
             return;
@@ -130,19 +129,21 @@ final class SnapshotDownload {
             }
         }
         if (remainingBytes == 0) {
-            receiving.end();
+ progress.finish();
+ receiving.end();
             events.reading(false); // later bytes wait in the socket until the keyspace is installed
         }
     }
 
-    /** Whether the entire snapshot was received, so that it can be installed without the connection. */
-    boolean isComplete() {
+    @Override
+ public boolean isComplete() {
         byte[] expected = mark;
-        return hasBegun() && (expected == null ? remainingBytes == 0 : Arrays.equals(expected, newest));
+        return reception != null && (expected == null ? remainingBytes == 0 : Arrays.equals(expected, newest));
     }
 
     /** Cancels the download and discards its result. */
-    void cancel() {
+    @Override
+ public void cancel() {
         cancelled = true;
         SnapshotReception receiving = reception;
         if (receiving != null) {

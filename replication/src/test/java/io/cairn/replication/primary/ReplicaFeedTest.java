@@ -36,7 +36,7 @@ import org.junit.jupiter.api.io.TempDir;
 class ReplicaFeedTest {
     private static final long NOW = 1_000_000;
     private static final ReplicationSettings SETTINGS =
-            new ReplicationSettings(1, null, null, null, 60_000, 10_000, true, 1 << 30, 16, null, false);
+            new ReplicationSettings(1, null, null, null, 60_000, 10_000, true, 1 << 30, 16, null, false, 0, 0);
 
     private final SimpleCommands commands = new SimpleCommands();
 
@@ -207,7 +207,7 @@ class ReplicaFeedTest {
             ReplicaFeeds feeds = new ReplicaFeeds(
                     engine,
                     () -> new ReplicationSettings(
-                            1, null, null, null, 60_000, 1L << 40, true, most.get(), 16, null, false),
+                            1, null, null, null, 60_000, 1L << 40, true, most.get(), 16, null, false, 0, 0),
                     task -> new Thread(task).start(),
                     now::get);
             for (long wait = 3_000; wait <= 12_000; wait *= 2) {

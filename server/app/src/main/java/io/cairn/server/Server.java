@@ -227,7 +227,8 @@ public final class Server implements AutoCloseable {
         scheduler =
                 new Scheduler(engine.context(), commands, counters, transactions, waiters, pause, scripts::isBusy, (int)
                         configuration.number(Directives.DISK_THREADS));
-        LogDurability durability = new LogDurability(engine);
+        replication.replication().feeds().yieldWhile(() -> scheduler.waiting() > 0);
+ LogDurability durability = new LogDurability(engine);
         LoopServices services = new LoopServices(
                 engine.context(),
                 named,

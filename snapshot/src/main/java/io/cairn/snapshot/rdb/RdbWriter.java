@@ -353,10 +353,8 @@ public final class RdbWriter implements EntrySink {
     void key(int index, byte[] key, long expireAtMillis, int type) throws IOException {
         if (open != ValueType.STREAM) {
             requireClosed("key");
-        }
-        if (index != db) {
-            select(index);
-        }
+ }
+ ensureSelected(index);
         if (expireAtMillis != -1) {
             ensureSpace(1 + Long.BYTES);
             buffer[at] = (byte) RdbCodes.OPCODE_EXPIRETIME_MS;
@@ -365,6 +363,13 @@ public final class RdbWriter implements EntrySink {
         }
         code(type);
         text(key);
+    }
+
+    /** Selects a database unless it is selected already. Writing a key does so too. */
+    public void ensureSelected(int index) throws IOException {
+        if (index != db) {
+            select(index);
+        }
     }
 
     private void select(int index) throws IOException {

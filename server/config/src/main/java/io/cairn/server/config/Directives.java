@@ -306,11 +306,18 @@ public final class Directives {
     public static final Directive REPL_DISKLESS = REPLICATION
             .directive(Kind.YES_NO, "repl-diskless-sync", "yes")
             .doc(
-                    "Whether snapshots are streamed directly to replicas that support it; with no they go through a file in dir.");
+                    "Whether snapshots are streamed directly to replicas that support it; with no they go through a file in dir, and cannot be resumed.");
     public static final Directive REPL_LOG_MAX = REPLICATION
             .directive(Kind.MEMORY, "repl-log-bytes-max", "17179869184")
             .doc(
                     "Maximum amount of WAL retained for one replica, also during a full resync. A replica that lags further is disconnected.");
+    public static final Directive REPL_FULL_SYNC_RATE = REPLICATION
+            .directive(Kind.MEMORY, "repl-full-sync-max-bytes-per-second", "0")
+            .doc("Limit on the total rate at which this node sends snapshots to replicas; 0 means no limit.");
+    public static final Directive REPL_FULL_SYNC_RETENTION = REPLICATION
+            .directive(Kind.INTEGER, "repl-full-sync-retention-seconds", "1800")
+            .range(0, MAX_INT)
+            .doc("How long the checkpoint and the WAL of an interrupted full resync are retained, so that a Cairn replica can resume it.");
     public static final Directive MIN_REPLICAS = REPLICATION
             .directive(Kind.INTEGER, "min-replicas-to-write", "0")
             .aliases("min-slaves-to-write")

@@ -22,8 +22,7 @@ final class CairnMetrics {
             "index", "rows_index_cache_",
             "range", "rows_range_cache_",
             "block", "rows_block_cache_");
-    private static final Set<String> PARTIAL = Set.of("same_id", "previous_id");
-    private static final Set<String> LATER = Set.of("behind", "too_slow");
+    private static final Map<String, String> DECISIONS = Map.of("same_id", "partial", "previous_id", "partial", "resumed", "resumed", "behind", "later", "too_slow", "later");
     private static final long MAX_BUCKET_MICROS = 1L << 26; // about one minute
 
     private final InfoValues snapshot;
@@ -98,7 +97,7 @@ final class CairnMetrics {
             add("cairn_replica_lag_seconds", replica.number("lag_millis") / 1000.0, "replica", address);
         }
         snapshot.forEachNumeric("psync_", (reason, count) -> {
-            String decision = PARTIAL.contains(reason) ? "partial" : LATER.contains(reason) ? "later" : "full";
+            String decision = DECISIONS.getOrDefault(reason, "full");
             add("cairn_resynchronizations_total", count, "decision", decision, "reason", reason);
         });
         if (!snapshot.text("master_host").isEmpty()) {

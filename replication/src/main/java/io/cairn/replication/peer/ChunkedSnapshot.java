@@ -1,0 +1,49 @@
+package io.cairn.replication.peer;
+
+import java.util.regex.Matcher;
+import java.io.IOException;
+import java.util.regex.Pattern;
+/**
+ * The line with which a primary announces a snapshot in chunks, in place of the snapshot's length.
+ *
+ * <pre>
+ *   '$CHUNKS:' token ' ' streamDb ' ' rows ' ' ( 'slots' | 'databases' ) ' ' reason
+ * </pre>
+ *
+ * <p><i>Immutable.</i>
+ *
+ * @param token identifies the transfer; it stays the same when the transfer is resumed
+ * @param streamDb the database that the stream has selected at the snapshot's offset, or -1 for none
+ * @param rows the estimated number of rows, by which progress is measured
+ * @param hasSlots whether the keys are ordered by slot instead of by database
+ * @param reason {@link #RESUMED}, or the reason code for starting at the beginning
+ */
+public record ChunkedSnapshot(String token, int streamDb, long rows, boolean hasSlots, String reason) {
+    /** The start of the line. */
+    public static final String PREFIX = "$CHUNKS:";
+
+    /** The reason code of a transfer that continues at the position which the replica requested. */
+    public static final String RESUMED = "resumed";
+
+    private static final Pattern LINE = Pattern.compile(
+            Pattern.quote(PREFIX) + "([0-9a-z]{1,64}) (-1|[0-9]{1,5}) ([0-9]{1,18}) (slots|databases) ([a-z_]{1,64})");
+
+    /** Parses the line, without its terminator. */
+    public static ChunkedSnapshot parse(String line) throws IOException {
+        Matcher parts = LINE.matcher(line);
+        if (!parts.matches()) {
+            throw new IOException("invalid announcement of a snapshot: \"" + line + "\"");
+        }
+        return new ChunkedSnapshot(
+                parts.group(1),
+                Integer.parseInt(parts.group(2)),
+                Long.parseLong(parts.group(3)),
+                parts.group(4).equals("slots"),
+                parts.group(5));
+    }
+
+    /** Returns the line without its terminator. */
+    public String encode() {
+        return PREFIX + token + " " + streamDb + " " + rows + (hasSlots ? " slots " : " databases ") + reason;
+    }
+}

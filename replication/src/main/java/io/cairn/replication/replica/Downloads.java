@@ -1,0 +1,128 @@
+package io.cairn.replication.replica;
+
+import java.io.IOException;
+import io.cairn.engine.directory.Staging;
+import org.slf4j.Logger;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.LoggerFactory;
+import io.cairn.replication.peer.Capabilities;
+import io.cairn.replication.peer.ChunkedSnapshot;
+/**
+ * Starts the downloads of a link, and keeps one in chunks across connections until it is installed or useless.
+ *
+ * <p><i>Confined to the link thread.</i>
+ */
+final class Downloads {
+    private static final Logger LOG = LoggerFactory.getLogger(Downloads.class);
+
+    private final LinkContext context;
+    private final SnapshotSpace space;
+    private final LinkStatistics statistics;
+    private @Nullable ChunkDownload chunks;
+    private boolean hasReopened;
+
+    Downloads(LinkContext context, SnapshotSpace space, LinkStatistics statistics) {
+        this.context = context;
+        this.space = space;
+        this.statistics = statistics;
+    }
+
+    /** On the first call, takes over the download that an earlier link or process left in the data directory. */
+    void reopen() {
+        if (hasReopened) {
+            return;
+        }
+        hasReopened = true;
+        Staging staging = null;
+        try {
+            staging = context.engine().interruptedResync();
+            chunks = staging == null ? null : ChunkDownload.reopen(context, space, staging);
+        } catch (IOException | RuntimeException e) {
+            LOG.warn("cannot resume the interrupted full resync; it will start over reason=\"{}\"", e.getMessage(), e);
+            statistics.fullResyncRestarted("unusable_files");
+            if (staging != null) {
+                staging.close();
+            }
+        }
+    }
+
+    private @Nullable ChunkDownload resumable() {
+        ChunkDownload download = chunks;
+        return download == null || download.isOver() ? null : download;
+    }
+
+    /** The capability to announce, or null if this node writes nothing to disk and so cannot spool chunks. */
+    @Nullable
+    String capability() {
+        ChunkDownload download = resumable();
+        if (download != null) {
+            return Capabilities.SNAPSHOT_CHUNKS + ":" + download.token() + ":" + download.position().encode();
+        }
+        return context.engine().options().log() ? Capabilities.SNAPSHOT_CHUNKS : null;
+    }
+
+    /** Whether part of the snapshot at this replication ID and offset has been received. */
+    boolean hasPartOf(SnapshotPoint point) {
+        ChunkDownload download = resumable();
+        return download != null && download.point().equals(point);
+    }
+
+    /** Handles the line that announces a snapshot, and returns the download that receives the following bytes. */
+    Download announced(SnapshotPoint point, String line, Download.Events events) throws IOException {
+        if (!line.startsWith(ChunkedSnapshot.PREFIX)) {
+            if (line.startsWith("$")) {
+                startOver("no_chunks");
+            }
+            SnapshotDownload plain = new SnapshotDownload(context, point, space, events);
+            plain.announced(line);
+            return plain;
+        }
+        ChunkedSnapshot snapshot = ChunkedSnapshot.parse(line);
+        ChunkDownload download = resumable();
+        if (!snapshot.reason().equals(ChunkedSnapshot.RESUMED)) {
+            startOver(snapshot.reason());
+            download = ChunkDownload.begin(context, space, point, snapshot);
+            chunks = download;
+            download.attach(events);
+            return download;
+        }
+        if (download == null || !hasPartOf(point) || !download.token().equals(snapshot.token())) {
+            discard();
+            throw new IOException("primary resumed a snapshot that this node does not have");
+        }
+        download.attach(events);
+        statistics.fullResyncResumed();
+        LOG.info("full resync resumed id={} offset={} {}", point.id(), point.offset(), download.progress());
+        return download;
+    }
+
+    private void startOver(String reason) throws IOException {
+        ChunkDownload download = resumable();
+        if (download != null) {
+            LOG.warn(
+                    "interrupted full resync starts over reason={} id={} offset={}",
+                    reason,
+                    download.point().id(),
+                    download.point().offset());
+            statistics.fullResyncRestarted(reason);
+            discard();
+            space.require(0); // measures the space that the new download starts with
+        }
+    }
+
+    /** Deletes a partly received snapshot. */
+    void discard() {
+        if (chunks != null) {
+            chunks.discard();
+            chunks = null;
+        }
+    }
+
+    /** Closes a partly received snapshot, and keeps it for another link or process. */
+    void suspend() {
+        if (chunks != null) {
+            chunks.suspend();
+            chunks = null;
+        }
+    }
+}

@@ -1,0 +1,109 @@
+package io.cairn.snapshot.chunk;
+
+import java.util.regex.Matcher;
+import java.util.Arrays;
+import java.util.HexFormat;
+import java.util.regex.Pattern;
+import java.nio.ByteBuffer;
+import java.util.zip.CRC32C;
+/**
+ * A position in a checkpoint: after all keys that sort before {@code key} in {@code space}, and after the first
+ * {@code offset} bytes of the RDB encoding of that key. A space is a slot in cluster mode and a database otherwise.
+ * Function libraries and slot imports count as one key in space -1.
+ *
+ * <p>The encoding of a key depends only on the checkpoint, so an offset identifies a position within a value of any
+ * type.
+ *
+ * <p><i>Immutable.</i>
+ */
+public final class ChunkPosition {
+    private static final byte[] NO_KEY = {};
+    private static final Pattern TEXT = Pattern.compile("(-1|[0-9]{1,10}):([0-9]{1,18}):([0-9]{1,18}):([0-9a-f]*)");
+
+    /** The start of a snapshot. */
+    public static final ChunkPosition START = new ChunkPosition(-1, NO_KEY, 0, 0);
+
+    /** The end of a snapshot. */
+    public static final ChunkPosition END = new ChunkPosition(Integer.MAX_VALUE, NO_KEY, 0, 0);
+
+    static final ChunkPosition FIRST_KEY = new ChunkPosition(0, NO_KEY, 0, 0);
+
+    private final int space;
+    private final byte[] key;
+    private final long offset;
+    private final long rows;
+
+    ChunkPosition(int space, byte[] key, long offset, long rows) {
+        this.space = space;
+        this.key = key;
+        this.offset = offset;
+        this.rows = rows;
+    }
+
+    /** The first position after a key. */
+    static ChunkPosition after(int space, byte[] key) {
+        return new ChunkPosition(space, Arrays.copyOf(key, key.length + 1), 0, 0);
+    }
+
+    /**
+     * Parses the result of {@link #encode}.
+     *
+     * @throws IllegalArgumentException if the text is invalid
+     */
+    public static ChunkPosition parse(String text) {
+        Matcher parts = TEXT.matcher(text);
+        if (!parts.matches()) {
+            throw new IllegalArgumentException("invalid snapshot position");
+        }
+        return new ChunkPosition(
+                Integer.parseInt(parts.group(1)),
+                HexFormat.of().parseHex(parts.group(4)),
+                Long.parseLong(parts.group(2)),
+                Long.parseLong(parts.group(3)));
+    }
+
+    /** Returns {@code space:offset:rows:key}, with the key in hexadecimal. */
+    public String encode() {
+        return space + ":" + offset + ":" + rows + ":" + HexFormat.of().formatHex(key);
+    }
+
+    int space() {
+        return space;
+    }
+
+    byte[] key() {
+        return key;
+    }
+
+    long offset() {
+        return offset;
+    }
+
+    /** The number of rows before this position. It measures progress, and plays no part in comparisons. */
+    public long rows() {
+        return rows;
+    }
+
+    /** Whether the position is not within a value, so that decoding can start or end here. */
+    public boolean isBetweenKeys() {
+        return offset == 0;
+    }
+
+    /** Whether this is the end of the snapshot. */
+    public boolean isEnd() {
+        return space == END.space;
+    }
+
+    /** Whether this position is after the given one. */
+    boolean isAfter(int otherSpace, byte[] otherKey, long otherOffset) {
+        int order = space != otherSpace ? Integer.compare(space, otherSpace) : Arrays.compareUnsigned(key, otherKey);
+        return order != 0 ? order > 0 : offset > otherOffset;
+    }
+
+    int checksum() {
+        CRC32C crc = new CRC32C();
+        crc.update(ByteBuffer.allocate(Integer.BYTES + Long.BYTES).putInt(space).putLong(offset).flip());
+        crc.update(key);
+        return (int) crc.getValue();
+    }
+}

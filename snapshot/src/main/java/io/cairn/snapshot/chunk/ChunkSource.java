@@ -1,0 +1,189 @@
+package io.cairn.snapshot.chunk;
+
+import java.io.IOException;
+import java.util.Deque;
+import org.jspecify.annotations.Nullable;
+import java.io.InterruptedIOException;
+import java.util.ArrayDeque;
+import io.cairn.engine.directory.KeyScan;
+import io.cairn.engine.directory.Checkpoint;
+import io.cairn.engine.directory.KeyRange;
+import java.util.concurrent.Executor;
+/**
+ * Produces the chunks of a checkpoint in order, from a position onwards. Several threads take turns reading the next
+ * range of keys, and encode their ranges in parallel. They stay a bounded number of chunks ahead of the consumer.
+ *
+ * <p><i>Thread-safe.</i>
+ */
+public final class ChunkSource implements AutoCloseable {
+    /** Somewhat less than a chunk, so that a range normally fits into one. */
+    private static final int RANGE_BYTES = ChunkEncoder.TARGET_BYTES * 4 / 5;
+
+    private static final int CHUNKS_PER_RANGE_MAX = 4;
+
+    private final Checkpoint checkpoint;
+    private final KeyScan scan;
+    private final int rangesMax;
+
+    /** Held by the thread whose turn it is, and taken before this object's monitor. */
+    private final Object turn = new Object();
+
+    private ChunkPosition nextStart; // guarded by turn
+    private final Deque<Range> ranges = new ArrayDeque<>(); // guarded by this, like the following fields
+    private @Nullable Throwable failure;
+    private boolean isClosed;
+
+    private ChunkSource(Checkpoint checkpoint, ChunkPosition start, int threads) {
+        this.checkpoint = checkpoint;
+        this.scan = start.space() < 0 ? checkpoint.scan(0, new byte[0]) : checkpoint.scan(start.space(), start.key());
+        this.rangesMax = 2 * threads + 2;
+        this.nextStart = start;
+    }
+
+    /** Starts encoding. The executor must run each task on its own thread. */
+    public static ChunkSource start(Checkpoint checkpoint, ChunkPosition start, Executor executor, int threads) {
+        ChunkSource source = new ChunkSource(checkpoint, start, threads);
+        for (int i = 0; i < threads; i++) {
+            executor.execute(source::encode);
+        }
+        return source;
+    }
+
+    /** Waits for the next chunk. It must not be called after the chunk that ends at {@link ChunkPosition#END}. */
+    public synchronized Chunk next() throws IOException {
+        while (true) {
+            requireOpen();
+            Range first = ranges.peek();
+            if (first != null && !first.chunks.isEmpty()) {
+                notifyAll();
+                return first.chunks.remove();
+            }
+            if (first != null && first.isComplete) {
+                ranges.remove();
+                notifyAll();
+            } else {
+                await();
+            }
+        }
+    }
+
+    private void encode() {
+        try {
+            ChunkEncoder encoder = new ChunkEncoder();
+            while (encodeNextRange(encoder)) {
+                // Each call encodes one range.
+            }
+        } catch (IOException | RuntimeException | Error e) {
+            fail(e);
+        }
+    }
+
+    private boolean encodeNextRange(ChunkEncoder encoder) throws IOException {
+        ChunkPosition start;
+        Range range;
+        KeyRange keys = null;
+        synchronized (turn) {
+            start = nextStart;
+            if (start.isEnd()) {
+                return false;
+            }
+            range = addRange();
+            if (start.space() < 0) {
+                nextStart = ChunkPosition.FIRST_KEY;
+            } else {
+                keys = scan.next(RANGE_BYTES);
+                nextStart = keys == null ? ChunkPosition.END : endOf(keys);
+            }
+        }
+        if (keys != null) {
+            encoder.encode(keys, start, range);
+        } else if (start.space() < 0) {
+            encoder.encodePreamble(checkpoint, start, range);
+        } else {
+            range.accept(encoder.last(start));
+        }
+        range.complete();
+        return true;
+    }
+
+    private static ChunkPosition endOf(KeyRange keys) {
+        KeyRange.Key last = keys.keys().get(keys.keys().size() - 1);
+        return ChunkPosition.after(last.space(), last.name());
+    }
+
+    private synchronized Range addRange() throws IOException {
+        for (requireOpen(); ranges.size() == rangesMax; requireOpen()) {
+            await();
+        }
+        Range range = new Range();
+        ranges.add(range);
+        return range;
+    }
+
+    private synchronized void fail(Throwable cause) {
+        if (failure == null) {
+            failure = cause;
+        }
+        notifyAll();
+    }
+
+    private synchronized void requireOpen() throws IOException {
+        if (isClosed) {
+            throw new InterruptedIOException("the snapshot was cancelled");
+        }
+        if (failure != null) {
+            throw new IOException("cannot encode the snapshot: " + failure.getMessage(), failure);
+        }
+    }
+
+    @SuppressWarnings("WaitNotInLoop") // the callers loop
+    private synchronized void await() throws IOException {
+        try {
+            wait();
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new InterruptedIOException("interrupted while encoding a snapshot");
+        }
+    }
+
+    /** Makes {@link #next} fail, and stops the threads. It does not block, and may be called from any thread. */
+    public synchronized void cancel() {
+        isClosed = true;
+        notifyAll();
+    }
+
+    @Override
+    public void close() {
+        cancel();
+        scan.close();
+    }
+
+    /** The chunks of one range that have not been consumed yet. */
+    private final class Range implements ChunkEncoder.Output {
+        final Deque<Chunk> chunks = new ArrayDeque<>();
+        boolean isComplete;
+
+        @Override
+        public void accept(Chunk chunk) throws IOException {
+            synchronized (ChunkSource.this) {
+                for (requireOpen(); chunks.size() == CHUNKS_PER_RANGE_MAX; requireOpen()) {
+                    await();
+                }
+                chunks.add(chunk);
+                ChunkSource.this.notifyAll();
+            }
+        }
+
+        @Override
+        public void requireOpen() throws IOException {
+            ChunkSource.this.requireOpen();
+        }
+
+        void complete() {
+            synchronized (ChunkSource.this) {
+                isComplete = true;
+                ChunkSource.this.notifyAll();
+            }
+        }
+    }
+}
