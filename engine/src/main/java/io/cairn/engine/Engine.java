@@ -1,12 +1,12 @@
 package io.cairn.engine;
 
-import io.cairn.engine.directory.ResumeNote;
 import io.cairn.engine.directory.ActiveGeneration;
 import io.cairn.engine.directory.Checkpoint;
 import io.cairn.engine.directory.DataDirectory;
 import io.cairn.engine.directory.EngineOptions;
 import io.cairn.engine.directory.InitialData;
 import io.cairn.engine.directory.LostWrites;
+import io.cairn.engine.directory.ResumeNote;
 import io.cairn.engine.directory.Staging;
 import io.cairn.engine.keyspace.AppliedState;
 import io.cairn.engine.keyspace.CommandBatch;
@@ -15,7 +15,6 @@ import io.cairn.engine.keyspace.Keyspace;
 import io.cairn.engine.keyspace.StepObserver;
 import io.cairn.engine.maintenance.Evictor;
 import io.cairn.engine.maintenance.Janitor;
-
 import io.cairn.engine.recovery.DirectoryOpener;
 import io.cairn.engine.recovery.SnapshotSource;
 import io.cairn.engine.recovery.StartupCheck;

@@ -75,14 +75,14 @@ final class KeyspaceReplacer {
 
     boolean install(Staging staging, @Nullable LogIdentity primary, BooleanSupplier isWanted) throws IOException {
         try (staging) {
-return install(loaded(staging), isWanted, (next, detached) -> {
- Replay.all(detached, executor);
- if (isWanted.getAsBoolean()) {
-                String snapshotId = next.keyspace().state().identity().id();
-                LostWrites.keepBeforeFullResync(data, active.keyspace(), active.identity(), primary, snapshotId);
-}
-});
-}
+            return install(loaded(staging), isWanted, (next, detached) -> {
+                Replay.all(detached, executor);
+                if (isWanted.getAsBoolean()) {
+                    String snapshotId = next.keyspace().state().identity().id();
+                    LostWrites.keepBeforeFullResync(data, active.keyspace(), active.identity(), primary, snapshotId);
+                }
+            });
+        }
     }
 
     private Generation loaded(Staging staging) throws IOException {

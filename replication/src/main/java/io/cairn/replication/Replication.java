@@ -1,7 +1,7 @@
 package io.cairn.replication;
 
-import io.cairn.engine.directory.Staging;
 import io.cairn.engine.Engine;
+import io.cairn.engine.directory.Staging;
 import io.cairn.replication.primary.ReplicaFeeds;
 import io.cairn.replication.quorum.Address;
 import io.cairn.replication.quorum.Epoch;

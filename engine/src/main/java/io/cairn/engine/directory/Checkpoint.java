@@ -2,22 +2,16 @@ package io.cairn.engine.directory;
 
 import io.cairn.engine.entry.EntrySink;
 import io.cairn.engine.keyspace.AppliedState;
-import io.cairn.engine.keyspace.KeySlot;
 import io.cairn.engine.keyspace.Keyspace;
 import io.cairn.engine.keyspace.SystemRows;
 import io.cairn.engine.rows.Family;
-import io.cairn.engine.rows.MetaKey;
-import io.cairn.engine.rows.ReadOptions;
-import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowView;
 import io.cairn.engine.rows.StorageException;
 import io.cairn.engine.types.Libraries;
-import io.cairn.engine.types.StoredValues;
 import io.cairn.wal.Pin;
 import io.cairn.wal.Wal;
 import java.io.Closeable;
 import java.io.IOException;
-import java.io.InterruptedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.BitSet;
@@ -152,7 +146,7 @@ public final class Checkpoint implements Closeable {
 
     /** Sends every key of a database to the sink, except keys that await deletion because their slot was lost. */
     public void drain(int db, EntrySink sink) throws IOException {
-if (state.hasSlots()) {
+        if (state.hasSlots()) {
             drain(spaces(), sink);
         } else {
             drain(db, SystemRows.EMPTY, key -> true, sink);
@@ -195,8 +189,6 @@ if (state.hasSlots()) {
     public KeyScan scan(int fromSpace, byte[] fromKey) {
         return new KeyScan(view, state, spaces(), fromSpace, fromKey, () -> abandoned);
     }
-
-    
 
     /** Estimates the number of keys and element rows. Deleted collections count until they are compacted away. */
     public long estimatedRows() {

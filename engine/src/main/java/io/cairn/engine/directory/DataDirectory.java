@@ -1,6 +1,5 @@
 package io.cairn.engine.directory;
 
-import java.nio.file.NoSuchFileException;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -11,6 +10,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.FileStore;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
@@ -392,7 +392,9 @@ public final class DataDirectory implements Closeable {
             return null;
         }
         Current current = current();
-        if (current != null && current.stage() != Stage.MAKING && current.generation().equals(note.generation())) {
+        if (current != null
+                && current.stage() != Stage.MAKING
+                && current.generation().equals(note.generation())) {
             return null;
         }
         // Without its generation, the target of a restore would look like a new directory.

@@ -1,17 +1,18 @@
 package io.cairn.engine.directory;
 
+import io.cairn.engine.entry.EntrySink;
+import io.cairn.engine.entry.ValueType;
+import io.cairn.engine.keyspace.CountedCursor;
+import io.cairn.engine.keyspace.MetaRow;
+import io.cairn.engine.rows.Family;
+import io.cairn.engine.rows.ReadOptions;
+import io.cairn.engine.rows.RowCursor;
+import io.cairn.engine.rows.RowView;
 import io.cairn.engine.types.StoredValues;
 import java.io.IOException;
-import io.cairn.engine.rows.ReadOptions;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
-import io.cairn.engine.rows.Family;
-import io.cairn.engine.keyspace.CountedCursor;
-import io.cairn.engine.rows.RowCursor;
-import io.cairn.engine.keyspace.MetaRow;
-import io.cairn.engine.entry.ValueType;
-import io.cairn.engine.entry.EntrySink;
-import io.cairn.engine.rows.RowView;
+
 /**
  * Consecutive keys of a checkpoint. Their meta rows have been read, and their elements are read on demand.
  *

@@ -1,23 +1,24 @@
 package io.cairn.engine.directory;
 
-import java.io.IOException;
-import java.util.BitSet;
-import io.cairn.engine.keyspace.AppliedState;
 import io.cairn.engine.entry.ValueType;
-import java.io.InterruptedIOException;
-import io.cairn.engine.rows.RowCursor;
-import io.cairn.engine.rows.ReadOptions;
-import io.cairn.engine.types.string.Strings;
-import java.util.ArrayList;
-import org.jspecify.annotations.Nullable;
-import io.cairn.engine.rows.Family;
+import io.cairn.engine.keyspace.AppliedState;
 import io.cairn.engine.keyspace.MetaRow;
-import java.util.function.BooleanSupplier;
+import io.cairn.engine.keyspace.SystemRows;
+import io.cairn.engine.rows.Family;
+import io.cairn.engine.rows.MetaKey;
+import io.cairn.engine.rows.ReadOptions;
+import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowView;
 import io.cairn.engine.types.StoredValues;
+import io.cairn.engine.types.string.Strings;
+import java.io.IOException;
+import java.io.InterruptedIOException;
+import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.List;
-import io.cairn.engine.rows.MetaKey;
-import io.cairn.engine.keyspace.SystemRows;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
+
 /**
  * Divides the keys of a checkpoint into consecutive {@link KeyRange}s, in the order of space and name. Several threads
  * can take turns calling {@link #next} and then read their ranges in parallel.
@@ -36,7 +37,13 @@ public final class KeyScan implements AutoCloseable {
     private byte[] firstKey;
     private @Nullable RowCursor cursor;
 
-    KeyScan(RowView view, AppliedState state, BitSet spaces, int fromSpace, byte[] fromKey, BooleanSupplier isAbandoned) {
+    KeyScan(
+            RowView view,
+            AppliedState state,
+            BitSet spaces,
+            int fromSpace,
+            byte[] fromKey,
+            BooleanSupplier isAbandoned) {
         this.view = view;
         this.state = state;
         this.spaces = spaces;
@@ -54,7 +61,8 @@ public final class KeyScan implements AutoCloseable {
         for (long taken = 0; taken < bytes && space >= 0; ) {
             RowCursor rows = cursor();
             if (rows.valid()) {
-                KeyRange.Key key = new KeyRange.Key(space, state.hasSlots() ? 0 : space, MetaKey.name(rows.key()), rows.value());
+                KeyRange.Key key =
+                        new KeyRange.Key(space, state.hasSlots() ? 0 : space, MetaKey.name(rows.key()), rows.value());
                 keys.add(key);
                 taken += estimatedBytes(key);
                 rows.next();
@@ -85,7 +93,10 @@ public final class KeyScan implements AutoCloseable {
         if (!MetaRow.inRows(row)) {
             return bytes;
         }
-        return bytes + (MetaRow.type(row) == ValueType.STRING ? Strings.length(row) : ELEMENT_BYTES * StoredValues.count(row));
+        return bytes
+                + (MetaRow.type(row) == ValueType.STRING
+                        ? Strings.length(row)
+                        : ELEMENT_BYTES * StoredValues.count(row));
     }
 
     private void closeCursor() {

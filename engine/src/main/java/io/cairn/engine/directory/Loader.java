@@ -1,6 +1,5 @@
 package io.cairn.engine.directory;
 
-import java.util.function.ObjIntConsumer;
 import io.cairn.engine.entry.EntrySink;
 import io.cairn.engine.entry.StreamPart;
 import io.cairn.engine.entry.ValueType;
@@ -18,6 +17,7 @@ import io.cairn.engine.types.element.CollectionLoader;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.BitSet;
+import java.util.function.ObjIntConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -1,9 +1,10 @@
 package io.cairn.engine.directory;
 
 import java.util.Locale;
-import org.jspecify.annotations.Nullable;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
 /**
  * The contents of the file LOADING, which names a {@link Staging} generation that can be resumed after a crash.
  *

@@ -1,28 +1,29 @@
 package io.cairn.engine.directory;
 
-import org.slf4j.LoggerFactory;
-import java.io.IOException;
-import io.cairn.engine.rows.RowStore;
-import io.cairn.engine.rows.RowSink;
-import io.cairn.engine.rows.memory.MemoryRowStore;
-import java.util.Objects;
-import org.slf4j.Logger;
-import io.cairn.engine.keyspace.AppliedState;
-import io.cairn.engine.rows.StorageException;
 import io.cairn.engine.entry.EntrySink;
+import io.cairn.engine.keyspace.AppliedState;
 import io.cairn.engine.keyspace.Keyspace;
-import java.nio.file.Files;
 import io.cairn.engine.keyspace.Limits;
+import io.cairn.engine.rows.RowSink;
+import io.cairn.engine.rows.RowStore;
+import io.cairn.engine.rows.RowView;
+import io.cairn.engine.rows.StorageException;
 import io.cairn.engine.rows.bulk.BulkLoad;
 import io.cairn.engine.rows.disk.RocksRowStore;
-import java.io.Closeable;
-import org.jspecify.annotations.Nullable;
-import io.cairn.engine.rows.RowView;
-import java.nio.file.Path;
+import io.cairn.engine.rows.memory.MemoryRowStore;
 import io.cairn.wal.LogIdentity;
 import io.cairn.wal.Wal;
+import java.io.Closeable;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Objects;
 import java.util.UUID;
 import java.util.function.ObjIntConsumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
 /**
  * A new generation that is being filled beside the current one, by a full resync, a load or a restore. Until it becomes
  * current, a crash leaves the existing data unchanged.
@@ -328,7 +329,8 @@ public final class Staging implements Closeable {
     private void createWal() throws IOException {
         AppliedState at = state();
         DataDirectory.delete(data.wal(name)); // an earlier attempt may have created it
-        Wal created = Generation.openWal(data, options, name, at.offset(), at.streamDb(), at.identity().id());
+        Wal created = Generation.openWal(
+                data, options, name, at.offset(), at.streamDb(), at.identity().id());
         wal = created;
         created.sync();
     }
@@ -404,7 +406,10 @@ public final class Staging implements Closeable {
                 data.deleteNote();
             }
         } catch (IOException | StorageException e) {
-            LOG.warn("failed to delete an unused copy of the data; the next start will delete it generation={}", name, e);
+            LOG.warn(
+                    "failed to delete an unused copy of the data; the next start will delete it generation={}",
+                    name,
+                    e);
         }
     }
 

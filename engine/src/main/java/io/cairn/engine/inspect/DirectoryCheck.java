@@ -6,7 +6,6 @@ import io.cairn.engine.directory.ImageView;
 import io.cairn.engine.keyspace.AppliedState;
 import io.cairn.engine.keyspace.Divergence;
 import io.cairn.engine.keyspace.Keyspace;
-
 import io.cairn.engine.rows.CorruptStoreException;
 import io.cairn.engine.rows.RowView;
 import io.cairn.engine.rows.StorageException;

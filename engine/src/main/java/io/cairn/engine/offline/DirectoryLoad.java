@@ -1,31 +1,23 @@
 package io.cairn.engine.offline;
 
-import io.cairn.engine.directory.Staging;
-import io.cairn.engine.directory.ResumeNote;
 import io.cairn.engine.directory.DataDirectory;
 import io.cairn.engine.directory.EngineOptions;
 import io.cairn.engine.directory.Generation;
 import io.cairn.engine.directory.InitialData;
-import io.cairn.engine.directory.Loader;
+import io.cairn.engine.directory.ResumeNote;
+import io.cairn.engine.directory.Staging;
 import io.cairn.engine.keyspace.AppliedState;
 import io.cairn.engine.keyspace.CommandBatch;
 import io.cairn.engine.keyspace.EngineContext;
 import io.cairn.engine.keyspace.Keyspace;
 import io.cairn.engine.maintenance.Collector;
 import io.cairn.engine.rows.RowStore;
-import io.cairn.engine.rows.RowView;
 import io.cairn.engine.rows.StorageException;
-import io.cairn.engine.rows.bulk.BulkLoad;
-import io.cairn.engine.rows.disk.RocksRowStore;
 import io.cairn.wal.ExaminedLog;
 import io.cairn.wal.LogIdentity;
-import io.cairn.wal.Wal;
 import java.io.Closeable;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
-import java.nio.file.Path;
-import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -66,7 +58,7 @@ public final class DirectoryLoad implements LoadSteps, Closeable {
     }
 
     private final DataDirectory data;
-    private final EngineOptions options;
+
     private final Staging staging;
     private final long keepNanos;
     private final EngineContext context = new EngineContext();
@@ -84,7 +76,7 @@ public final class DirectoryLoad implements LoadSteps, Closeable {
     private DirectoryLoad(DataDirectory data, EngineOptions options, long keepMillis, Staging staging)
             throws IOException {
         this.data = data;
-        this.options = options;
+
         this.staging = staging;
         this.keepNanos = TimeUnit.MILLISECONDS.toNanos(keepMillis);
         Progress recorded = Progress.parse(data, staging.note().progress());
@@ -116,19 +108,28 @@ public final class DirectoryLoad implements LoadSteps, Closeable {
             if (left != null && left.kind() == ResumeNote.Kind.RESYNC) {
                 left = null; // a replica can repeat it
             }
-            if (left != null && left.kind() == ResumeNote.Kind.LOAD && left.input().equals(input)) {
-                return new DirectoryLoad(data, options, keepMillis, Staging.resume(data, options, options.limits(), left));
+            if (left != null
+                    && left.kind() == ResumeNote.Kind.LOAD
+                    && left.input().equals(input)) {
+                return new DirectoryLoad(
+                        data, options, keepMillis, Staging.resume(data, options, options.limits(), left));
             }
             if (left != null && !replaces) {
                 throw new DirectoryInUseException("data directory " + data.root()
-                        + (left.kind() == ResumeNote.Kind.LOAD ? " holds an interrupted load of different or modified files:\n" : " holds an interrupted restore:\n")
+                        + (left.kind() == ResumeNote.Kind.LOAD
+                                ? " holds an interrupted load of different or modified files:\n"
+                                : " holds an interrupted restore:\n")
                         + left.input());
             }
             if (!replaces && current != null && holdsData(data, options, current)) {
                 throw new DirectoryInUseException("data directory " + data.root() + " holds data already");
             }
             String begun = new Progress(options.wallMillis().getAsLong(), 0, -1).text();
-            return new DirectoryLoad(data, options, keepMillis, Staging.createOffline(data, options, ResumeNote.Kind.LOAD, begun, input));
+            return new DirectoryLoad(
+                    data,
+                    options,
+                    keepMillis,
+                    Staging.createOffline(data, options, ResumeNote.Kind.LOAD, begun, input));
         } catch (IOException | RuntimeException e) {
             data.close();
             throw e;
@@ -294,9 +295,9 @@ public final class DirectoryLoad implements LoadSteps, Closeable {
         try {
             if (discardOnClose) {
                 staging.close();
- } else {
- staging.suspend();
-}
+            } else {
+                staging.suspend();
+            }
         } finally {
             data.close();
         }

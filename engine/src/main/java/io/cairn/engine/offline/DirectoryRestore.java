@@ -1,11 +1,9 @@
 package io.cairn.engine.offline;
 
-import io.cairn.engine.directory.Staging;
-import io.cairn.engine.directory.ResumeNote;
 import io.cairn.engine.directory.DataDirectory;
 import io.cairn.engine.directory.EngineOptions;
-import io.cairn.engine.directory.Generation;
-import io.cairn.engine.directory.Image;
+import io.cairn.engine.directory.ResumeNote;
+import io.cairn.engine.directory.Staging;
 import io.cairn.engine.keyspace.AppliedState;
 import io.cairn.engine.keyspace.EngineContext;
 import io.cairn.engine.keyspace.Keyspace;
@@ -14,23 +12,18 @@ import io.cairn.engine.maintenance.Collector;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.ReadOptions;
 import io.cairn.engine.rows.RowCursor;
-import io.cairn.engine.rows.RowStore;
 import io.cairn.engine.rows.RowView;
-import io.cairn.engine.rows.disk.RocksRowStore;
 import io.cairn.engine.types.StoredValues;
 import io.cairn.wal.LogIdentity;
-import io.cairn.wal.Wal;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.channels.OverlappingFileLockException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.List;
-import java.util.UUID;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -71,7 +64,6 @@ public final class DirectoryRestore implements Closeable {
     private final Staging staging;
     private final Leftover left;
     private final EngineContext context = new EngineContext();
-    
 
     private DirectoryRestore(DataDirectory data, EngineOptions options, String what, Staging staging, Leftover left) {
         this.data = data;
@@ -96,8 +88,8 @@ public final class DirectoryRestore implements Closeable {
             throw new DirectoryInUseException("directory " + root + " is in use by a running process");
         }
         if (earlierAttempt(DataDirectory.unlocked(root)) != null) {
- return;
- }
+            return;
+        }
         try (Stream<Path> files = Files.list(root)) {
             List<String> names = files.map(file -> file.getFileName().toString())
                     .filter(name -> !name.equals(LOST_AND_FOUND))
@@ -144,7 +136,8 @@ public final class DirectoryRestore implements Closeable {
                 return new DirectoryRestore(data, options, what, resumed, Leftover.ROWS);
             }
             Staging created = Staging.createOffline(data, options, ResumeNote.Kind.RESTORE, COPYING, what);
-            return new DirectoryRestore(data, options, what, created, note == null ? Leftover.NOTHING : Leftover.USELESS);
+            return new DirectoryRestore(
+                    data, options, what, created, note == null ? Leftover.NOTHING : Leftover.USELESS);
         } catch (IOException | RuntimeException e) {
             data.close();
             throw e;
@@ -288,8 +281,8 @@ public final class DirectoryRestore implements Closeable {
     @Override
     public void close() throws IOException {
         try {
- staging.suspend();
- } finally {
+            staging.suspend();
+        } finally {
             data.close();
         }
     }

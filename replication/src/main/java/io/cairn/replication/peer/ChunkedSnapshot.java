@@ -1,8 +1,9 @@
 package io.cairn.replication.peer;
 
-import java.util.regex.Matcher;
 import java.io.IOException;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+
 /**
  * The line with which a primary announces a snapshot in chunks, in place of the snapshot's length.
  *

@@ -33,7 +33,9 @@ public record ReplicationSettings(
         long replicaLogBytesMax,
         int databases,
         @Nullable String clusterNodeId,
-        boolean backupFollower, long fullSyncBytesPerSecond, long fullSyncRetentionMillis) {
+        boolean backupFollower,
+        long fullSyncBytesPerSecond,
+        long fullSyncRetentionMillis) {
     /** The defaults for a node that listens on the given port. */
     public static ReplicationSettings defaults(int listeningPort) {
         return new ReplicationSettings(

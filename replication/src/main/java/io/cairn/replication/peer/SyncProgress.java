@@ -2,6 +2,7 @@ package io.cairn.replication.peer;
 
 import java.util.Locale;
 import java.util.function.LongSupplier;
+
 /**
  * How much of a snapshot has been transferred, and how long the rest takes at the rate of the last 10 to 20 seconds.
  *

@@ -1,8 +1,8 @@
 package io.cairn.replication.primary;
 
-import io.cairn.replication.peer.SyncProgress;
 import io.cairn.engine.directory.Checkpoint;
 import io.cairn.replication.peer.PeerChannel;
+import io.cairn.replication.peer.SyncProgress;
 import io.cairn.replication.quorum.Eligibility;
 import io.cairn.wal.Pin;
 import io.cairn.wal.Region;
@@ -210,13 +210,13 @@ public final class ReplicaFeed {
         Checkpoint checkpoint = held.checkpoint();
         long offset = checkpoint.state().offset();
         replicationId = checkpoint.state().identity().id();
- hold(held);
+        hold(held);
         if (!hello.rdbOnly()) {
             pin = wal.pin(offset);
             caughtUpOffset = Long.MAX_VALUE;
         }
         sender = withSender;
- progress = withSender.progress();
+        progress = withSender.progress();
         acknowledged = offset;
         resyncAnnounced = true;
         if (isPsync) {
@@ -234,10 +234,10 @@ public final class ReplicaFeed {
             return;
         }
         long offset = held.checkpoint().state().offset();
- if (token == null) {
- lease = null;
- held.close();
- }
+        if (token == null) {
+            lease = null;
+            held.close();
+        }
         sentPosition = offset;
         if (hello.rdbOnly()) {
             state(State.WAIT_ACK, "only the snapshot was requested");
@@ -410,7 +410,9 @@ public final class ReplicaFeed {
         SnapshotSender sending = sender;
         return state == State.WAIT_SNAPSHOT
                 ? !resyncAnnounced
-                : state == State.SEND_SNAPSHOT && sending != null && sending.output().allowsKeepalive();
+                : state == State.SEND_SNAPSHOT
+                        && sending != null
+                        && sending.output().allowsKeepalive();
     }
 
     /** Closes the feed and its connection, and logs the reason. */
@@ -432,8 +434,8 @@ public final class ReplicaFeed {
         lease = null;
         if (held != null) {
             held.suspend();
- }
- Pin pinned = pin;
+        }
+        Pin pinned = pin;
         pin = null;
         if (pinned != null) {
             pinned.close();

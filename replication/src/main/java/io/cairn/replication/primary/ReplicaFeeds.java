@@ -1,7 +1,5 @@
 package io.cairn.replication.primary;
 
-import java.util.function.BooleanSupplier;
-import io.cairn.snapshot.chunk.ChunkPosition;
 import io.cairn.engine.Engine;
 import io.cairn.engine.keyspace.CommandBatch;
 import io.cairn.engine.replay.UnconfirmedTail;
@@ -11,6 +9,7 @@ import io.cairn.replication.peer.PeerChannel;
 import io.cairn.replication.peer.ReplicationSettings;
 import io.cairn.replication.quorum.Greeting;
 import io.cairn.replication.quorum.Leader;
+import io.cairn.snapshot.chunk.ChunkPosition;
 import io.cairn.wal.GroupSync;
 import io.cairn.wal.LogIdentity;
 import io.cairn.wal.LogTruncatedException;
@@ -29,6 +28,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -55,7 +55,7 @@ public final class ReplicaFeeds {
     private final Executor snapshots;
     private final LongSupplier wallMillis;
     private final SharedCheckpoints checkpoints;
- private final SnapshotThrottle throttle;
+    private final SnapshotThrottle throttle;
     private final CopyOnWriteArrayList<ReplicaFeed> feeds = new CopyOnWriteArrayList<>();
     private final AckWaiters waiters = new AckWaiters(this);
     private final FullSyncBackoff fullSyncBackoff = new FullSyncBackoff();
@@ -84,7 +84,7 @@ public final class ReplicaFeeds {
         this.snapshots = snapshots;
         this.wallMillis = wallMillis;
         this.checkpoints = new SharedCheckpoints(engine, settings, snapshots, wallMillis);
- this.throttle = new SnapshotThrottle(settings, wallMillis);
+        this.throttle = new SnapshotThrottle(settings, wallMillis);
         this.batch = new CommandBatch(engine.context(), true);
         for (Resync.Reason reason : Resync.Reason.values()) {
             decisions.put(reason, new LongAdder());
@@ -176,7 +176,8 @@ public final class ReplicaFeeds {
         ResumeRequest request = resync.partial() || !sendsChunks(hello, id != null) ? null : ResumeRequest.of(hello);
         SharedCheckpoints.Lease resumed = request == null ? null : resume(feed, request.token());
         if (request != null) {
-            resync = new Resync(false, -1, resumed != null ? Resync.Reason.RESUMED : checkpoints.reasonNotResumed(request.token()));
+            resync = new Resync(
+                    false, -1, resumed != null ? Resync.Reason.RESUMED : checkpoints.reasonNotResumed(request.token()));
         }
         count(resync, feed, ids, offset, identity, wal);
         if (!hello.rdbOnly()) {
@@ -298,7 +299,9 @@ public final class ReplicaFeeds {
                 identity.previousEnd(),
                 wal.start(),
                 wal.end());
-        if (!resync.partial() && resync.reason() != Resync.Reason.REQUESTED && resync.reason() != Resync.Reason.RESUMED) {
+        if (!resync.partial()
+                && resync.reason() != Resync.Reason.REQUESTED
+                && resync.reason() != Resync.Reason.RESUMED) {
             lastRefused = "replica=" + feed.name() + ",reason="
                     + resync.reason().code() + ",id=" + id + ",offset=" + offset + ",own_id="
                     + identity.id() + ",own_offset=" + wal.end();
@@ -348,7 +351,11 @@ public final class ReplicaFeeds {
      * @param resumed the lease of the transfer to continue at {@code start}, or null for a new transfer
      */
     private void fullResync(
-            ReplicaFeed feed, boolean isPsync, SharedCheckpoints.@Nullable Lease resumed, ChunkPosition start, Resync.Reason reason) {
+            ReplicaFeed feed,
+            boolean isPsync,
+            SharedCheckpoints.@Nullable Lease resumed,
+            ChunkPosition start,
+            Resync.Reason reason) {
         SharedCheckpoints.Lease lease = resumed;
         SnapshotOutput output = null;
         try {
@@ -356,7 +363,8 @@ public final class ReplicaFeeds {
             long offset = lease.checkpoint().state().offset();
             output = new SnapshotOutput(
                     feed.peer(), settings.get().timeoutMillis(), throttle, wallMillis, () -> engine.offset() - offset);
-            SnapshotSender sender = new SnapshotSender(feed.name(), feed.hello(), lease.checkpoint(), start, output, wallMillis);
+            SnapshotSender sender =
+                    new SnapshotSender(feed.name(), feed.hello(), lease.checkpoint(), start, output, wallMillis);
             send(feed, lease, sender, isPsync, reason);
         } catch (IOException | RuntimeException | Error e) {
             LOG.warn("cannot send snapshot replica={} reason=\"{}\"", feed.name(), e.toString());
@@ -375,11 +383,17 @@ public final class ReplicaFeeds {
         if (feed.hello().rdbOnly()) {
             return checkpoints.acquireUnshared(feed.name());
         }
-        return checkpoints.acquire(feed.name(), sendsChunks(feed.hello(), isPsync) ? engine.options().newId().get() : null);
+        return checkpoints.acquire(
+                feed.name(),
+                sendsChunks(feed.hello(), isPsync) ? engine.options().newId().get() : null);
     }
 
     private void send(
-            ReplicaFeed feed, SharedCheckpoints.Lease lease, SnapshotSender sender, boolean isPsync, Resync.Reason reason)
+            ReplicaFeed feed,
+            SharedCheckpoints.Lease lease,
+            SnapshotSender sender,
+            boolean isPsync,
+            Resync.Reason reason)
             throws IOException {
         String token = lease.token();
         boolean withMark = feed.hello().eof() && settings.get().diskless() && isPsync;
@@ -543,7 +557,7 @@ public final class ReplicaFeeds {
             feed.peer().execute(() -> feed.tick(now, current.timeoutMillis(), current.replicaLogBytesMax()));
         }
         waiters.tick(now);
- checkpoints.tick();
+        checkpoints.tick();
         ping(now, current.pingPeriodMillis());
         boolean keepsOffset = quiet || engine.context().isPaused(); // a replica may be catching up with a fixed offset
         long committed = keepsOffset ? -1 : engine.context().committed().takeUnrecorded();

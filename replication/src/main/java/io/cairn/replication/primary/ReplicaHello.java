@@ -40,7 +40,7 @@ public record ReplicaHello(
         List<String> ids,
         boolean backupFollower,
         @Nullable Greeting greeting,
- @Nullable String chunks) {
+        @Nullable String chunks) {
     /** What a snapshot contains (rdb-filter-only). */
     public enum Contents {
         ALL,
@@ -70,7 +70,18 @@ public record ReplicaHello(
     /** Returns a copy with the given greeting. */
     public ReplicaHello withGreeting(Greeting sent) {
         return new ReplicaHello(
-                listeningPort, ip, eof, psync2, rdbOnly, contents, dialect, formerIds, ids, backupFollower, sent, chunks);
+                listeningPort,
+                ip,
+                eof,
+                psync2,
+                rdbOnly,
+                contents,
+                dialect,
+                formerIds,
+                ids,
+                backupFollower,
+                sent,
+                chunks);
     }
 
     /** Returns a copy with the given port. */
@@ -92,14 +103,16 @@ public record ReplicaHello(
                 formerIds,
                 ids,
                 backupFollower,
-                greeting, chunks);
+                greeting,
+                chunks);
     }
 
     /** Returns a copy with an additional capability. Unknown capabilities are ignored. */
     public ReplicaHello withCapability(String name) {
         String known = name.toLowerCase(Locale.ROOT);
-        boolean isChunks = known.equals(Capabilities.SNAPSHOT_CHUNKS) || known.startsWith(Capabilities.SNAPSHOT_CHUNKS + ":");
- List<String> all = new ArrayList<>(ids);
+        boolean isChunks =
+                known.equals(Capabilities.SNAPSHOT_CHUNKS) || known.startsWith(Capabilities.SNAPSHOT_CHUNKS + ":");
+        List<String> all = new ArrayList<>(ids);
         if (known.startsWith(Capabilities.ID) && all.size() < Capabilities.MAX_IDS) {
             all.add(known.substring(Capabilities.ID.length()));
         }
@@ -115,7 +128,9 @@ public record ReplicaHello(
                         : atLeast(known.equals("rdb-channel-repl") ? RdbDialect.REDIS_8 : RdbDialect.COMMON),
                 formerIds || known.equals(Capabilities.FORMER_IDS),
                 all,
-                backupFollower || known.equals(Capabilities.BACKUP_FOLLOWER), greeting, isChunks ? known.substring(Capabilities.SNAPSHOT_CHUNKS.length()) : chunks);
+                backupFollower || known.equals(Capabilities.BACKUP_FOLLOWER),
+                greeting,
+                isChunks ? known.substring(Capabilities.SNAPSHOT_CHUNKS.length()) : chunks);
     }
 
     /** Returns a copy for the version that a Valkey replica announced, such as 9.1.0. An invalid version is ignored. */
@@ -132,7 +147,8 @@ public record ReplicaHello(
                 formerIds,
                 ids,
                 backupFollower,
-                greeting, chunks);
+                greeting,
+                chunks);
     }
 
     private RdbDialect atLeast(RdbDialect other) {
@@ -142,7 +158,18 @@ public record ReplicaHello(
     /** Returns a copy with the given rdb-only flag. */
     public ReplicaHello withRdbOnly(boolean only) {
         return new ReplicaHello(
-                listeningPort, ip, eof, psync2, only, contents, dialect, formerIds, ids, backupFollower, greeting, chunks);
+                listeningPort,
+                ip,
+                eof,
+                psync2,
+                only,
+                contents,
+                dialect,
+                formerIds,
+                ids,
+                backupFollower,
+                greeting,
+                chunks);
     }
 
     /**
@@ -163,12 +190,24 @@ public record ReplicaHello(
                         formerIds,
                         ids,
                         backupFollower,
-                        greeting, chunks);
+                        greeting,
+                        chunks);
     }
 
     /** Returns a copy with the given snapshot contents. */
     public ReplicaHello withContents(Contents only) {
         return new ReplicaHello(
-                listeningPort, ip, eof, psync2, rdbOnly, only, dialect, formerIds, ids, backupFollower, greeting, chunks);
+                listeningPort,
+                ip,
+                eof,
+                psync2,
+                rdbOnly,
+                only,
+                dialect,
+                formerIds,
+                ids,
+                backupFollower,
+                greeting,
+                chunks);
     }
 }

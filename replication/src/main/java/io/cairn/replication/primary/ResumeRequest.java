@@ -1,7 +1,8 @@
 package io.cairn.replication.primary;
 
-import org.jspecify.annotations.Nullable;
 import io.cairn.snapshot.chunk.ChunkPosition;
+import org.jspecify.annotations.Nullable;
+
 /** A replica's request to continue the transfer of a snapshot at a position. */
 record ResumeRequest(String token, ChunkPosition position) {
     /** Returns the request in a replica's capabilities, or null if there is no valid one. */

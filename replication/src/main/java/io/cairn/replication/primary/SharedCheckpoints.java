@@ -1,23 +1,24 @@
 package io.cairn.replication.primary;
 
-import io.cairn.wal.Wal;
-import org.slf4j.Logger;
-import org.jspecify.annotations.Nullable;
-import org.slf4j.LoggerFactory;
-import java.util.function.LongSupplier;
-import java.io.IOException;
-import java.util.Map;
-import io.cairn.replication.peer.ReplicationSettings;
-import io.cairn.engine.rows.StorageException;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.List;
-import java.util.Set;
-import java.util.function.Supplier;
 import io.cairn.engine.Engine;
 import io.cairn.engine.directory.Checkpoint;
+import io.cairn.engine.rows.StorageException;
+import io.cairn.replication.peer.ReplicationSettings;
+import io.cairn.wal.Wal;
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
 /**
  * The checkpoints of full resyncs. One is shared among all replicas that request a full resync while it is being sent,
  * and it is retained for a replica that may resume an interrupted transfer.
@@ -153,7 +154,11 @@ final class SharedCheckpoints {
                 && wal == shared.wal
                 && shared.offset() >= wal.intactFrom()
                 && shared.offset() <= engine.offset()
-                && shared.checkpoint.state().identity().id().equals(engine.identity().id());
+                && shared.checkpoint
+                        .state()
+                        .identity()
+                        .id()
+                        .equals(engine.identity().id());
     }
 
     /** Creates a private checkpoint that does not pin the WAL, for a client that wants only the snapshot. */
@@ -175,7 +180,10 @@ final class SharedCheckpoints {
      * checkpoint is gone; {@link #reasonNotResumed} then tells why.
      */
     synchronized @Nullable Lease resume(String replica, String token) {
-        Lease earlier = leases.stream().filter(lease -> token.equals(lease.token)).findFirst().orElse(null);
+        Lease earlier = leases.stream()
+                .filter(lease -> token.equals(lease.token))
+                .findFirst()
+                .orElse(null);
         if (earlier == null || releaseIfUnusable(earlier)) {
             return null;
         }
@@ -239,8 +247,7 @@ final class SharedCheckpoints {
             lease.close(Resync.Reason.RESUME_HISTORY_CHANGED);
         } else if (engine.offset() - lease.shared.offset() > limits.replicaLogBytesMax()) {
             lease.close(Resync.Reason.RESUME_WAL_LIMIT);
-        } else if (lease.isSuspended()
-                && wallMillis.getAsLong() - lease.suspendedMillis >= retentionMillis) {
+        } else if (lease.isSuspended() && wallMillis.getAsLong() - lease.suspendedMillis >= retentionMillis) {
             lease.close(Resync.Reason.RESUME_EXPIRED);
         }
         return !leases.contains(lease);

@@ -1,13 +1,14 @@
 package io.cairn.replication.primary;
 
-import java.util.concurrent.locks.Condition;
-import java.util.concurrent.TimeUnit;
-import java.io.IOException;
+import io.cairn.replication.peer.PeerChannel;
 import io.cairn.snapshot.rdb.RdbOutput;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.LongSupplier;
-import java.nio.ByteBuffer;
-import io.cairn.replication.peer.PeerChannel;
+
 /**
  * Passes the bytes of a snapshot to the connection's thread, as fast as the replica and the throttle allow.
  *
@@ -33,7 +34,11 @@ final class SnapshotOutput implements RdbOutput {
 
     /** @param walBytes the WAL that has been written since the checkpoint */
     SnapshotOutput(
-            PeerChannel peer, long timeoutMillis, SnapshotThrottle throttle, LongSupplier wallMillis, LongSupplier walBytes) {
+            PeerChannel peer,
+            long timeoutMillis,
+            SnapshotThrottle throttle,
+            LongSupplier wallMillis,
+            LongSupplier walBytes) {
         this.peer = peer;
         this.timeoutMillis = timeoutMillis;
         this.throttle = throttle;
@@ -60,7 +65,9 @@ final class SnapshotOutput implements RdbOutput {
         try {
             awaitWritable();
             pause(throttle.yieldMillis(loopMillis, walBytes.getAsLong()));
-            for (long wait = throttle.acquire(bytes.remaining()); wait > 0; wait = throttle.acquire(bytes.remaining())) {
+            for (long wait = throttle.acquire(bytes.remaining());
+                    wait > 0;
+                    wait = throttle.acquire(bytes.remaining())) {
                 pause(wait);
             }
             canSend = false;

@@ -1,18 +1,14 @@
 package io.cairn.replication.primary;
 
+import io.cairn.engine.directory.Checkpoint;
+import io.cairn.engine.directory.KeyRange;
+import io.cairn.engine.directory.KeyScan;
+import io.cairn.engine.keyspace.AppliedState;
+import io.cairn.replication.peer.ChunkedSnapshot;
 import io.cairn.replication.peer.SyncProgress;
 import io.cairn.snapshot.chunk.Chunk;
-import org.jspecify.annotations.Nullable;
-import java.util.function.LongSupplier;
-import io.cairn.replication.peer.ChunkedSnapshot;
 import io.cairn.snapshot.chunk.ChunkPosition;
-import io.cairn.engine.directory.KeyScan;
-import io.cairn.engine.directory.KeyRange;
 import io.cairn.snapshot.chunk.ChunkSource;
-import java.util.concurrent.Executor;
-import io.cairn.engine.directory.Checkpoint;
-import io.cairn.engine.keyspace.AppliedState;
-import io.cairn.replication.peer.PeerChannel;
 import io.cairn.snapshot.rdb.RdbHeader;
 import io.cairn.snapshot.rdb.RdbOrigin;
 import io.cairn.snapshot.rdb.RdbOutput;
@@ -25,9 +21,9 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.Condition;
-import java.util.concurrent.locks.ReentrantLock;
+import java.util.concurrent.Executor;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -63,7 +59,12 @@ final class SnapshotSender {
 
     /** @param start the position from which chunks are sent */
     SnapshotSender(
-            String replica, ReplicaHello hello, Checkpoint checkpoint, ChunkPosition start, SnapshotOutput output, LongSupplier wallMillis) {
+            String replica,
+            ReplicaHello hello,
+            Checkpoint checkpoint,
+            ChunkPosition start,
+            SnapshotOutput output,
+            LongSupplier wallMillis) {
         this.replica = replica;
         this.checkpoint = checkpoint;
         this.options = RdbWriteOptions.STREAM.withDialect(hello.dialect());
@@ -150,10 +151,12 @@ final class SnapshotSender {
     }
 
     private void drain(RdbHeader header, RdbOutput destination) throws IOException {
-        RdbWriter writer = new RdbWriter(bytes -> {
- destination.write(bytes);
- advance(rowsDone());
-}, options);
+        RdbWriter writer = new RdbWriter(
+                bytes -> {
+                    destination.write(bytes);
+                    advance(rowsDone());
+                },
+                options);
         writer.header(header);
         if (contents != ReplicaHello.Contents.NOTHING) {
             checkpoint.drainLibraries(writer);
@@ -202,5 +205,4 @@ final class SnapshotSender {
     private static ByteBuffer text(String text) {
         return ByteBuffer.wrap(text.getBytes(StandardCharsets.US_ASCII));
     }
-
-    }
+}

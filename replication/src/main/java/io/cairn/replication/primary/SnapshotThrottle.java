@@ -1,9 +1,10 @@
 package io.cairn.replication.primary;
 
 import io.cairn.replication.peer.ReplicationSettings;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
-import java.util.function.BooleanSupplier;
+
 /**
  * Paces all snapshots that this node sends: it enforces the rate limit, and makes the senders yield to clients.
  *

@@ -1,22 +1,23 @@
 package io.cairn.replication.replica;
 
-import io.cairn.replication.peer.SyncProgress;
-import io.cairn.snapshot.chunk.Chunk;
-import org.slf4j.Logger;
-import org.jspecify.annotations.Nullable;
-import org.slf4j.LoggerFactory;
-import java.nio.file.Path;
-import java.nio.ByteBuffer;
-import io.cairn.replication.peer.ChunkedSnapshot;
-import java.io.IOException;
+import io.cairn.engine.directory.EngineOptions;
 import io.cairn.engine.directory.Staging;
 import io.cairn.engine.keyspace.AppliedState;
-import io.cairn.snapshot.chunk.ChunkPosition;
-import io.cairn.snapshot.chunk.ChunkParser;
 import io.cairn.engine.rows.StorageException;
-import io.cairn.engine.directory.EngineOptions;
 import io.cairn.engine.rows.StoreFullException;
+import io.cairn.replication.peer.ChunkedSnapshot;
+import io.cairn.replication.peer.SyncProgress;
+import io.cairn.snapshot.chunk.Chunk;
+import io.cairn.snapshot.chunk.ChunkParser;
+import io.cairn.snapshot.chunk.ChunkPosition;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
 import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
 /**
  * A snapshot that arrives in chunks, over any number of connections. Verified chunks are appended to a
  * {@link ChunkSpool}, from which a {@link SegmentLoader} loads them, also while there is no connection.
@@ -46,7 +47,12 @@ final class ChunkDownload implements Download {
     private boolean isOver;
 
     private ChunkDownload(
-            LinkContext context, SnapshotSpace space, Staging staging, ResyncNote note, int segment, ChunkPosition start) {
+            LinkContext context,
+            SnapshotSpace space,
+            Staging staging,
+            ResyncNote note,
+            int segment,
+            ChunkPosition start) {
         Path directory = staging.directory().resolve("chunks");
         this.context = context;
         this.space = space;
@@ -94,7 +100,8 @@ final class ChunkDownload implements Download {
         } else {
             staging.beginKeys(note.point().id(), 0);
         }
-        ChunkDownload download = new ChunkDownload(context, space, staging, note, start.isEnd() ? 0 : (int) segments, start);
+        ChunkDownload download =
+                new ChunkDownload(context, space, staging, note, start.isEnd() ? 0 : (int) segments, start);
         try {
             download.spool.recover();
         } catch (IOException | RuntimeException e) {

@@ -1,26 +1,27 @@
 package io.cairn.replication.replica;
 
-import java.io.IOException;
-import java.util.stream.IntStream;
 import io.cairn.snapshot.chunk.Chunk;
-import java.io.Closeable;
-import org.slf4j.Logger;
-import org.jspecify.annotations.Nullable;
-import org.slf4j.LoggerFactory;
-import java.nio.file.Path;
-import java.nio.ByteBuffer;
-import io.cairn.snapshot.chunk.ChunkPosition;
 import io.cairn.snapshot.chunk.ChunkParser;
-import java.nio.file.Files;
+import io.cairn.snapshot.chunk.ChunkPosition;
+import io.cairn.snapshot.chunk.CorruptChunkException;
+import java.io.Closeable;
+import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
-import java.util.stream.Collectors;
-import java.util.function.Consumer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
-import java.util.ArrayList;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
-import java.nio.file.StandardOpenOption;
-import io.cairn.snapshot.chunk.CorruptChunkException;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
 /**
  * The chunks that have been received but not loaded yet, in numbered files. Each file is a <em>segment</em> that starts
  * and ends between keys, so it can be decoded on its own. A value of any size lies within one segment.
@@ -84,7 +85,8 @@ final class ChunkSpool implements Closeable {
             }
             complete.add(endSegment());
         } while (!position.isEnd());
-        Set<Path> kept = IntStream.rangeClosed(first, number).mapToObj(this::path).collect(Collectors.toSet());
+        Set<Path> kept =
+                IntStream.rangeClosed(first, number).mapToObj(this::path).collect(Collectors.toSet());
         try (Stream<Path> files = Files.list(directory)) {
             for (Path stale : files.filter(each -> !kept.contains(each)).toList()) {
                 Files.delete(stale);
@@ -131,7 +133,8 @@ final class ChunkSpool implements Closeable {
 
     /** The first segment is small, so that loading starts early. */
     private boolean isFull() {
-        long limit = number == 0 ? segmentBytes / 4 : segmentBytes * Math.min(GROWTH_MAX, 1 + number / SEGMENTS_PER_GROWTH);
+        long limit =
+                number == 0 ? segmentBytes / 4 : segmentBytes * Math.min(GROWTH_MAX, 1 + number / SEGMENTS_PER_GROWTH);
         return position.isEnd() || (position.isBetweenKeys() && bytes >= limit);
     }
 
@@ -147,7 +150,8 @@ final class ChunkSpool implements Closeable {
     private FileChannel file() throws IOException {
         FileChannel open = file;
         if (open == null) {
-            open = FileChannel.open(path(number), StandardOpenOption.CREATE, StandardOpenOption.READ, StandardOpenOption.WRITE);
+            open = FileChannel.open(
+                    path(number), StandardOpenOption.CREATE, StandardOpenOption.READ, StandardOpenOption.WRITE);
             file = open;
         }
         return open;

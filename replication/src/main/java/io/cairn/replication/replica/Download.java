@@ -1,9 +1,10 @@
 package io.cairn.replication.replica;
 
+import io.cairn.engine.directory.Staging;
 import io.cairn.replication.peer.SyncProgress;
 import java.io.IOException;
-import io.cairn.engine.directory.Staging;
 import java.nio.ByteBuffer;
+
 /**
  * A snapshot that arrives over the link's connection. {@link #totalBytes}, {@link #readBytes} and {@link #progress} may
  * be called from any thread.

@@ -1,12 +1,13 @@
 package io.cairn.replication.replica;
 
-import java.io.IOException;
 import io.cairn.engine.directory.Staging;
-import org.slf4j.Logger;
-import org.jspecify.annotations.Nullable;
-import org.slf4j.LoggerFactory;
 import io.cairn.replication.peer.Capabilities;
 import io.cairn.replication.peer.ChunkedSnapshot;
+import java.io.IOException;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
 /**
  * Starts the downloads of a link, and keeps one in chunks across connections until it is installed or useless.
  *
@@ -56,7 +57,8 @@ final class Downloads {
     String capability() {
         ChunkDownload download = resumable();
         if (download != null) {
-            return Capabilities.SNAPSHOT_CHUNKS + ":" + download.token() + ":" + download.position().encode();
+            return Capabilities.SNAPSHOT_CHUNKS + ":" + download.token() + ":"
+                    + download.position().encode();
         }
         return context.engine().options().log() ? Capabilities.SNAPSHOT_CHUNKS : null;
     }

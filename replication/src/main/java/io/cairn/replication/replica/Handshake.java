@@ -54,7 +54,7 @@ final class Handshake {
     private final LogIdentity own;
     private final long position;
     private final Greeting greeting;
- private final @Nullable String chunks;
+    private final @Nullable String chunks;
     private final List<String> ids;
     private final Queue<Step> awaited = new ArrayDeque<>();
     private boolean introduced;
@@ -68,8 +68,9 @@ final class Handshake {
      * @param greeting this node's greeting in the failover protocol
      * @param chunks the capability {@link Capabilities#SNAPSHOT_CHUNKS} to announce, or null
      */
- Handshake(ReplicationSettings settings, LogIdentity own, long position, Greeting greeting, @Nullable String chunks) {
- this.chunks = chunks;
+    Handshake(
+            ReplicationSettings settings, LogIdentity own, long position, Greeting greeting, @Nullable String chunks) {
+        this.chunks = chunks;
         this.greeting = greeting;
         this.settings = settings;
         this.own = own;
@@ -204,9 +205,9 @@ final class Handshake {
             replconf(messages, "set-cluster-node-id", nodeId);
         }
         if (chunks != null) {
- replconf(messages, "capa", chunks);
- }
- // This precedes the request for the ids, because a candidate's ids can still change.
+            replconf(messages, "capa", chunks);
+        }
+        // This precedes the request for the ids, because a candidate's ids can still change.
         awaited.add(Step.QUORUM);
         messages.add(command("REPLCONF", "capa", Capabilities.QUORUM + greeting.encode()));
         replconf(messages, "capa", Capabilities.FIELD_EXPIRY, "capa", Capabilities.FORMER_IDS);

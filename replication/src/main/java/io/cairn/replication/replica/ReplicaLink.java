@@ -1,7 +1,5 @@
 package io.cairn.replication.replica;
 
-import io.cairn.replication.peer.SyncProgress;
-import io.cairn.snapshot.chunk.CorruptChunkException;
 import io.cairn.engine.Engine;
 import io.cairn.engine.directory.Staging;
 import io.cairn.engine.replay.Applier;
@@ -10,8 +8,10 @@ import io.cairn.engine.replay.UnitFailedException;
 import io.cairn.engine.resp.ProtocolException;
 import io.cairn.replication.peer.PeerChannel;
 import io.cairn.replication.peer.ReplicationSettings;
+import io.cairn.replication.peer.SyncProgress;
 import io.cairn.replication.quorum.Report;
 import io.cairn.replication.quorum.Voter;
+import io.cairn.snapshot.chunk.CorruptChunkException;
 import io.cairn.wal.LogIdentity;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -69,7 +69,7 @@ public final class ReplicaLink {
     private final Voter voter;
     private LinkQuorum quorum;
     private final Downloads downloads;
- private SnapshotPoint snapshot = new SnapshotPoint("", 0); // from the last +FULLRESYNC
+    private SnapshotPoint snapshot = new SnapshotPoint("", 0); // from the last +FULLRESYNC
 
     /**
      * Creates a link without starting it.
@@ -100,7 +100,7 @@ public final class ReplicaLink {
         this.historyChanged = historyChanged;
         this.resync = new ResyncPolicy(forceFullResync);
         this.statistics = new LinkStatistics(wallMillis.getAsLong());
- this.downloads = new Downloads(context, space, statistics);
+        this.downloads = new Downloads(context, space, statistics);
     }
 
     // ---- readable by all threads
@@ -271,9 +271,10 @@ public final class ReplicaLink {
         if (isHalted()) {
             state(LinkState.STOPPED, "the stream cannot be applied");
             return;
- }
- downloads.reopen();
- lastReceivedMillis = wallMillis.getAsLong(); statistics.connecting();
+        }
+        downloads.reopen();
+        lastReceivedMillis = wallMillis.getAsLong();
+        statistics.connecting();
         int current = ++attempt;
         state(LinkState.CONNECTING, "attempt=" + current);
         connector.connect(host, port, new Connector.Events() {
@@ -324,12 +325,12 @@ public final class ReplicaLink {
         if (interrupted != null && !complete) {
             transfer = null;
             interrupted.cancel();
- }
- if (space.neededBytes() > 0) {
- downloads.discard();
- } else if (stopped) {
- downloads.suspend();
- }
+        }
+        if (space.neededBytes() > 0) {
+            downloads.discard();
+        } else if (stopped) {
+            downloads.suspend();
+        }
         LinkStream ended = stream;
         stream = null;
         if (ended != null) {
@@ -397,7 +398,8 @@ public final class ReplicaLink {
     private void startHandshake(PeerChannel opened) {
         channel = opened;
         lastReceivedMillis = wallMillis.getAsLong();
-        Handshake begun = new Handshake(settings.get(), engine.identity(), engine.offset(), quorum.greeting(), downloads.capability());
+        Handshake begun = new Handshake(
+                settings.get(), engine.identity(), engine.offset(), quorum.greeting(), downloads.capability());
         handshake = begun;
         state(LinkState.HANDSHAKE, "connected");
         send(begun.ping());
@@ -431,7 +433,12 @@ public final class ReplicaLink {
     private void receive(Download download, ByteBuffer bytes) throws IOException {
         download.receive(bytes);
         if (download.progress().advance(download.done())) {
-            LOG.info("receiving snapshot primary={}:{} {} bytes={}", host, port, download.progress(), download.readBytes());
+            LOG.info(
+                    "receiving snapshot primary={}:{} {} bytes={}",
+                    host,
+                    port,
+                    download.progress(),
+                    download.readBytes());
         }
     }
 
@@ -512,7 +519,7 @@ public final class ReplicaLink {
         } else if (state == LinkState.PSYNC) {
             psyncAnswered(line);
         } else {
- transfer = downloads.announced(snapshot, line, new Received());
+            transfer = downloads.announced(snapshot, line, new Received());
         }
     }
 
@@ -591,7 +598,7 @@ public final class ReplicaLink {
             historyChanged.accept("primary continues under id " + primary.id());
         }
         downloads.discard();
- statistics.partialResyncCompleted();
+        statistics.partialResyncCompleted();
         goOnline("partial resynchronization");
     }
 
@@ -623,8 +630,8 @@ public final class ReplicaLink {
                 positions,
                 resync.needsFullResync() ? "requested" : "refused");
         if (!downloads.hasPartOf(point)) {
- statistics.fullResyncStarted(resync.needsFullResync(), positions);
- }
+            statistics.fullResyncStarted(resync.needsFullResync(), positions);
+        }
         beginTransfer(point);
     }
 

@@ -1,11 +1,12 @@
 package io.cairn.replication.replica;
 
-import io.cairn.engine.directory.Staging;
-import java.io.IOException;
-import io.cairn.snapshot.chunk.ChunkPosition;
 import io.cairn.engine.directory.EngineOptions;
 import io.cairn.engine.directory.ResumeNote;
+import io.cairn.engine.directory.Staging;
 import io.cairn.replication.peer.ChunkedSnapshot;
+import io.cairn.snapshot.chunk.ChunkPosition;
+import java.io.IOException;
+
 /**
  * What a full resync records in the {@link ResumeNote}.
  *

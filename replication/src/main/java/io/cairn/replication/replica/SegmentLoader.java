@@ -1,21 +1,21 @@
 package io.cairn.replication.replica;
 
-import java.io.IOException;
-import java.util.Deque;
-
-import org.jspecify.annotations.Nullable;
-import java.nio.file.Path;
-import java.io.InterruptedIOException;
-import java.util.Map;
+import io.cairn.engine.directory.DataDirectory;
 import io.cairn.engine.directory.Staging;
 import io.cairn.snapshot.chunk.ChunkDecoder;
-import java.nio.file.Files;
 import io.cairn.snapshot.chunk.ChunkParser;
+import java.io.IOException;
+import java.io.InterruptedIOException;
 import java.nio.channels.FileChannel;
-import io.cairn.engine.directory.DataDirectory;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.ArrayDeque;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
+
 /**
  * Loads the segments of a {@link ChunkSpool} into a new generation. Segments are decoded in parallel and committed in
  * order. No thread waits for the network or for another segment.
@@ -55,7 +55,8 @@ final class SegmentLoader {
     private volatile boolean isStopped;
 
     /** @param spool the directory of the segments, which is deleted at the end */
-    SegmentLoader(LinkContext context, Staging staging, ResyncNote note, Path spool, int firstSegment, Outcome outcome) {
+    SegmentLoader(
+            LinkContext context, Staging staging, ResyncNote note, Path spool, int firstSegment, Outcome outcome) {
         this.context = context;
         this.staging = staging;
         this.note = note;
@@ -108,10 +109,10 @@ final class SegmentLoader {
 
     private synchronized boolean enter() {
         if (isStopped) {
- return false;
- }
- running++;
- return true;
+            return false;
+        }
+        running++;
+        return true;
     }
 
     private synchronized void leave() {
@@ -140,10 +141,11 @@ final class SegmentLoader {
     private Staging.Part decode(ChunkSpool.Segment segment) throws IOException {
         try (FileChannel file = FileChannel.open(segment.file(), StandardOpenOption.READ)) {
             ChunkParser parser = new ChunkParser(segment.start());
-            ChunkDecoder decoder = new ChunkDecoder(segment.start(), segment.end(), note.snapshot().hasSlots(), () -> {
-                requireRunning();
-                return parser.next(file);
-            });
+            ChunkDecoder decoder = new ChunkDecoder(
+                    segment.start(), segment.end(), note.snapshot().hasSlots(), () -> {
+                        requireRunning();
+                        return parser.next(file);
+                    });
             Staging.Part part = staging.part(segment.number(), decoder::checkOrder);
             decoder.decode(part.sink(), context.settings().get().databases());
             if (!parser.position().encode().equals(segment.end().encode())) {
@@ -156,7 +158,8 @@ final class SegmentLoader {
 
     private void commit(ChunkSpool.Segment segment, Staging.Part part) throws IOException {
         requireRunning();
-        record(ResyncNote.progress(segment.number(), segment.start()) + " " + ResyncNote.progress(segment.number() + 1, segment.end()));
+        record(ResyncNote.progress(segment.number(), segment.start()) + " "
+                + ResyncNote.progress(segment.number() + 1, segment.end()));
         part.commit();
         Files.delete(segment.file());
         synchronized (this) {

@@ -1,7 +1,7 @@
 package io.cairn.replication.replica;
 
-import io.cairn.replication.peer.SyncProgress;
 import io.cairn.engine.directory.Staging;
+import io.cairn.replication.peer.SyncProgress;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -18,8 +18,7 @@ import org.jspecify.annotations.Nullable;
  * <p><i>Confined to the link thread.</i>
  */
 final class SnapshotDownload implements Download {
-private static final int MARK_BYTES = 40;
-    
+    private static final int MARK_BYTES = 40;
 
     private final LinkContext context;
     private final SnapshotPoint point;
@@ -27,7 +26,7 @@ private static final int MARK_BYTES = 40;
     private final Events events;
     private final AtomicLong readBytes = new AtomicLong();
     private volatile long totalBytes = -1;
- private volatile SyncProgress progress;
+    private volatile SyncProgress progress;
     private @Nullable SnapshotReception reception;
     private boolean cancelled;
     private long remainingBytes;
@@ -40,31 +39,31 @@ private static final int MARK_BYTES = 40;
         this.point = point;
         this.space = space;
         this.events = events;
- this.progress = new SyncProgress(0, -1, context.wallMillis());
+        this.progress = new SyncProgress(0, -1, context.wallMillis());
     }
 
     @Override
- public long totalBytes() {
+    public long totalBytes() {
         return totalBytes;
     }
 
     @Override
- public SyncProgress progress() {
- return progress;
- }
+    public SyncProgress progress() {
+        return progress;
+    }
 
- @Override
- public long readBytes() {
+    @Override
+    public long readBytes() {
         return readBytes.get();
     }
 
     @Override
- public long done() {
- return readBytes();
- }
+    public long done() {
+        return readBytes();
+    }
 
- @Override
- public boolean isStarved() {
+    @Override
+    public boolean isStarved() {
         SnapshotReception receiving = reception;
         return receiving == null || receiving.isStarved();
     }
@@ -90,7 +89,7 @@ private static final int MARK_BYTES = 40;
             }
             totalBytes = remainingBytes;
             progress = new SyncProgress(0, totalBytes, context.wallMillis());
- space.require(totalBytes);
+            space.require(totalBytes);
         }
         SnapshotReception begun = new SnapshotReception(
                 context.engine(),
@@ -105,7 +104,7 @@ private static final int MARK_BYTES = 40;
 
     /** Forwards snapshot bytes. Bytes that follow a snapshot of known length are left in the buffer. */
     @Override
- public void receive(ByteBuffer bytes) throws IOException {
+    public void receive(ByteBuffer bytes) throws IOException {
         SnapshotReception receiving = reception;
         if (receiving == null || remainingBytes == 0) {
             return;
@@ -129,21 +128,21 @@ private static final int MARK_BYTES = 40;
             }
         }
         if (remainingBytes == 0) {
- progress.finish();
- receiving.end();
+            progress.finish();
+            receiving.end();
             events.reading(false); // later bytes wait in the socket until the keyspace is installed
         }
     }
 
     @Override
- public boolean isComplete() {
+    public boolean isComplete() {
         byte[] expected = mark;
         return reception != null && (expected == null ? remainingBytes == 0 : Arrays.equals(expected, newest));
     }
 
     /** Cancels the download and discards its result. */
     @Override
- public void cancel() {
+    public void cancel() {
         cancelled = true;
         SnapshotReception receiving = reception;
         if (receiving != null) {

@@ -106,7 +106,19 @@ final class SimulatedNode {
         }
         batch = new CommandBatch(engine.context(), true);
         ReplicationSettings settings = new ReplicationSettings(
-                port, null, null, null, 5_000, 1_000, world.random().nextBoolean(), LOG_BYTES_MAX, 4, null, false, 0, 3_000);
+                port,
+                null,
+                null,
+                null,
+                5_000,
+                1_000,
+                world.random().nextBoolean(),
+                LOG_BYTES_MAX,
+                4,
+                null,
+                false,
+                0,
+                3_000);
         ReplicaFeeds feeds = new ReplicaFeeds(engine, () -> settings, world::snapshot, world::millis);
         replication = new Replication(
                 engine,

@@ -228,7 +228,7 @@ public final class Server implements AutoCloseable {
                 new Scheduler(engine.context(), commands, counters, transactions, waiters, pause, scripts::isBusy, (int)
                         configuration.number(Directives.DISK_THREADS));
         replication.replication().feeds().yieldWhile(() -> scheduler.waiting() > 0);
- LogDurability durability = new LogDurability(engine);
+        LogDurability durability = new LogDurability(engine);
         LoopServices services = new LoopServices(
                 engine.context(),
                 named,

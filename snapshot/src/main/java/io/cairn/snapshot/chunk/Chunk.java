@@ -1,11 +1,12 @@
 package io.cairn.snapshot.chunk;
 
-import net.jpountz.lz4.LZ4Factory;
+import io.cairn.engine.rows.RowLimits;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
-import net.jpountz.lz4.LZ4Exception;
 import java.util.zip.CRC32C;
-import io.cairn.engine.rows.RowLimits;
+import net.jpountz.lz4.LZ4Exception;
+import net.jpountz.lz4.LZ4Factory;
+
 /**
  * A part of a snapshot, in the form in which it is sent.
  *

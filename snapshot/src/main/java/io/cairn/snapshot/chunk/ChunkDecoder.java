@@ -1,16 +1,17 @@
 package io.cairn.snapshot.chunk;
 
-import java.io.IOException;
-import org.jspecify.annotations.Nullable;
-import java.nio.ByteBuffer;
-import java.util.Arrays;
-import java.nio.charset.StandardCharsets;
-import io.cairn.snapshot.rdb.RdbInput;
-import io.cairn.snapshot.rdb.RdbReadOptions;
-import io.cairn.snapshot.rdb.RdbEvents;
 import io.cairn.engine.entry.EntrySink;
 import io.cairn.engine.keyspace.KeySlot;
+import io.cairn.snapshot.rdb.RdbEvents;
+import io.cairn.snapshot.rdb.RdbInput;
+import io.cairn.snapshot.rdb.RdbReadOptions;
 import io.cairn.snapshot.rdb.RdbReader;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
+import org.jspecify.annotations.Nullable;
+
 /**
  * Decodes a sequence of chunks that starts and ends between keys, and checks that its keys ascend between those two
  * positions. No key can therefore occur twice in a snapshot.

@@ -1,16 +1,17 @@
 package io.cairn.snapshot.chunk;
 
+import io.cairn.engine.directory.Checkpoint;
+import io.cairn.engine.directory.KeyRange;
+import io.cairn.snapshot.rdb.RdbDialect;
+import io.cairn.snapshot.rdb.RdbOutput;
+import io.cairn.snapshot.rdb.RdbWriteOptions;
 import io.cairn.snapshot.rdb.RdbWriter;
 import java.io.IOException;
-import java.util.function.LongSupplier;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
-import io.cairn.snapshot.rdb.RdbOutput;
-import io.cairn.snapshot.rdb.RdbDialect;
 import java.util.List;
-import io.cairn.engine.directory.Checkpoint;
-import io.cairn.snapshot.rdb.RdbWriteOptions;
-import io.cairn.engine.directory.KeyRange;
+import java.util.function.LongSupplier;
+
 /**
  * Encodes ranges of keys as chunks. A chunk ends after the first key that fills it, or within a value that does not
  * fit. To start within a value, the value is encoded from its beginning, and the bytes before the position are dropped.

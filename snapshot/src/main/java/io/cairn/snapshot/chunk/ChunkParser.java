@@ -1,9 +1,10 @@
 package io.cairn.snapshot.chunk;
 
-import java.nio.channels.ReadableByteChannel;
 import java.io.IOException;
-import org.jspecify.annotations.Nullable;
 import java.nio.ByteBuffer;
+import java.nio.channels.ReadableByteChannel;
+import org.jspecify.annotations.Nullable;
+
 /**
  * Splits untrusted input into consecutive chunks, and verifies their lengths, checksums and positions. Newlines between
  * chunks are keepalives. It buffers one chunk, whose length is limited. After an exception it must not be used again.

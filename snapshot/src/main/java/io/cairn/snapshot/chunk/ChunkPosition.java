@@ -1,11 +1,12 @@
 package io.cairn.snapshot.chunk;
 
-import java.util.regex.Matcher;
+import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.HexFormat;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import java.nio.ByteBuffer;
 import java.util.zip.CRC32C;
+
 /**
  * A position in a checkpoint: after all keys that sort before {@code key} in {@code space}, and after the first
  * {@code offset} bytes of the RDB encoding of that key. A space is a slot in cluster mode and a database otherwise.
@@ -102,7 +103,10 @@ public final class ChunkPosition {
 
     int checksum() {
         CRC32C crc = new CRC32C();
-        crc.update(ByteBuffer.allocate(Integer.BYTES + Long.BYTES).putInt(space).putLong(offset).flip());
+        crc.update(ByteBuffer.allocate(Integer.BYTES + Long.BYTES)
+                .putInt(space)
+                .putLong(offset)
+                .flip());
         crc.update(key);
         return (int) crc.getValue();
     }

@@ -1,14 +1,15 @@
 package io.cairn.snapshot.chunk;
 
-import java.io.IOException;
-import java.util.Deque;
-import org.jspecify.annotations.Nullable;
-import java.io.InterruptedIOException;
-import java.util.ArrayDeque;
-import io.cairn.engine.directory.KeyScan;
 import io.cairn.engine.directory.Checkpoint;
 import io.cairn.engine.directory.KeyRange;
+import io.cairn.engine.directory.KeyScan;
+import java.io.IOException;
+import java.io.InterruptedIOException;
+import java.util.ArrayDeque;
+import java.util.Deque;
 import java.util.concurrent.Executor;
+import org.jspecify.annotations.Nullable;
+
 /**
  * Produces the chunks of a checkpoint in order, from a position onwards. Several threads take turns reading the next
  * range of keys, and encode their ranges in parallel. They stay a bounded number of chunks ahead of the consumer.

@@ -1,6 +1,7 @@
 package io.cairn.snapshot.chunk;
 
 import java.io.IOException;
+
 /**
  * Thrown when a chunk has a wrong length, position or checksum.
  *

@@ -353,8 +353,8 @@ public final class RdbWriter implements EntrySink {
     void key(int index, byte[] key, long expireAtMillis, int type) throws IOException {
         if (open != ValueType.STREAM) {
             requireClosed("key");
- }
- ensureSelected(index);
+        }
+        ensureSelected(index);
         if (expireAtMillis != -1) {
             ensureSpace(1 + Long.BYTES);
             buffer[at] = (byte) RdbCodes.OPCODE_EXPIRETIME_MS;

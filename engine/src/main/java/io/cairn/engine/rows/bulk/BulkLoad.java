@@ -1,11 +1,9 @@
 package io.cairn.engine.rows.bulk;
 
-import java.util.Arrays;
-import io.cairn.engine.rows.RowCursor;
-import io.cairn.engine.rows.ReadOptions;
-import java.util.concurrent.atomic.AtomicInteger;
 import io.cairn.engine.rows.Family;
+import io.cairn.engine.rows.ReadOptions;
 import io.cairn.engine.rows.RowBatch;
+import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowRange;
 import io.cairn.engine.rows.RowSink;
 import io.cairn.engine.rows.StorageException;
@@ -19,8 +17,10 @@ import io.cairn.wal.ThreadEnd;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
+import java.util.Arrays;
 import java.util.Deque;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
@@ -82,7 +82,8 @@ public final class BulkLoad implements RowSink, AutoCloseable {
     /** The number of writers that should run at once. Each fills one table while it writes another. */
     public static int parallelism(RocksOptions options) {
         long fitting = options.blockCacheBytes() / (2 * tableBytes(options));
-        return (int) Math.min(fitting, Math.min(PARALLELISM_MAX, Runtime.getRuntime().availableProcessors()));
+        return (int)
+                Math.min(fitting, Math.min(PARALLELISM_MAX, Runtime.getRuntime().availableProcessors()));
     }
 
     /** Starts a load in a new or empty directory. */

@@ -317,7 +317,8 @@ public final class Directives {
     public static final Directive REPL_FULL_SYNC_RETENTION = REPLICATION
             .directive(Kind.INTEGER, "repl-full-sync-retention-seconds", "1800")
             .range(0, MAX_INT)
-            .doc("How long the checkpoint and the WAL of an interrupted full resync are retained, so that a Cairn replica can resume it.");
+            .doc(
+                    "How long the checkpoint and the WAL of an interrupted full resync are retained, so that a Cairn replica can resume it.");
     public static final Directive MIN_REPLICAS = REPLICATION
             .directive(Kind.INTEGER, "min-replicas-to-write", "0")
             .aliases("min-slaves-to-write")

@@ -3,43 +3,46 @@ package io.cairn.server.crash;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import java.util.ArrayList;
-import org.junit.jupiter.api.io.TempDir;
-import java.nio.file.Path;
-import org.junit.jupiter.params.provider.ValueSource;
-import java.util.stream.Stream;
+
+import io.cairn.server.support.MeteredProxy;
+import io.cairn.server.support.RunningServer;
 import io.cairn.server.tls.TestAuthority;
-import org.junit.jupiter.api.TestInstance;
-import io.cairn.snapshot.peer.RespClient;
-import org.junit.jupiter.api.AfterAll;
-import java.net.InetAddress;
-import java.util.List;
+import io.cairn.snapshot.RdbFile;
+import io.cairn.snapshot.chunk.Chunk;
+import io.cairn.snapshot.chunk.ChunkParser;
 import io.cairn.snapshot.chunk.ChunkPosition;
-import java.io.InputStream;
+import io.cairn.snapshot.digest.DumpDiff;
+import io.cairn.snapshot.peer.Await;
+import io.cairn.snapshot.peer.FreePort;
+import io.cairn.snapshot.peer.RespClient;
+import io.cairn.snapshot.rdb.RdbEvents;
 import io.cairn.snapshot.rdb.RdbReadOptions;
 import java.io.IOException;
-import java.util.TreeSet;
-import java.util.concurrent.FutureTask;
-import java.nio.ByteBuffer;
-import io.cairn.snapshot.peer.Await;
-import io.cairn.server.support.RunningServer;
-import java.nio.file.Files;
-import io.cairn.snapshot.chunk.ChunkParser;
-import io.cairn.server.support.MeteredProxy;
-import java.util.concurrent.atomic.AtomicBoolean;
-import io.cairn.snapshot.peer.FreePort;
-import java.util.concurrent.ExecutionException;
-import java.util.Random;
-import io.cairn.snapshot.chunk.Chunk;
-import java.nio.charset.StandardCharsets;
-import io.cairn.snapshot.digest.DumpDiff;
-import org.junit.jupiter.params.ParameterizedTest;
-import io.cairn.snapshot.rdb.RdbEvents;
+import java.io.InputStream;
+import java.net.InetAddress;
 import java.net.Socket;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.provider.MethodSource;
-import io.cairn.snapshot.RdbFile;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.NavigableSet;
+import java.util.Random;
+import java.util.TreeSet;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
 /**
  * Interrupts full resyncs under writes, and checks that they end with equal data and that little is sent twice.
  *
@@ -55,7 +58,7 @@ class ResumedResyncIT {
     private static final int[] ALL_PERCENTS = {1, 10, 50, 70, 90, 99};
     private static final long RESENT_BYTES_MAX = 32_000_000;
 
-    private final int securePort = FreePort.find();
+    private int securePort;
     private Path path;
     private List<String> tls;
     private ServerChild primary;
@@ -64,6 +67,7 @@ class ResumedResyncIT {
     @BeforeAll
     void startPrimary(@TempDir Path directory) throws Exception {
         path = directory;
+        securePort = FreePort.find();
         TestAuthority authority = new TestAuthority("Authority");
         authority.write(path, "server", authority.issue("server"));
         tls = TestAuthority.directives(path, "server");
@@ -86,7 +90,8 @@ class ResumedResyncIT {
                     assertFalse(client.receive() instanceof RespClient.Failure);
                 }
             }
-            client.succeed("FUNCTION", "LOAD", "#!lua name=library\nredis.register_function('one', function() return 1 end)");
+            client.succeed(
+                    "FUNCTION", "LOAD", "#!lua name=library\nredis.register_function('one', function() return 1 end)");
             client.succeed("SELECT", 3);
             client.succeed("SET", "other", "database");
         }
@@ -120,15 +125,16 @@ class ResumedResyncIT {
     private final class Replica implements AutoCloseable {
         final MeteredProxy proxy;
         final Path directory = path.resolve("replica-" + ++replicas);
-        final int port = FreePort.find();
+        final int port;
         private final List<String> directives;
         private final boolean isChild;
-        private final TreeSet<Long> chunkEnds;
+        private final NavigableSet<Long> chunkEnds;
         private AutoCloseable server;
         private long keptBytes;
 
         Replica(int sourcePort, boolean isSecure, boolean isChild, String... more) throws IOException {
             this.isChild = isChild;
+            port = FreePort.find();
             chunkEnds = chunkEnds(sourcePort);
             proxy = new MeteredProxy(isSecure ? securePort : sourcePort);
             directives = directives(isSecure);
@@ -188,9 +194,10 @@ class ResumedResyncIT {
     }
 
     /** Reads a snapshot, and returns the byte counts at which its chunks end. They depend only on the data. */
-    private static TreeSet<Long> chunkEnds(int port) throws IOException {
+    private static NavigableSet<Long> chunkEnds(int port) throws IOException {
         try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), port)) {
-            socket.getOutputStream().write("REPLCONF capa snapshot-chunks\r\nPSYNC ? -1\r\n".getBytes(StandardCharsets.US_ASCII));
+            socket.getOutputStream()
+                    .write("REPLCONF capa snapshot-chunks\r\nPSYNC ? -1\r\n".getBytes(StandardCharsets.US_ASCII));
             InputStream in = socket.getInputStream();
             for (int lines = 0; lines < 3; ) {
                 int next = in.read();
@@ -286,21 +293,23 @@ class ResumedResyncIT {
     }
 
     /** Interrupts one full resync at each of the points. It must be resumed each time. */
-    private void interrupt(int sourcePort, Replica replica, Interruption interruption, int... percents) throws Exception {
+    private void interrupt(int sourcePort, Replica replica, Interruption interruption, int... percents)
+            throws Exception {
         long resumedBefore = number(sourcePort, "psync_resumed");
         long streamBefore = number(sourcePort, "repl_sent_bytes");
         long outputBefore = number(sourcePort, "total_net_repl_output_bytes");
         replica.receiveUpTo(percents[0]);
         long fullBefore = number(sourcePort, "sync_full");
         Writes writes = new Writes();
- try (writes) {
+        try (writes) {
             interruption.of(replica);
             for (int i = 1; i < percents.length; i++) {
                 replica.receiveUpTo(percents[i]);
                 interruption.of(replica);
             }
             replica.proxy.forwardAll();
-            Await.await("the link", () -> field(replica.port, "master_link_status").equals("up"));
+            Await.await(
+                    "the link", () -> field(replica.port, "master_link_status").equals("up"));
         }
         assertEqualData(replica);
         assertEquals(percents.length, number(sourcePort, "psync_resumed") - resumedBefore);
@@ -308,7 +317,8 @@ class ResumedResyncIT {
         long received = replica.proxy.forwarded();
         long sent = number(sourcePort, "total_net_repl_output_bytes") - outputBefore;
         long once = replica.snapshotBytes() + number(sourcePort, "repl_sent_bytes") - streamBefore;
-        String counts = "bytes=" + once + " received=" + received + " sent=" + sent + " interruptions=" + percents.length;
+        String counts =
+                "bytes=" + once + " received=" + received + " sent=" + sent + " interruptions=" + percents.length;
         System.out.println(counts);
         assertTrue(received - once <= percents.length * 500_000L + once / 200, counts);
         assertTrue(sent - once <= percents.length * RESENT_BYTES_MAX, counts);
@@ -318,7 +328,11 @@ class ResumedResyncIT {
     @ValueSource(booleans = {false, true})
     void resumesAfterTheLinkIsCut(boolean isSecure) throws Exception {
         try (Replica replica = new Replica(primary.port(), isSecure, false)) {
-            interrupt(primary.port(), replica, ResumedResyncIT::cut, isSecure && !IS_LONG ? new int[] {10, 50} : ALL_PERCENTS);
+            interrupt(
+                    primary.port(),
+                    replica,
+                    ResumedResyncIT::cut,
+                    isSecure && !IS_LONG ? new int[] {10, 50} : ALL_PERCENTS);
             assertEquals("1", field(replica.port, "link_full_resyncs"));
         }
     }
@@ -331,7 +345,11 @@ class ResumedResyncIT {
     @MethodSource("tlsVariants")
     void resumesAfterTheReplicaIsKilled(boolean isSecure) throws Exception {
         try (Replica replica = new Replica(primary.port(), isSecure, true)) {
-            interrupt(primary.port(), replica, ResumedResyncIT::restart, IS_LONG || MEGABYTES > 100 ? ALL_PERCENTS : new int[] {50, 99});
+            interrupt(
+                    primary.port(),
+                    replica,
+                    ResumedResyncIT::restart,
+                    IS_LONG || MEGABYTES > 100 ? ALL_PERCENTS : new int[] {50, 99});
         }
     }
 
@@ -347,9 +365,11 @@ class ResumedResyncIT {
                 replica.proxy.target(isSecure ? securePort : primary.port());
                 replica.proxy.cut();
                 Writes writes = new Writes();
- try (writes) {
+                try (writes) {
                     replica.proxy.forwardAll();
-                    Await.await("the link", () -> field(replica.port, "master_link_status").equals("up"));
+                    Await.await(
+                            "the link",
+                            () -> field(replica.port, "master_link_status").equals("up"));
                 }
                 assertEqualData(replica);
                 assertEquals("resume_unknown", field(replica.port, "link_last_restart_reason"));
@@ -383,7 +403,7 @@ class ResumedResyncIT {
             assertProgress(first, 80, 99.9);
             assertProgress(second, 1, 20);
             Writes writes = new Writes();
- try (writes) {
+            try (writes) {
                 cut(first);
                 cut(second);
                 first.proxy.forwardAll();

@@ -1,13 +1,14 @@
 package io.cairn.server.support;
 
-import java.util.ArrayList;
-import java.net.ServerSocket;
 import io.cairn.snapshot.peer.Await;
-import java.net.InetAddress;
-import java.util.List;
-import java.net.Socket;
-import java.io.InputStream;
 import java.io.IOException;
+import java.io.InputStream;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.util.ArrayList;
+import java.util.List;
+
 /**
  * A proxy on the loopback interface that forwards a server's output only up to a quota. It can cut its connections and
  * corrupt a byte.
@@ -64,12 +65,14 @@ public final class MeteredProxy implements AutoCloseable {
         server.setTcpNoDelay(true);
         sockets.addAll(List.of(client, server));
         start(() -> {
-            try (client; server) {
+            try (client;
+                    server) {
                 client.getInputStream().transferTo(server.getOutputStream());
             }
         });
         start(() -> {
-            try (client; server) {
+            try (client;
+                    server) {
                 forward(server, client);
             }
         });
@@ -87,7 +90,8 @@ public final class MeteredProxy implements AutoCloseable {
         }
     }
 
-    private synchronized int take(Socket client, byte[] bytes, int from, int wanted) throws IOException, InterruptedException {
+    private synchronized int take(Socket client, byte[] bytes, int from, int wanted)
+            throws IOException, InterruptedException {
         while (forwarded >= limit && !client.isClosed()) {
             wait();
         }

@@ -22,7 +22,17 @@ final class CairnMetrics {
             "index", "rows_index_cache_",
             "range", "rows_range_cache_",
             "block", "rows_block_cache_");
-    private static final Map<String, String> DECISIONS = Map.of("same_id", "partial", "previous_id", "partial", "resumed", "resumed", "behind", "later", "too_slow", "later");
+    private static final Map<String, String> DECISIONS = Map.of(
+            "same_id",
+            "partial",
+            "previous_id",
+            "partial",
+            "resumed",
+            "resumed",
+            "behind",
+            "later",
+            "too_slow",
+            "later");
     private static final long MAX_BUCKET_MICROS = 1L << 26; // about one minute
 
     private final InfoValues snapshot;

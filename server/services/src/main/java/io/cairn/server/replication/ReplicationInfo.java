@@ -1,11 +1,11 @@
 package io.cairn.server.replication;
 
-import io.cairn.replication.peer.SyncProgress;
 import io.cairn.engine.Engine;
 import io.cairn.engine.keyspace.Divergence;
 import io.cairn.engine.replay.Applier;
 import io.cairn.replication.Failover;
 import io.cairn.replication.Replication;
+import io.cairn.replication.peer.SyncProgress;
 import io.cairn.replication.primary.ReplicaFeed;
 import io.cairn.replication.primary.Resync;
 import io.cairn.replication.replica.LinkState;
@@ -59,8 +59,13 @@ final class ReplicationInfo {
                     Resync.Reason.TOO_OLD,
                     Resync.Reason.DAMAGED,
                     Resync.Reason.AHEAD);
-            long restarted = sum(Resync.Reason.RESUME_EXPIRED, Resync.Reason.RESUME_WAL_LIMIT, Resync.Reason.RESUME_DISK_SPACE, Resync.Reason.RESUME_HISTORY_CHANGED, Resync.Reason.RESUME_UNKNOWN);
- fields.total("sync_full", refused + restarted + sum(Resync.Reason.REQUESTED));
+            long restarted = sum(
+                    Resync.Reason.RESUME_EXPIRED,
+                    Resync.Reason.RESUME_WAL_LIMIT,
+                    Resync.Reason.RESUME_DISK_SPACE,
+                    Resync.Reason.RESUME_HISTORY_CHANGED,
+                    Resync.Reason.RESUME_UNKNOWN);
+            fields.total("sync_full", refused + restarted + sum(Resync.Reason.REQUESTED));
             fields.total("sync_partial_ok", sum(Resync.Reason.SAME_ID, Resync.Reason.PREVIOUS_ID));
             fields.total("sync_partial_err", refused);
             fields.total(
@@ -103,7 +108,7 @@ final class ReplicationInfo {
         }
         addIfAny(fields, "psync_last_refused", replication.feeds().lastRefused());
         fields.add("repl_retained_snapshots", replication.feeds().retainedSnapshots());
- fields.add("repl_sent_bytes", replication.feeds().sentBytes());
+        fields.add("repl_sent_bytes", replication.feeds().sentBytes());
     }
 
     private void link(InfoSection.Fields fields, ReplicaLink link) {
@@ -124,9 +129,11 @@ final class ReplicationInfo {
             fields.add("master_sync_read_bytes", read);
             fields.add("master_sync_left_bytes", total < 0 ? 0 : total - read);
             SyncProgress progress = link.transferProgress();
- boolean installs = link.state() == LinkState.INSTALL;
- fields.add("master_sync_perc", InfoValues.decimal(installs ? 100 : progress == null ? 0 : progress.percent(), 2));
- fields.add("master_sync_seconds_left", installs ? 0 : progress == null ? -1 : progress.secondsLeft());
+            boolean installs = link.state() == LinkState.INSTALL;
+            fields.add(
+                    "master_sync_perc",
+                    InfoValues.decimal(installs ? 100 : progress == null ? 0 : progress.percent(), 2));
+            fields.add("master_sync_seconds_left", installs ? 0 : progress == null ? -1 : progress.secondsLeft());
             fields.add("master_sync_last_io_seconds_ago", (now - link.lastReceivedMillis()) / 1000);
         }
         fields.add("master_current_sync_attempts", link.statistics().connects());
@@ -148,9 +155,9 @@ final class ReplicationInfo {
         fields.add("link_full_requested", link.statistics().fullResyncsStarted(true));
         fields.add("link_full_refused", link.statistics().fullResyncsStarted(false));
         fields.add("link_full_resumed", link.statistics().fullResyncsResumed());
- fields.add("link_corrupt_chunks", link.statistics().corruptChunks());
- addIfAny(fields, "link_last_restart_reason", link.statistics().lastRestartReason());
- addIfAny(fields, "link_last_refused", link.statistics().lastRefused());
+        fields.add("link_corrupt_chunks", link.statistics().corruptChunks());
+        addIfAny(fields, "link_last_restart_reason", link.statistics().lastRestartReason());
+        addIfAny(fields, "link_last_refused", link.statistics().lastRefused());
         addIfAny(fields, "link_refused_reason", link.refusal());
         if (link.neededBytes() > 0) {
             fields.add("link_waits_for_disk_bytes", link.neededBytes());
@@ -182,14 +189,18 @@ final class ReplicationInfo {
             ReplicaFeed feed = feeds.get(i);
             fields.add(
                     "slave" + i,
-                    withProgress(feed, quorum.replica(feed, new InfoValues()
-                                    .add("ip", feed.host())
-                                    .add("port", feed.hello().listeningPort())
-                                    .add("state", feed.state().infoName())
-                                    .add("offset", feed.acknowledged())
-                                    .add("lag", (now - feed.lastReceivedMillis()) / 1000)
-                                    .add("lag_bytes", Math.max(0, engine.offset() - feed.acknowledged()))
-                                    .add("lag_millis", ageMillis(feed.acknowledged())))));
+                    withProgress(
+                            feed,
+                            quorum.replica(
+                                    feed,
+                                    new InfoValues()
+                                            .add("ip", feed.host())
+                                            .add("port", feed.hello().listeningPort())
+                                            .add("state", feed.state().infoName())
+                                            .add("offset", feed.acknowledged())
+                                            .add("lag", (now - feed.lastReceivedMillis()) / 1000)
+                                            .add("lag_bytes", Math.max(0, engine.offset() - feed.acknowledged()))
+                                            .add("lag_millis", ageMillis(feed.acknowledged())))));
         }
         if (configuration.number(Directives.MIN_REPLICAS) > 0 && replication.link() == null) {
             fields.add(
@@ -202,7 +213,8 @@ final class ReplicationInfo {
         SyncProgress progress = feed.progress();
         return progress == null
                 ? replica
-                : replica.add("sync_perc", InfoValues.decimal(progress.percent(), 2)).add("sync_seconds_left", progress.secondsLeft());
+                : replica.add("sync_perc", InfoValues.decimal(progress.percent(), 2))
+                        .add("sync_seconds_left", progress.secondsLeft());
     }
 
     /** Returns the age of the oldest WAL record after a position, or 0 if there is none. */

@@ -173,8 +173,10 @@ public final class ReplicationService implements AutoCloseable {
                 configuration.number(Directives.REPL_LOG_MAX),
                 (int) configuration.number(Directives.DATABASES),
                 nodeId.get(),
-                configuration.isYes(BackupDirectives.BACKUP_FOLLOWER), configuration.number(Directives.REPL_FULL_SYNC_RATE), configuration.number(Directives.REPL_FULL_SYNC_RETENTION) * 1000);
- }
+                configuration.isYes(BackupDirectives.BACKUP_FOLLOWER),
+                configuration.number(Directives.REPL_FULL_SYNC_RATE),
+                configuration.number(Directives.REPL_FULL_SYNC_RETENTION) * 1000);
+    }
 
     private QuorumSettings quorumSettings() {
         long timeoutMillis = configuration.number(Directives.REPL_TIMEOUT) * 1000;
