@@ -30,6 +30,7 @@ import org.slf4j.LoggerFactory;
  *   <li>{@code janitor} expires and evicts keys.
  *   <li>{@code log-retention} flushes rows and deletes old WAL segments.
  *   <li>{@code garbage} deletes the rows of dropped values, triggers compaction and maintains rollback points.
+ *   <li>{@code idle-compaction} reclaims the space of deleted rows when there are too few writes to do so.
  * </ul>
  *
  * <p><i>Thread-safe.</i>
@@ -77,7 +78,9 @@ public final class Janitor {
                 deletions,
                 new Task("garbage", () -> IDLE_MILLIS, context, this::collect));
         watch = new Task("free-space", this::delayMillis, context, this::checkAndWake);
-        all = Stream.concat(Stream.of(watch), others.stream()).toList();
+        Task compactions = new Task("idle-compaction", () -> IDLE_MILLIS, context, this::reclaimDeleted);
+        all = Stream.concat(Stream.concat(Stream.of(watch), others.stream()), Stream.of(compactions))
+                .toList();
     }
 
     /** Enables or disables active expiry (DEBUG SET-ACTIVE-EXPIRE). */
@@ -239,6 +242,14 @@ public final class Janitor {
             LOG.debug("skipping rollback checkpoints while the disk is full", e);
         }
         return collector.runOnce();
+    }
+
+    private boolean reclaimDeleted() {
+        Keyspace keyspace = context.keyspace();
+        if (keyspace.failure() == null && space.spareBytes() >= 0) { // on a nearly full disk, Reclaimer compacts
+            keyspace.store().reclaimDeleted(wallMillis.getAsLong());
+        }
+        return false;
     }
 
     public void close() {

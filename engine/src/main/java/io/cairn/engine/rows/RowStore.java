@@ -154,6 +154,12 @@ public interface RowStore extends RowView, RowSink {
      */
     default void reclaim(Family family, byte[] from, byte[] to, long minBytes) {}
 
+    /**
+     * Frees the disk space of deleted rows that the compactions caused by writes do not reach. One thread calls this
+     * about once per second. It may run a compaction, which takes long.
+     */
+    default void reclaimDeleted(long nowMillis) {}
+
     /** Reports the usable disk space, so that background compactions can be sized to fit. */
     default void usableBytes(long bytes) {}
 
@@ -163,8 +169,8 @@ public interface RowStore extends RowView, RowSink {
     default void compact() {}
 
     /**
-     * Cancels current and future calls of {@link #reclaim} and {@link #compact}, so that closing does not wait for
-     * them.
+     * Cancels current and future manual compactions and lifts the rate limit of flushes, so that closing does not wait
+     * for them.
      */
     default void cancelCompactions() {}
 

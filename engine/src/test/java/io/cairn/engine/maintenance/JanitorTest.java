@@ -10,12 +10,15 @@ import io.cairn.engine.keyspace.CommandBatch;
 import io.cairn.engine.keyspace.Step;
 import io.cairn.engine.keyspace.StepObserver;
 import io.cairn.engine.recovery.SnapshotSource;
+import io.cairn.engine.rows.RowStore;
 import io.cairn.wal.Wal;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.Base64;
 import java.util.EnumMap;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Random;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
@@ -98,6 +101,27 @@ class JanitorTest {
 
     private static void await(Gate gate) throws InterruptedException {
         assertTrue(gate.reached.await(180, TimeUnit.SECONDS));
+    }
+
+    @Test
+    void reclaimsTheSpaceOfExpiredKeysWithoutFurtherWrites() throws IOException {
+        try (Engine engine = open(1L << 30)) {
+            Random random = new Random(1);
+            for (int i = 0; i < 100; i++) {
+                byte[] noise = new byte[30_000];
+                random.nextBytes(noise);
+                String value = Base64.getEncoder().encodeToString(noise);
+                run(engine, "SET", "k" + i, value, "PXAT", Long.toString(clock.get() + 100));
+            }
+            RowStore store = engine.context().keyspace().store();
+            store.flush();
+            assertTrue(store.stats().get("sst_bytes") > 3_000_000);
+            for (int second = 0; second < 12; second++) {
+                clock.addAndGet(1000);
+                engine.janitor().tick();
+            }
+            assertTrue(store.stats().get("sst_bytes") < 100_000, store.stats().get("sst_bytes") + " bytes");
+        }
     }
 
     private void assertKeysExpireAndFreeSpaceIsWatched(Engine engine) throws InterruptedException {

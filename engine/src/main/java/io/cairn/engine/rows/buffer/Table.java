@@ -73,6 +73,7 @@ public final class Table {
     private final BitSet superseded = new BitSet();
     private int count;
     private long bytes;
+    private int deletions;
     private int unused; // keeps the prefetching from being optimized away
 
     /** Creates an empty table sized for about {@code keys} keys. */
@@ -101,6 +102,11 @@ public final class Table {
      */
     public long bytes() {
         return bytes;
+    }
+
+    /** About how many rows of older layers this table deletes. Only the writer may call this. */
+    int deletions() {
+        return deletions;
     }
 
     // ---- the writer
@@ -161,9 +167,11 @@ public final class Table {
                 }
                 superseded.set(entry);
                 hasNoOlderRow = records.isNew(addresses[entry]); // the tombstone may hide a row in an older layer
+                deletions -= hasNoOlderRow ? 0 : 1;
                 break;
             }
         }
+        deletions += row == RowChanges.DELETED && !hasNoOlderRow ? 1 : 0;
         hashes[count] = hash;
         addresses[count++] = records.append(family, hasNoOlderRow ? Records.NEW : 0, namespace, key, row, 0);
         bytes += key.length + (long) row.length;
@@ -174,6 +182,9 @@ public final class Table {
         int address = addresses[entry];
         int before = Math.max(0, records.rowLength(address));
         bytes += row.length - before;
+        if (row == RowChanges.DELETED && records.rowLength(address) >= 0 && !records.isNew(address)) {
+            deletions++;
+        }
         if (!records.replace(address, row)) {
             // A row that has grown will probably grow again.
             int spare = before > 0 && row.length > before ? row.length / 2 : 0;

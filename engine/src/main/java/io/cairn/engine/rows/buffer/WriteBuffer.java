@@ -86,6 +86,7 @@ public final class WriteBuffer {
     private volatile boolean isFlushDue; // the active memtable should be flushed
     private volatile boolean isUnsealed;
     private volatile long excessBytes;
+    private volatile long addedBytes;
     private volatile long flushedFrame;
     private volatile @Nullable StorageException failure;
     private volatile @Nullable StoreFullException fullDisk; // why the frozen memtable cannot be flushed
@@ -158,6 +159,21 @@ public final class WriteBuffer {
                 || frozen != null && frozen.table(family).size() > 0;
     }
 
+    /** The total size of all batches that have been added. */
+    public long addedBytes() {
+        return addedBytes;
+    }
+
+    /** About how many of RocksDB's rows the active memtable deletes, if each dropped range has {@code rangeRows}. */
+    public long deletions(Family family, int rangeRows) {
+        adding.lock();
+        try {
+            return memtables.active.deletions(family, rangeRows);
+        } finally {
+            adding.unlock();
+        }
+    }
+
     /** The heap that memtables use beyond their normal limit, as happens with large values. */
     public long excessBytes() {
         return excessBytes;
@@ -187,6 +203,7 @@ public final class WriteBuffer {
         change(memtable -> ranges.forEach(memtable::drop), 0);
     }
 
+    @SuppressWarnings("NonAtomicVolatileUpdate") // written only under the lock
     private void change(Consumer<Memtable> change, long bytes) {
         adding.lock();
         try {
@@ -204,6 +221,7 @@ public final class WriteBuffer {
                 LockSupport.unpark(journalWriter);
             }
             throttle.added(bytes);
+            addedBytes += bytes;
             updateFillLevel();
         } finally {
             adding.unlock();

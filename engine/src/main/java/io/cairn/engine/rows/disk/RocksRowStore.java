@@ -109,6 +109,7 @@ public final class RocksRowStore implements RowStore {
     private final ReentrantLock writing = new ReentrantLock();
 
     private final WriteBuffer buffer;
+    private final IdleCompactor idle;
     private volatile Runnable beforeFlush = () -> {};
 
     /** The key ranges in which RocksDB has no live rows, by column family. */
@@ -128,6 +129,7 @@ public final class RocksRowStore implements RowStore {
         this.writer = writer;
         this.files = new SstIngester(database, writer, directory);
         this.buffer = new WriteBuffer(new Flush(), options.writeBufferBytes(), directory, files.flushedFrame());
+        this.idle = new IdleCompactor(database, writer, buffer);
         this.options = options;
         long cacheBytes = options.rowCacheBytes();
         long elementsBytes = cacheBytes / ELEMENTS_SHARE;
@@ -511,6 +513,12 @@ public final class RocksRowStore implements RowStore {
     }
 
     @Override
+    public void reclaimDeleted(long nowMillis) {
+        writer.adjustBlobCollection();
+        idle.runOnce(nowMillis);
+    }
+
+    @Override
     public void usableBytes(long bytes) {
         writer.limitCompactionSize(bytes);
     }
@@ -519,9 +527,7 @@ public final class RocksRowStore implements RowStore {
     public void compact() {
         try {
             flush();
-            for (Family family : Family.values()) {
-                writer.compact(family);
-            }
+            writer.compactAll();
         } catch (StorageException e) {
             if (!database.isClosed()) { // closing cancels the compaction
                 throw e;
@@ -532,6 +538,7 @@ public final class RocksRowStore implements RowStore {
     @Override
     public void cancelCompactions() {
         writer.cancelCompactions();
+        files.stopPacing();
     }
 
     @Override
@@ -598,6 +605,7 @@ public final class RocksRowStore implements RowStore {
 
     @Override
     public void close() {
+        files.stopPacing();
         buffer.close();
         ahead.close();
         memory.close();

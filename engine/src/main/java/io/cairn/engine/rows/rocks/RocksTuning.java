@@ -46,6 +46,9 @@ public final class RocksTuning implements AutoCloseable {
     /** ROWS values of at least this length are stored in blob files instead of data blocks. */
     private static final int MIN_BLOB_BYTES = 256 << 10;
 
+    /** While blob files are being collected, RocksDB starts compactions until their share of garbage is below this. */
+    static final double BLOB_GARBAGE_MAX = 0.25;
+
     /** What the database is opened for. */
     public enum Purpose {
         LIVE,
@@ -58,6 +61,7 @@ public final class RocksTuning implements AutoCloseable {
     private final Deque<AutoCloseable> owned = new ArrayDeque<>();
     private final Cache cache;
     private final Statistics statistics;
+    private final @Nullable RateLimiter limiter;
     private final DBOptions database;
     private final List<ColumnFamilyDescriptor> families = new ArrayList<>();
 
@@ -70,6 +74,8 @@ public final class RocksTuning implements AutoCloseable {
         // Histograms are disabled because they would read the clock twice per operation.
         this.statistics = own(new Statistics(EnumSet.allOf(HistogramType.class)));
         this.statistics.setStatsLevel(StatsLevel.EXCEPT_DETAILED_TIMERS);
+        long rate = options.backgroundBytesPerSecond();
+        this.limiter = rate > 0 ? own(new RateLimiter(rate)) : null;
         try {
             this.database = database();
             for (Family family : Family.values()) {
@@ -109,6 +115,18 @@ public final class RocksTuning implements AutoCloseable {
     long longRowBytes(Family family) {
         ColumnFamilyOptions of = families.get(family.ordinal()).getOptions();
         return of.enableBlobFiles() ? Math.max(1, of.minBlobSize()) : Long.MAX_VALUE;
+    }
+
+    /** Whether a column family leaves it to {@link BlobCollection} to choose the age cutoff. */
+    boolean collectsBlobsOnDemand(Family family) {
+        ColumnFamilyOptions of = families.get(family.ordinal()).getOptions();
+        return of.enableBlobGarbageCollection() && of.blobGarbageCollectionAgeCutoff() == 0;
+    }
+
+    /** The limiter of background writes, or null if there is no limit. */
+    @Nullable
+    RateLimiter limiter() {
+        return limiter;
     }
 
     RocksOptions options() {
@@ -172,8 +190,8 @@ public final class RocksTuning implements AutoCloseable {
             created.setWriteBufferManager(
                     own(new WriteBufferManager(WRITE_BUFFERS * options.writeBufferBytes(), cache, false)));
         }
-        if (options.backgroundBytesPerSecond() > 0) {
-            created.setRateLimiter(own(new RateLimiter(options.backgroundBytesPerSecond())));
+        if (limiter != null) {
+            created.setRateLimiter(limiter);
         }
         return created;
     }
@@ -201,8 +219,8 @@ public final class RocksTuning implements AutoCloseable {
             set(names, "min_blob_size", MIN_BLOB_BYTES);
             set(names, "blob_compression_type", compressionName());
             set(names, "enable_blob_garbage_collection", true);
-            set(names, "blob_garbage_collection_age_cutoff", 1.0);
-            set(names, "blob_garbage_collection_force_threshold", 0.5);
+            set(names, "blob_garbage_collection_age_cutoff", 0.0); // raised on demand, see BlobCollection
+            set(names, "blob_garbage_collection_force_threshold", BLOB_GARBAGE_MAX);
         }
         if (purpose == Purpose.BULK_LOAD) {
             set(names, "disable_auto_compactions", true);

@@ -39,6 +39,7 @@ public final class RocksWriter implements AutoCloseable {
 
     private final RocksDatabase database;
     private final Path directory;
+    private final BlobCollection blobs;
     private final WriteOptions unlogged = new WriteOptions().setDisableWAL(true);
     private final FlushOptions flushing =
             new FlushOptions().setWaitForFlush(true).setAllowWriteStall(true);
@@ -53,6 +54,7 @@ public final class RocksWriter implements AutoCloseable {
     public RocksWriter(RocksDatabase database, Path directory) {
         this.database = database;
         this.directory = directory;
+        this.blobs = new BlobCollection(database);
     }
 
     // ---- memtables
@@ -187,6 +189,27 @@ public final class RocksWriter implements AutoCloseable {
     /** Compacts an entire column family, which removes all deleted rows. */
     public void compact(Family family) {
         database.work("compact files", db -> compactRange(db, family, null, null));
+    }
+
+    /** Compacts all column families, and collects all the garbage in blob files that the compactions come across. */
+    public void compactAll() {
+        blobs.force(true);
+        try {
+            adjustBlobCollection();
+            for (Family family : Family.values()) {
+                compact(family);
+            }
+        } finally {
+            blobs.force(false);
+        }
+        adjustBlobCollection();
+    }
+
+    /** Starts or ends the garbage collection of blob files; see {@link BlobCollection}. */
+    public void adjustBlobCollection() {
+        if (usableBytes() >= OPTIONS_BYTES) {
+            blobs.adjust();
+        }
     }
 
     /** Runs a manual compaction, which {@link #cancelCompactions} can cancel. */

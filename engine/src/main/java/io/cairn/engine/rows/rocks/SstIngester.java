@@ -12,6 +12,7 @@ import io.cairn.engine.rows.buffer.Table;
 import io.cairn.engine.rows.buffer.WriteBuffer;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
@@ -68,12 +69,19 @@ public final class SstIngester {
 
     private static final int PROGRESS_STEPS = 64;
 
+    /** The rate limit is applied after each part of a file with about this size. */
+    private static final int PACED_BYTES = 64 << 10;
+
+    /** Flushed files are read into the page cache while the store is smaller than this fraction of the memory. */
+    private static final int CACHED_SHARE = 4;
+
     /** The fraction of a flush's time that is spent writing files; the rest is spent syncing. */
     private static final double WRITING_PART = 0.8;
 
     private final RocksDatabase database;
     private final RocksWriter writer;
     private final Path directory;
+    private final FlushPacer pacer;
     private final AtomicLong numbers = new AtomicLong();
     private final AtomicLong writtenBytes = new AtomicLong();
 
@@ -88,6 +96,7 @@ public final class SstIngester {
         this.database = database;
         this.writer = writer;
         this.directory = directory;
+        this.pacer = new FlushPacer(database.tuning().limiter());
         byte[] intent = database.get(Family.SYSTEM, INTENT, ReadOptions.DISK);
         for (int i = 0; intent != null && i < intent.length; i++) {
             Family family = Family.values()[intent[i]];
@@ -120,6 +129,11 @@ public final class SstIngester {
         return database.property(Family.SYSTEM, "rocksdb.actual-delayed-write-rate");
     }
 
+    /** Exempts the current flush and all later ones from the rate limit, so that closing does not wait for them. */
+    public void stopPacing() {
+        pacer.stop();
+    }
+
     // ---- memtable flushes
 
     /** See {@link WriteBuffer.Target#flush}. */
@@ -129,7 +143,7 @@ public final class SstIngester {
             bytes += completeFiles.contains(family) ? 0 : memtable.table(family).bytes();
         }
         writer.requireSpace("write rows", bytes);
-        Progress done = new Progress(progress, memtable.rows());
+        Progress done = new Progress(progress, memtable.rows(), pacer);
         database.work("write rows", db -> {
             try (WriteBatch batch = new WriteBatch()) {
                 for (RowRange range : memtable.dropped()) {
@@ -169,6 +183,25 @@ public final class SstIngester {
             put(family, rows, database.tuning().longRowBytes(family), batch);
         } else if (write(family, rows, flushFile(family), batch, done)) {
             completeFiles.add(family);
+            cache(flushFile(family));
+        }
+    }
+
+    /**
+     * Reads a file back into the page cache, from which {@link SstFileWriter} has evicted it. Otherwise its first
+     * readers and its compaction would go to the disk even if all data fits into memory.
+     */
+    private void cache(Path file) throws RocksDBException, IOException {
+        long storeBytes = database.db().getAggregatedLongProperty("rocksdb.live-sst-files-size");
+        if (database.tuning().databaseOptions().useDirectReads()
+                || storeBytes > MachineMemory.read().limitBytes() / CACHED_SHARE) {
+            return;
+        }
+        ByteBuffer buffer = RocksDatabase.BUFFERS.get().directValue;
+        try (FileChannel in = FileChannel.open(file)) {
+            while (in.read(buffer.clear()) >= 0) {
+                // Only the read matters.
+            }
         }
     }
 
@@ -214,7 +247,11 @@ public final class SstIngester {
             Path file = nextFile();
             try (WriteBatch batch = new WriteBatch()) {
                 if (write(
-                        table.family(), table.sorted(List.of()), file, batch, new Progress(part -> {}, table.size()))) {
+                        table.family(),
+                        table.sorted(List.of()),
+                        file,
+                        batch,
+                        new Progress(part -> {}, table.size(), new FlushPacer(null)))) {
                     ingest(table.family(), file);
                 }
                 if (batch.count() > 0) {
@@ -256,7 +293,9 @@ public final class SstIngester {
         try (EnvOptions environment = new EnvOptions(database.tuning().databaseOptions());
                 Options options = database.tuning().fileOptions(family, isBottommost);
                 SstFileWriter out = new SstFileWriter(environment, options)) {
+            done.pacer.begin();
             out.open(file.toString());
+            long unpaced = 0;
             for (rows.seekToFirst(); rows.valid(); rows.next(), done.next()) {
                 int length = rows.valueBytes();
                 if (length >= longBytes) {
@@ -264,14 +303,22 @@ public final class SstIngester {
                 } else if (length >= 0 || !isBottommost && !rows.isNew()) {
                     put(rows, length, buffers.directKey, buffers.directValue, out);
                     any = true;
+                    unpaced += rows.keyBytes() + Math.max(0, length);
+                }
+                if (unpaced >= PACED_BYTES) {
+                    done.pacer.written(out.fileSize());
+                    unpaced = 0;
                 }
             }
             if (any) {
                 out.finish();
-                writtenBytes.addAndGet(Files.size(file));
+                long fileBytes = Files.size(file);
+                done.pacer.written(fileBytes);
+                writtenBytes.addAndGet(fileBytes);
             }
             isComplete = any;
         } finally {
+            done.pacer.end();
             if (!isComplete) {
                 Files.deleteIfExists(file);
             }
@@ -321,14 +368,16 @@ public final class SstIngester {
         }
     }
 
-    /** Counts rows and periodically reports progress. */
+    /** Counts the rows that are written, periodically reports that progress, and holds the pacer that limits it. */
     private static final class Progress {
+        final FlushPacer pacer;
         private final DoubleConsumer listener;
         private final int rows;
         private int count;
         private int nextReport;
 
-        Progress(DoubleConsumer listener, int rows) {
+        Progress(DoubleConsumer listener, int rows, FlushPacer pacer) {
+            this.pacer = pacer;
             this.listener = listener;
             this.rows = rows;
         }

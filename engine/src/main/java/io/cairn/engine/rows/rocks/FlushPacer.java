@@ -1,0 +1,78 @@
+package io.cairn.engine.rows.rocks;
+
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.LongConsumer;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+import org.rocksdb.RateLimiter;
+
+/**
+ * Applies the background write rate limit to the SST files of a flush, which RocksDB's rate limiter does not see.
+ *
+ * <p>Flushes and compactions share the limit. While a file is being written, RocksDB may use half of the rate, and the
+ * flush gets whatever RocksDB leaves. {@link RateLimiter#request} cannot be used instead, because it passes a priority
+ * for which the limiter has no queue.
+ *
+ * <p><i>Confined to the flushing thread</i>, except for {@link #stop}.
+ */
+final class FlushPacer {
+    private static final long PAUSE_NANOS_MAX = 100_000_000;
+
+    /** Time that a flush has spent on other work counts towards its next bytes, up to this much. */
+    private static final long CREDIT_NANOS = 100_000_000;
+
+    private final @Nullable RateLimiter limiter;
+    private final long bytesPerSecond;
+    private final LongSupplier nanos;
+    private final LongConsumer pause;
+    private volatile boolean isStopped;
+    private long countedBytes; // of the current file and of RocksDB
+    private long dueNanos;
+
+    /** @param limiter RocksDB's limiter, or null if there is no limit */
+    FlushPacer(@Nullable RateLimiter limiter) {
+        this(limiter, System::nanoTime, LockSupport::parkNanos);
+    }
+
+    FlushPacer(@Nullable RateLimiter limiter, LongSupplier nanos, LongConsumer pause) {
+        this.limiter = limiter;
+        this.bytesPerSecond = limiter == null ? 0 : limiter.getBytesPerSecond();
+        this.nanos = nanos;
+        this.pause = pause;
+    }
+
+    /** Starts a file. {@link #end} must follow. */
+    void begin() {
+        if (limiter != null) {
+            limiter.setBytesPerSecond(Math.max(1, bytesPerSecond / 2));
+            countedBytes = limiter.getTotalBytesThrough();
+            dueNanos = nanos.getAsLong();
+        }
+    }
+
+    /** Waits until the limit allows the file to have grown to the given size. */
+    void written(long fileBytes) {
+        if (limiter == null) {
+            return;
+        }
+        long total = fileBytes + limiter.getTotalBytesThrough();
+        dueNanos += (long) (1e9 * (total - countedBytes) / bytesPerSecond);
+        countedBytes = total;
+        long left = dueNanos - nanos.getAsLong();
+        dueNanos += Math.max(0, -left - CREDIT_NANOS);
+        for (; left > 0 && !isStopped; left = dueNanos - nanos.getAsLong()) {
+            pause.accept(Math.min(left, PAUSE_NANOS_MAX));
+        }
+    }
+
+    void end() {
+        if (limiter != null) {
+            limiter.setBytesPerSecond(bytesPerSecond);
+        }
+    }
+
+    /** Lets the current flush and all later ones run at full speed. */
+    void stop() {
+        isStopped = true;
+    }
+}
