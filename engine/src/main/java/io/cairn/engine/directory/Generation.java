@@ -108,6 +108,7 @@ public final class Generation implements Closeable {
             }
             AppliedState state = AppliedState.empty(identity, options.databases(), options.slots(), base, -1);
             RowBatch batch = store.newBatch();
+            state.storedIn(store);
             state.writeTo(batch, 0);
             store.write(batch);
             store.flush();

@@ -4,6 +4,7 @@ import io.cairn.engine.keyspace.KeyHash;
 import io.cairn.engine.keyspace.SystemRows;
 import io.cairn.engine.rows.CorruptStoreException;
 import io.cairn.engine.rows.Family;
+import io.cairn.engine.rows.JoinedCursor;
 import io.cairn.engine.rows.ReadOptions;
 import io.cairn.engine.rows.RowBatch;
 import io.cairn.engine.rows.RowCursor;
@@ -52,7 +53,10 @@ public final class Image implements Closeable {
     static final int MAGIC = 0x43524E52;
     static final int VERSION = 1;
     static final int END = 0xFF;
-    private static final Family[] FAMILIES = Family.values();
+
+    /** An image has complete meta rows, and therefore lacks the last column family. */
+    private static final Family[] FAMILIES = Arrays.copyOf(Family.values(), Family.VALUES.ordinal());
+
     private static final int BUFFER_BYTES = 1 << 20;
     private static final int BATCH_ROWS = 2048;
 
@@ -127,7 +131,9 @@ public final class Image implements Closeable {
             long count = 0;
             long unsynced = 0;
             for (Family family : FAMILIES) {
-                try (RowCursor cursor = rows.cursor(family, SystemRows.EMPTY, null, ReadOptions.DISK)) {
+                try (RowCursor cursor = family == Family.META
+                        ? JoinedCursor.over(rows, SystemRows.EMPTY, null, ReadOptions.DISK)
+                        : rows.cursor(family, SystemRows.EMPTY, null, ReadOptions.DISK)) {
                     for (cursor.seekToFirst(); cursor.valid(); cursor.next()) {
                         if (closed) {
                             return false;
@@ -180,7 +186,7 @@ public final class Image implements Closeable {
                 require(family < FAMILIES.length, file, "unknown column family " + family);
                 put(batch, FAMILIES[family], bytes(in, file, size), bytes(in, file, size));
                 count++;
-                if (batch.size() == BATCH_ROWS) {
+                if (batch.size() >= BATCH_ROWS) {
                     store.write(batch);
                     batch.clear();
                 }

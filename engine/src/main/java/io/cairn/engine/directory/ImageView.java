@@ -168,7 +168,7 @@ public final class ImageView implements RowView {
                 ByteBuffer head = ByteBuffer.wrap(bytes(at, 1 + Integer.BYTES));
                 family = head.get();
                 int keyBytes = head.getInt();
-                if (family < 0 || family >= Family.values().length || keyBytes > MAX_KEY_BYTES) {
+                if (family < 0 || family >= Family.VALUES.id() || keyBytes > MAX_KEY_BYTES) {
                     throw malformed();
                 }
                 key = bytes(at + 1 + Integer.BYTES, keyBytes);

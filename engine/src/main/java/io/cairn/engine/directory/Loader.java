@@ -57,6 +57,7 @@ public final class Loader implements EntrySink {
         this.batch = store.newBatch();
         this.versions = versions;
         this.onKey = onKey;
+        state.storedIn(store);
     }
 
     @Override

@@ -10,6 +10,7 @@ import io.cairn.engine.rows.MetaKey;
 import io.cairn.engine.rows.ReadOptions;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowView;
+import io.cairn.engine.rows.SplitRow;
 import io.cairn.engine.rows.StorageException;
 import io.cairn.engine.types.ValueCheck;
 import io.cairn.engine.types.element.CheckedRows;
@@ -24,10 +25,12 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongConsumer;
 import java.util.function.ObjIntConsumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Checks that the rows of a keyspace agree with each other: every value ({@link ValueCheck}), the key counts of each
- * database or slot, the expiry index, and that every element row belongs to exactly one key or to marked garbage.
+ * database or slot, the expiry index, that heads and value rows are paired, and that every element row belongs to
+ * exactly one key or to marked garbage.
  *
  * <p>The expiry index and the element rows are compared with the keys by a {@link MultisetHash}, so a sound keyspace is
  * read in order and once. Only a mismatch causes the slower search that names the rows.
@@ -70,8 +73,13 @@ final class KeyspaceCheck {
     }
 
     void run() {
-        checkNamespaces();
-        eachKey(this::checkKey);
+        checkNamespaces(Family.META, "its keys");
+        checkNamespaces(Family.VALUES, "its value rows");
+        try (RowCursor values = all(Family.VALUES)) {
+            values.seekToFirst();
+            eachKey((namespace, space, key, meta) -> checkKey(namespace, space, key, meta, values));
+            skipOrphanedValues(values, null);
+        }
         for (int space = 0; space < keys.length; space++) {
             checkCount(space, "key count", state.keysOf(space), keys[space]);
             checkCount(space, "count of keys with an expiry", state.expiresOf(space), expires[space]);
@@ -82,16 +90,16 @@ final class KeyspaceCheck {
 
     // ---- keys
 
-    private void checkNamespaces() {
-        try (RowCursor cursor = all(Family.META)) {
+    private void checkNamespaces(Family family, String what) {
+        try (RowCursor cursor = all(family)) {
             for (cursor.seekToFirst(); cursor.valid(); ) {
                 int namespace = MetaKey.namespace(cursor.key());
                 int space = namespaces.space(namespace);
                 boolean isGarbage = namespaces.collectedTo(namespace) != null;
                 if (space >= 0 && isGarbage) {
-                    report.add(Finding.Kind.INCONSISTENT, name(space), "its keys are marked as garbage");
+                    report.add(Finding.Kind.INCONSISTENT, name(space), what + " are marked as garbage");
                 } else if (space < 0 && !isGarbage && !namespaces.isCopy(namespace)) {
-                    report.add(Finding.Kind.ORPHANED, "namespace " + namespace, "its keys belong to no database");
+                    report.add(Finding.Kind.ORPHANED, "namespace " + namespace, what + " belong to no database");
                 }
                 if (namespace == -1) {
                     break; // the highest unsigned namespace has no successor
@@ -121,7 +129,7 @@ final class KeyspaceCheck {
         }
     }
 
-    private void checkKey(int namespace, int space, byte[] key, byte[] meta) {
+    private void checkKey(int namespace, int space, byte[] key, byte[] meta, RowCursor values) {
         try {
             if (space >= 0) {
                 keys[space]++;
@@ -139,7 +147,7 @@ final class KeyspaceCheck {
                 if (state.hasSlots() && KeySlot.of(key) != space) {
                     throw new CorruptStoreException("it belongs to slot " + KeySlot.of(key));
                 }
-                long orphans = ValueCheck.check(meta, rows);
+                long orphans = ValueCheck.check(complete(MetaKey.of(namespace, key), meta, values), rows);
                 if (orphans > 0) {
                     report.add(
                             Finding.Kind.ORPHANED,
@@ -158,6 +166,30 @@ final class KeyspaceCheck {
         }
     }
 
+    /** Joins a head with its value row, and advances the cursor past that row. */
+    private byte[] complete(byte[] metaKey, byte[] meta, RowCursor values) {
+        if (!SplitRow.isHead(meta)) {
+            return meta;
+        }
+        skipOrphanedValues(values, metaKey);
+        CheckedRows.require(values.valid() && Arrays.equals(values.key(), metaKey), "its value row is missing");
+        byte[] value = values.value();
+        values.next();
+        CheckedRows.require(SplitRow.matches(meta, value), "its value row has another type or length");
+        return SplitRow.join(meta, value);
+    }
+
+    /** Advances to a key, or to the end if it is null. No live key refers to the value rows on the way. */
+    private void skipOrphanedValues(RowCursor values, byte @Nullable [] to) {
+        for (; values.valid() && (to == null || Arrays.compareUnsigned(values.key(), to) < 0); values.next()) {
+            int space = namespaces.space(MetaKey.namespace(values.key()));
+            if (space >= 0) {
+                report.add(
+                        Finding.Kind.ORPHANED, name(space, MetaKey.name(values.key())), "it has an unused value row");
+            }
+        }
+    }
+
     private void checkCount(int space, String what, long stored, long found) {
         if (stored != found) {
             report.add(
@@ -169,7 +201,7 @@ final class KeyspaceCheck {
 
     /** Whether a meta row is long enough for its header and a version. {@link #checkKey} reports those that are not. */
     private static boolean hasBytes(byte[] meta, int payloadBytes) {
-        return meta.length >= 2 && meta.length >= MetaRow.payloadStart(meta) + payloadBytes;
+        return meta.length >= 2 && meta.length >= SplitRow.headerBytes(meta) + payloadBytes;
     }
 
     private static long versionOf(byte[] meta) {
@@ -210,13 +242,22 @@ final class KeyspaceCheck {
         eachExpiryEntry((entry, namespace) -> {
             int space = namespaces.space(namespace);
             byte[] key = keyOf(entry);
-            byte[] meta = rows.get(Family.META, MetaKey.of(namespace, key), ReadOptions.DISK);
+            byte[] meta = storedMeta(MetaKey.of(namespace, key));
             boolean isUsed = meta != null
                     && expiryEntries(namespace, key, meta).stream().anyMatch(own -> Arrays.equals(own, entry));
             if (space >= 0 && !isUsed) {
                 report.add(Finding.Kind.ORPHANED, name(space, key), "the expiry index has an outdated entry for it");
             }
         });
+    }
+
+    /** Reads a meta row or head through a cursor, because a point lookup would fail on a missing value row. */
+    private byte @Nullable [] storedMeta(byte[] metaKey) {
+        byte[] end = Arrays.copyOf(metaKey, metaKey.length + 1);
+        try (RowCursor cursor = rows.cursor(Family.META, metaKey, end, ReadOptions.DISK)) {
+            cursor.seekToFirst();
+            return cursor.valid() ? cursor.value() : null;
+        }
     }
 
     private void eachExpiryEntry(ObjIntConsumer<byte[]> visitor) {

@@ -2,6 +2,7 @@ package io.cairn.engine.keyspace;
 
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.RowBatch;
+import io.cairn.engine.rows.RowSink;
 import io.cairn.engine.rows.RowView;
 import io.cairn.engine.rows.StorageException;
 import io.cairn.wal.LogIdentity;
@@ -35,6 +36,8 @@ import org.jspecify.annotations.Nullable;
  * namespace per slot, the applied row has no counts (n = 0), and each slot has a count row. A <em>space</em> is a slot
  * in cluster mode and a database index otherwise.
  *
+ * <p>In the disk store, which splits long meta rows, the layout row has format 4 instead of 2, and 5 instead of 3.
+ *
  * <p><i>Guarded by the commit lock; {@link #offset}, {@link #keys} and {@link #expires} may be read by any thread.</i>
  */
 public final class AppliedState {
@@ -59,6 +62,10 @@ public final class AppliedState {
 
     private static final byte SLOTS_FORMAT = 3;
 
+    /** Added to either format once the rows may be {@linkplain io.cairn.engine.rows.SplitRow split}. */
+    private static final byte SPLIT_FORMATS = 2;
+
+
     private static final int ID_BYTES = 40;
 
     private volatile LogIdentity identity;
@@ -73,6 +80,7 @@ public final class AppliedState {
     private final boolean hasSlots;
     private final @Nullable CountRows rows; // null if the applied row holds the counts
     private boolean layoutChanged = true;
+    private boolean hasSplitRows;
 
     private AppliedState(LogIdentity identity, int[] namespaces, int nextNamespace, boolean hasSlots) {
         this.identity = identity;
@@ -113,10 +121,22 @@ public final class AppliedState {
         state.setPosition(offset, streamDb);
         state.versions = versions;
         state.imports = imports;
+        state.hasSplitRows = hasSplitRows;
         for (int slot = 0; slot < keysOf.length; slot++) {
             state.count(slot, keysOf[slot], expiresOf[slot]);
         }
         return state;
+    }
+
+    /**
+     * Raises the layout format if the store splits long rows. The next write to the store includes it, so that no
+     * earlier release finds such a row under a format that it accepts.
+     */
+    public void storedIn(RowSink store) {
+        if (store.splitsRows() && !hasSplitRows) {
+            hasSplitRows = true;
+            layoutChanged = true;
+        }
     }
 
     /** Reserves a range of namespace numbers and returns the first. */
@@ -415,7 +435,7 @@ public final class AppliedState {
         byte[] moves = imports.encode();
         ByteBuffer row = ByteBuffer.allocate(
                 1 + ID_BYTES + 1 + (previous == null ? 0 : ID_BYTES + 8) + 8 + 4 * all.length + moves.length);
-        row.put(hasSlots ? SLOTS_FORMAT : LAYOUT_FORMAT).put(identity.id().getBytes(StandardCharsets.US_ASCII));
+        row.put(layoutFormat(hasSlots, hasSplitRows)).put(identity.id().getBytes(StandardCharsets.US_ASCII));
         row.put((byte) (previous == null ? 0 : 1));
         if (previous != null) {
             row.put(previous.getBytes(StandardCharsets.US_ASCII)).putLong(identity.previousEnd());
@@ -467,8 +487,9 @@ public final class AppliedState {
     }
 
     private static AppliedState decodeLayout(ByteBuffer row, int databases) {
-        boolean hasSlots = row.get(0) == SLOTS_FORMAT;
-        requireFormat(row, "layout", hasSlots ? SLOTS_FORMAT : LAYOUT_FORMAT);
+        boolean hasSplitRows = row.get(0) > SLOTS_FORMAT;
+        boolean hasSlots = row.get(0) == layoutFormat(true, hasSplitRows);
+        requireFormat(row, "layout", layoutFormat(hasSlots, hasSplitRows));
         String id = id(row);
         @Nullable String previous = null;
         long previousEnd = -1;
@@ -495,7 +516,12 @@ public final class AppliedState {
         AppliedState state = new AppliedState(identity, namespaces, nextNamespace, hasSlots);
         state.imports = SlotImports.decode(row);
         state.layoutChanged = grown;
+        state.hasSplitRows = hasSplitRows;
         return state;
+    }
+
+    private static byte layoutFormat(boolean hasSlots, boolean hasSplitRows) {
+        return (byte) ((hasSlots ? SLOTS_FORMAT : LAYOUT_FORMAT) + (hasSplitRows ? SPLIT_FORMATS : 0));
     }
 
     private static String id(ByteBuffer row) {

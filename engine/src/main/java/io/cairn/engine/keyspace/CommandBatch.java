@@ -2,6 +2,8 @@ package io.cairn.engine.keyspace;
 
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.ReadOptions;
+import io.cairn.engine.rows.RowStore;
+import io.cairn.engine.rows.SplitRow;
 import io.cairn.engine.rows.WouldBlockException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -403,7 +405,18 @@ public final class CommandBatch {
      * is deleted.
      */
     public byte @Nullable [] read(int db, byte[] key) {
-        byte[] row = peek(db, key);
+        return counted(db, key, peek(db, key, true));
+    }
+
+    /**
+     * Like {@link #read}, for a command that needs only the key's existence, type, encoding or expiry time, or the
+     * length of a string. The result may be a {@linkplain MetaRow head}.
+     */
+    public byte @Nullable [] readHead(int db, byte[] key) {
+        return counted(db, key, peek(db, key, false));
+    }
+
+    private byte @Nullable [] counted(int db, byte[] key, byte @Nullable [] row) {
         lookups.add(row != null);
         if (row == null) {
             events.notify(Event.KEY_MISS, "keymiss", db, key);
@@ -418,12 +431,21 @@ public final class CommandBatch {
 
     /** Like {@link #read}, but does not count the lookup or emit a key-miss event. */
     public byte @Nullable [] peek(int db, byte[] key) {
+        return peek(db, key, true);
+    }
+
+    /** Like {@link #readHead}, but does not count the lookup or emit a key-miss event. */
+    public byte @Nullable [] peekHead(int db, byte[] key) {
+        return peek(db, key, false);
+    }
+
+    private byte @Nullable [] peek(int db, byte[] key, boolean withValue) {
         int namespace = namespace(db, key);
         int hash = KeyHash.of(namespace, key);
-        byte[] row = lookup(namespace, key, hash);
+        byte[] row = lookup(namespace, key, hash, withValue);
         if (row != null && MetaRow.inRows(row) && !holds(hash)) {
             lockForRead(hash);
-            row = lookup(namespace, key, hash);
+            row = lookup(namespace, key, hash, withValue);
         }
         if (row == null || !mode.isHidden(row)) {
             return row;
@@ -431,10 +453,10 @@ public final class CommandBatch {
         return writing && holds(hash) ? write(db, key) : null;
     }
 
-    /** Like {@link #read}, but also returns expired keys. */
+    /** Like {@link #peekHead}, but also returns expired keys. */
     public byte @Nullable [] readStored(int db, byte[] key) {
         int namespace = namespace(db, key);
-        return lookup(namespace, key, KeyHash.of(namespace, key));
+        return lookup(namespace, key, KeyHash.of(namespace, key), false);
     }
 
     /**
@@ -442,7 +464,24 @@ public final class CommandBatch {
      * the command's own effects. The stripe must be held.
      */
     public byte @Nullable [] write(int db, byte[] key) {
+        return complete(loadAlive(db, key));
+    }
+
+    /**
+     * Like {@link #write}, for a command that replaces or deletes the key or changes its expiry time. The result may be
+     * a {@linkplain MetaRow head}, which can be {@linkplain #set set} only for the same key.
+     */
+    public byte @Nullable [] writeHead(int db, byte[] key) {
         return loadAlive(db, key).row;
+    }
+
+    /** Returns an entry's row with its value. The stripe is held, so the stored value is the one of the head. */
+    private byte @Nullable [] complete(MetaOverlay.Entry entry) {
+        byte[] row = entry.row;
+        return row == null || !SplitRow.isHead(row)
+                ? row
+                : SplitRow.join(
+                        row, current().store().meta(entry.hash, entry.namespace, entry.key, access.readOptions()));
     }
 
     private MetaOverlay.Entry loadAlive(int db, byte[] key) {
@@ -510,7 +549,7 @@ public final class CommandBatch {
                 throw new IllegalStateException("write to a key whose stripe is not held");
             }
             entry = new MetaOverlay.Entry(
-                    hash, db, namespace, key, current().store().meta(hash, namespace, key, access.readOptions()));
+                    hash, db, namespace, key, current().store().head(hash, namespace, key, access.readOptions()));
             metas.add(entry);
         }
         dependencies.read(namespace, hash, entry.row, entry);
@@ -518,6 +557,9 @@ public final class CommandBatch {
     }
 
     private void change(MetaOverlay.Entry entry, byte @Nullable [] row) {
+        if (row != null && SplitRow.isHead(row) && (entry.row == null || !SplitRow.isHead(entry.row))) {
+            throw new IllegalStateException("a head can only replace the head that it was derived from");
+        }
         if (entry.row == null && row != null) {
             events.notify(Event.NEW, "new", entry.db, entry.key);
         }
@@ -526,14 +568,16 @@ public final class CommandBatch {
         entry.become(row);
     }
 
-    private byte @Nullable [] lookup(int namespace, byte[] key, int hash) {
+    private byte @Nullable [] lookup(int namespace, byte[] key, int hash, boolean withValue) {
         MetaOverlay.Entry entry = metas.size() > 0 ? metas.find(hash, namespace, key) : null;
         byte[] row;
         if (entry != null) {
-            row = entry.row;
+            row = withValue ? complete(entry) : entry.row;
         } else {
             held.awaitPublication(hash);
-            row = current().store().meta(hash, namespace, key, access.readOptions(mode.isQuiet()));
+            RowStore store = current().store();
+            ReadOptions options = access.readOptions(mode.isQuiet());
+            row = withValue ? store.meta(hash, namespace, key, options) : store.head(hash, namespace, key, options);
         }
         dependencies.read(namespace, hash, row, entry);
         return row;

@@ -119,7 +119,7 @@ public final class KeyWalk implements AutoCloseable {
         return Arrays.copyOfRange(row(), Integer.BYTES, row().length);
     }
 
-    /** Returns the key's meta row, which must not be modified. */
+    /** Returns the key's meta row or its {@linkplain MetaRow head}, which must not be modified. */
     public byte[] value() {
         return rows.value();
     }

@@ -72,6 +72,7 @@ public final class Keyspace implements AutoCloseable {
     /** Creates a keyspace over an open store and WAL. {@code wal} is null if the memory engine runs without one. */
     public Keyspace(RowStore store, @Nullable Wal wal, AppliedState state) {
         this(store, wal, state, new Versions(state.versions()), new ReentrantLock());
+        state.storedIn(store);
         markUnknown();
     }
 

@@ -4,6 +4,7 @@ import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.RowBatch;
 import io.cairn.engine.rows.RowChanges;
 import io.cairn.engine.rows.RowLimits;
+import io.cairn.engine.rows.SplitRow;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -81,6 +82,9 @@ final class MetaOverlay {
                 into.putMeta(hash, namespace, key, left);
             } else if (original != null) {
                 into.deleteMeta(hash, namespace, key);
+            }
+            if (SplitRow.hasValueRow(original) && !SplitRow.hasValueRow(left)) {
+                into.deleteValue(hash, namespace, key);
             }
             long dueBefore = expireAtMillis(original);
             long dueAfter = expireAtMillis(left);

@@ -1,6 +1,7 @@
 package io.cairn.engine.keyspace;
 
 import io.cairn.engine.entry.ValueType;
+import io.cairn.engine.rows.SplitRow;
 import io.cairn.engine.rows.StorageException;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
@@ -12,12 +13,16 @@ import java.util.Arrays;
  *
  * <pre>
  *   byte 0      format version (high 4 bits, now 1), type code (low 4 bits)
- *   byte 1      bit 7: has expiry, bit 6: elements in their own rows, bit 5: fields expire, bits 0-3: encoding
+ *   byte 1      bit 7: has expiry, bit 6: elements in their own rows, bit 5: fields expire, bit 4: head,
+ *               bits 0-3: encoding
  *   8 bytes     expiry in Unix milliseconds, big-endian; only if bit 7 is set
  *   8 bytes     earliest expiry of a hash's fields, likewise; only if bit 5 is set
  *   payload     string: its bytes; packed collection: its elements; in rows: the version (8 bytes, big-endian)
  *               followed by type-specific data (counts, list ends)
  * </pre>
+ *
+ * <p>A <em>head</em> stands for a row whose long payload was not read ({@link SplitRow}). All accessors of the header
+ * accept one, and those of the payload throw.
  *
  * <p>Rows are never modified in place. A change creates a new array, so a row stays valid once it has been read.
  *
@@ -68,7 +73,7 @@ public final class MetaRow {
     private static byte[] with(byte[] row, long expireAtMillis, long fieldsMillis) {
         boolean expires = expireAtMillis != NO_EXPIRY;
         boolean fieldsExpire = fieldsMillis != NO_EXPIRY;
-        int start = payloadStart(row);
+        int start = SplitRow.headerBytes(row);
         int newStart = 2 + (expires ? 8 : 0) + (fieldsExpire ? 8 : 0);
         byte[] changed = new byte[newStart + row.length - start];
         changed[0] = row[0];
@@ -115,12 +120,15 @@ public final class MetaRow {
 
     /** Returns the earliest expiry of a hash's fields in Unix milliseconds, or {@link #NO_EXPIRY}. */
     public static long fieldsExpireAtMillis(byte[] row) {
-        return (row[1] & FIELDS_EXPIRE) != 0 ? (long) LONG.get(row, payloadStart(row) - 8) : NO_EXPIRY;
+        return (row[1] & FIELDS_EXPIRE) != 0 ? (long) LONG.get(row, SplitRow.headerBytes(row) - 8) : NO_EXPIRY;
     }
 
     /** Returns the index of the payload, which extends to the end of the row. */
     public static int payloadStart(byte[] row) {
-        return 2 + ((row[1] & HAS_EXPIRY) >>> 4) + ((row[1] & FIELDS_EXPIRE) >>> 2);
+        if ((row[1] & SplitRow.HEAD) != 0) {
+            throw new StorageException("the meta row is a head, which has no payload");
+        }
+        return SplitRow.headerBytes(row);
     }
 
     /** A copy of the payload. */

@@ -12,6 +12,7 @@ import io.cairn.engine.rows.RowBatch;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowRange;
 import io.cairn.engine.rows.RowStore;
+import io.cairn.engine.rows.SplitRow;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -212,6 +213,9 @@ public final class Collector {
                 byte[] key = Arrays.copyOfRange(each.metaKey(), Integer.BYTES, each.metaKey().length);
                 collectKey(each.metaKey(), each.row(), batch);
                 batch.deleteMeta(KeyHash.of(namespace, key), namespace, key);
+                if (SplitRow.hasValueRow(each.row())) {
+                    batch.deleteValue(KeyHash.of(namespace, key), namespace, key);
+                }
             }
             collected.forEach(mark -> batch.delete(Family.SYSTEM, mark));
         });

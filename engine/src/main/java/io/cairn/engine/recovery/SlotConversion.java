@@ -8,6 +8,7 @@ import io.cairn.engine.keyspace.MetaRow;
 import io.cairn.engine.keyspace.SystemRows;
 import io.cairn.engine.maintenance.Collector;
 import io.cairn.engine.rows.Family;
+import io.cairn.engine.rows.JoinedCursor;
 import io.cairn.engine.rows.ReadOptions;
 import io.cairn.engine.rows.RowBatch;
 import io.cairn.engine.rows.RowCursor;
@@ -26,7 +27,7 @@ import org.slf4j.LoggerFactory;
  *
  * <ol>
  *   <li>Reserve a namespace for each slot and mark these namespaces as {@link SystemRows#copies}.
- *   <li>Copy the meta rows of all keys there. The element rows of collections stay in place.
+ *   <li>Copy the meta rows of all keys there, with their value rows. The element rows of collections stay in place.
  *   <li>In one batch, switch from databases to slots and move the mark to the former namespace.
  *   <li>Delete the marked namespace.
  * </ol>
@@ -75,7 +76,7 @@ final class SlotConversion {
         int[] counts = new int[KeySlot.COUNT];
         byte[] from = SystemRows.namespaceStart(former);
         byte[] to = SystemRows.namespaceStart(former + 1);
-        try (RowCursor cursor = keyspace.store().cursor(Family.META, from, to, ReadOptions.DISK)) {
+        try (RowCursor cursor = JoinedCursor.over(keyspace.store(), from, to, ReadOptions.DISK)) {
             cursor.seekToFirst();
             while (cursor.valid()) {
                 keyspace.maintain(batch -> copy(cursor, first, counts, expires, batch));

@@ -74,7 +74,7 @@ public final class ReplayPrefetcher implements Closeable {
 
     private void read(byte[] key, int db) {
         int namespace = keyspace.state().namespace(db, key);
-        keyspace.store().meta(KeyHash.of(namespace, key), namespace, key, ReadOptions.DISK);
+        keyspace.store().head(KeyHash.of(namespace, key), namespace, key, ReadOptions.DISK);
     }
 
     @Override

@@ -20,18 +20,25 @@ public final class BatchRows implements RowBatch {
     private static final int CHANGE_BYTES = 16;
 
     private final long bytesMax;
+    private final boolean splitsRows;
     private final List<Long> begun = new ArrayList<>(0);
     private final List<Long> ended = new ArrayList<>(0);
     private final RowChanges[] changes = new RowChanges[FAMILIES.length];
     private long bytes;
 
-    /** Creates a batch without a size limit. */
+    /** Creates a batch without a size limit that keeps values in META. */
     public BatchRows() {
-        this(Long.MAX_VALUE);
+        this(Long.MAX_VALUE, false);
     }
 
-    /** Creates a batch that rejects changes once it exceeds {@code bytesMax}. */
-    public BatchRows(long bytesMax) {
+    /**
+     * Creates a batch that rejects changes once it exceeds {@code bytesMax}.
+     *
+     * @param splitsRows whether a long meta row is also listed under VALUES. It stays complete under META, where the
+     *     row cache needs it, and the write buffer stores its head.
+     */
+    public BatchRows(long bytesMax, boolean splitsRows) {
+        this.splitsRows = splitsRows;
         this.bytesMax = bytesMax;
         Arrays.setAll(changes, family -> new RowChanges(INITIAL));
     }
@@ -39,6 +46,10 @@ public final class BatchRows implements RowBatch {
     @Override
     public void putMeta(int hash, int namespace, byte[] key, byte[] row) {
         add(Family.META, hash, namespace, key, row);
+        if (splitsRows && SplitRow.isLong(row)) {
+            bytes += CHANGE_BYTES + SplitRow.HEAD_MAX_BYTES + (long) key.length;
+            of(Family.VALUES).add(hash, namespace, key, row);
+        }
     }
 
     @Override
@@ -50,6 +61,13 @@ public final class BatchRows implements RowBatch {
     @Override
     public void deleteMeta(int hash, int namespace, byte[] key) {
         add(Family.META, hash, namespace, key, RowChanges.DELETED);
+    }
+
+    @Override
+    public void deleteValue(int hash, int namespace, byte[] key) {
+        if (splitsRows) {
+            add(Family.VALUES, hash, namespace, key, RowChanges.DELETED);
+        }
     }
 
     @Override
@@ -87,6 +105,11 @@ public final class BatchRows implements RowBatch {
     @Override
     public void ends(long version) {
         ended.add(version);
+    }
+
+    /** Whether long meta rows are to be stored as a head and a value row. */
+    public boolean splitsRows() {
+        return splitsRows;
     }
 
     /** The changes to one column family. */

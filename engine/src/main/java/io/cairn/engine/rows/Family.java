@@ -19,7 +19,9 @@ public enum Family {
     /** The score index of sorted sets, keyed by version (8 bytes), sortable score (8 bytes) and member. */
     SCORES("scores"),
     /** The expiry index, keyed by expiry time in milliseconds (8 bytes, big-endian), namespace (4 bytes) and key. */
-    EXPIRES("expires");
+    EXPIRES("expires"),
+    /** The long values of the disk store, under the same keys as in META; see {@link SplitRow}. */
+    VALUES("values");
 
     private final String columnFamily;
 
@@ -37,15 +39,20 @@ public enum Family {
         return ordinal();
     }
 
-    /** The stored key of a change: namespace and key concatenated for META, and the key alone for other families. */
-    public byte[] fullKey(int namespace, byte[] key) {
-        return this == META ? MetaKey.of(namespace, key) : key;
+    /** Whether rows are addressed by namespace and key, as in META and VALUES. */
+    public boolean hasNamespace() {
+        return this == META || this == VALUES;
     }
 
-    /** Returns this family, or throws if it is META, whose rows must be addressed by namespace and key. */
+    /** The stored key of a change: namespace and key concatenated, or the key alone if the family has no namespaces. */
+    public byte[] fullKey(int namespace, byte[] key) {
+        return hasNamespace() ? MetaKey.of(namespace, key) : key;
+    }
+
+    /** Returns this family, or throws if it is META or VALUES, whose rows must be addressed by namespace and key. */
     public Family requireNotMeta() {
-        if (this == META) {
-            throw new IllegalArgumentException("META rows must be addressed by namespace and key");
+        if (hasNamespace()) {
+            throw new IllegalArgumentException(this + " rows must be addressed by namespace and key");
         }
         return this;
     }

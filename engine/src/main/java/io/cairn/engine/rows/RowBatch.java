@@ -9,7 +9,7 @@ package io.cairn.engine.rows;
  * <p><i>Confined to the owning batch's thread.</i>
  */
 public interface RowBatch {
-    /** Sets the row of a key in {@link Family#META}. */
+    /** Sets the row of a key in {@link Family#META}. The disk store {@linkplain SplitRow splits} a long one. */
     void putMeta(int hash, int namespace, byte[] key, byte[] row);
 
     /** Sets the row of a key that is known to exist in {@link Family#META}, which may let the store save work. */
@@ -19,6 +19,12 @@ public interface RowBatch {
 
     /** Deletes the row of a key in {@link Family#META}. */
     void deleteMeta(int hash, int namespace, byte[] key);
+
+    /**
+     * Deletes the value row of a key that {@linkplain SplitRow#hasValueRow had one} and is deleted or gets a short row
+     * in this batch. Only the caller knows the previous row.
+     */
+    default void deleteValue(int hash, int namespace, byte[] key) {}
 
     /** Sets a row in any family except META. */
     void put(Family family, byte[] key, byte[] value);

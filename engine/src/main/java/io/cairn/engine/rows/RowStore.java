@@ -22,6 +22,11 @@ import org.jspecify.annotations.Nullable;
  * <p><i>Thread-safe.</i>
  */
 public interface RowStore extends RowView, RowSink {
+    /** Like {@link #meta}, but may return the row's {@linkplain SplitRow head} instead of reading a long value. */
+    default byte @Nullable [] head(int hash, int namespace, byte[] key, ReadOptions mode) {
+        return meta(hash, namespace, key, mode);
+    }
+
     /** Applies the batch atomically. */
     @Override
     void write(RowBatch batch);
@@ -59,7 +64,7 @@ public interface RowStore extends RowView, RowSink {
     /**
      * Deletes ranges that are never written or read again; until the next {@link #flush}, reads in them have undefined
      * results. It runs concurrently with writes and does not block them. If a later write survives a crash, so does the
-     * deletion.
+     * deletion. A range of META includes its value rows, here and in {@link #reclaim}.
      */
     void drop(List<RowRange> ranges);
 

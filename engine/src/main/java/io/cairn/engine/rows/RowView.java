@@ -25,7 +25,8 @@ public interface RowView extends AutoCloseable {
 
     /**
      * Opens a cursor from {@code from} (inclusive) to {@code to} (exclusive; null for no upper bound).
-     * {@link RowCursor} describes how it sees concurrent writes.
+     * {@link RowCursor} describes how it sees concurrent writes. Except on a checkpoint, a META cursor may return heads
+     * ({@link SplitRow}), which a {@link JoinedCursor} completes.
      */
     RowCursor cursor(Family family, byte[] from, byte @Nullable [] to, ReadOptions mode);
 

@@ -1,5 +1,5 @@
 /**
- * The row store: an ordered map of byte keys to byte values ("rows") in five column families. This package holds the
+ * The row store: an ordered map of byte keys to byte values ("rows") in six column families. This package holds the
  * interface {@link io.cairn.engine.rows.RowStore}, the types in its signatures, the list of changes that a batch
  * makes ({@link io.cairn.engine.rows.RowChanges}), and the cursors that merge layers of rows
  * ({@link io.cairn.engine.rows.GapCursor}).

@@ -7,6 +7,7 @@ import io.cairn.engine.keyspace.MetaRow;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.ReadOptions;
 import io.cairn.engine.rows.RowStore;
+import io.cairn.engine.rows.SplitRow;
 import io.cairn.engine.types.element.ElementRows;
 import java.util.ArrayList;
 import java.util.List;
@@ -29,13 +30,16 @@ public final class RowReads {
         keyspace = context.keyspace();
     }
 
-    /** Adds the meta row of a key. */
-    public void key(int db, byte[] key) {
+    /** Adds the meta row of a key. Unless {@code withValue}, the head of a long row is enough. */
+    public void key(int db, byte[] key, boolean withValue) {
         RowStore store = keyspace.store();
         int namespace = keyspace.state().namespace(db, key);
         int hash = KeyHash.of(namespace, key);
-        if (store.peekPrefix(hash, namespace, key, 1) == null) {
+        byte[] cached = store.peekPrefix(hash, namespace, key, SplitRow.HEAD_MAX_BYTES);
+        if (withValue && (cached == null || SplitRow.isHead(cached))) {
             reads.add(() -> store.meta(hash, namespace, key, ReadOptions.DISK));
+        } else if (cached == null) {
+            reads.add(() -> store.head(hash, namespace, key, ReadOptions.DISK));
         }
     }
 
@@ -46,7 +50,7 @@ public final class RowReads {
     public void elements(int db, byte[] key, List<byte[]> elements) {
         RowStore store = keyspace.store();
         int namespace = keyspace.state().namespace(db, key);
-        byte[] meta = store.meta(KeyHash.of(namespace, key), namespace, key, ReadOptions.DISK);
+        byte[] meta = store.head(KeyHash.of(namespace, key), namespace, key, ReadOptions.DISK);
         if (meta == null || !MetaRow.inRows(meta)) {
             return;
         }

@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 class BatchRowsTest {
     @Test
     void refusesMoreThanFitsBeforeAnythingIsLogged() {
-        BatchRows batch = new BatchRows(1 << 20);
+        BatchRows batch = new BatchRows(1 << 20, false);
         batch.put(Family.ROWS, bytes("a"), new byte[600_000]);
         StorageException refused =
                 assertThrows(StorageException.class, () -> batch.put(Family.ROWS, bytes("b"), new byte[600_000]));

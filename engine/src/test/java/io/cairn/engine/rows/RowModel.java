@@ -20,7 +20,8 @@ import org.jspecify.annotations.Nullable;
  * <p><i>Confined to the test's thread.</i>
  */
 public final class RowModel {
-    private static final Family[] FAMILIES = Family.values();
+    /** Without VALUES, which is written only through META. */
+    private static final Family[] FAMILIES = Arrays.copyOf(Family.values(), Family.VALUES.ordinal());
 
     private final TreeMap<byte[], byte[]>[] families;
 
@@ -52,6 +53,7 @@ public final class RowModel {
         byte[] value = new byte[random.nextInt(random.nextInt(50) == 0 ? 20_000 : 40)];
         random.nextBytes(value);
         if (family == Family.META) {
+            Arrays.fill(value, 0, Math.min(1, value.length), (byte) 0); // not the format of a row that is split
             int namespace = random.nextInt(3);
             byte[] key = shortKey(random);
             if (what < 30) {
@@ -168,7 +170,7 @@ public final class RowModel {
 
     private static byte[] key(Random random, Family family) {
         return switch (family) {
-            case META -> metaKey(random.nextInt(4), shortKey(random));
+            case META, VALUES -> metaKey(random.nextInt(4), shortKey(random));
             case ROWS, SCORES ->
                 random.nextInt(10) == 0
                         ? shortKey(random)

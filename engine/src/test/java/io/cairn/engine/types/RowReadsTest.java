@@ -68,8 +68,8 @@ class RowReadsTest {
         try (RowStore store = open()) {
             assertThrows(WouldBlockException.class, () -> meta(store, bytes("key 7"), ReadOptions.MEMORY));
             RowReads reads = new RowReads(context);
-            reads.key(0, bytes("key 7"));
-            reads.key(0, bytes("missing"));
+            reads.key(0, bytes("key 7"), true);
+            reads.key(0, bytes("missing"), true);
             reads.elements(0, SET, List.of(bytes("member 1"), bytes("member 4999")));
             reads.elements(0, bytes("key 8"), List.of(bytes("member 1"))); // of another type: the command says so
             reads.elements(0, bytes("missing"), List.of(bytes("member 1")));
@@ -82,7 +82,7 @@ class RowReadsTest {
             assertTrue(store.stats().get("element_cache_hits") > hits);
 
             RowReads again = new RowReads(context);
-            again.key(0, bytes("key 7"));
+            again.key(0, bytes("key 7"), true);
             assertEquals(List.of(), again.all());
         }
     }

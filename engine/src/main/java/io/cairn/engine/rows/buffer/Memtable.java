@@ -54,8 +54,12 @@ public final class Memtable {
     }
 
     void add(BatchRows batch) {
+        // Value rows come first, so that a reader never finds a new head together with an old value.
+        table(Family.VALUES).put(batch.of(Family.VALUES), false);
         for (Table table : tables) {
-            table.put(batch.of(table.family()));
+            if (table.family() != Family.VALUES) {
+                table.put(batch.of(table.family()), table.family() == Family.META && batch.splitsRows());
+            }
         }
     }
 

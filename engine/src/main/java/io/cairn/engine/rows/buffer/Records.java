@@ -65,7 +65,7 @@ public final class Records {
     /** Receives the records of one sealed frame. */
     @FunctionalInterface
     interface Visitor {
-        /** The namespace is meaningful only for META. */
+        /** The namespace is meaningful only for META and VALUES. */
         void record(Family family, boolean isRange, int namespace, byte[] key, byte[] row);
     }
 
@@ -108,7 +108,7 @@ public final class Records {
 
     /** Appends a record with capacity for {@code spare} additional row bytes, and returns its address. */
     int append(Family family, int kind, int namespace, byte[] key, byte[] row, int spare) {
-        int nameAt = KEY_AT + (family == Family.META ? MetaKey.NAMESPACE_BYTES : 0);
+        int nameAt = KEY_AT + (family.hasNamespace() ? MetaKey.NAMESPACE_BYTES : 0);
         int rowAt = nameAt + key.length;
         boolean holds = row.length > (bytes < directBytesMax ? COPIED_MAX : COPIED_IN_HEAP_MAX);
         int size = rowAt + (holds ? Integer.BYTES : row.length + spare) + 3 & ~3;
@@ -121,7 +121,7 @@ public final class Records {
         chunk.putLong(at, (family.id() | kind | (holds ? HELD : 0)) << KIND_SHIFT | rowAt - KEY_AT);
         chunk.putInt(at + LENGTH_AT, row == RowChanges.DELETED ? NO_ROW : row.length);
         chunk.putInt(at + CAPACITY_AT, size - rowAt);
-        if (family == Family.META) {
+        if (family.hasNamespace()) {
             chunk.putInt(at + KEY_AT, namespace);
         }
         chunk.put(at + nameAt, key);
@@ -227,12 +227,12 @@ public final class Records {
                 at = rowAt(sealed, at) + sealed.getInt(at + CAPACITY_AT)) {
             int kind = kind(sealed, at);
             Family family = FAMILIES[kind & FAMILY_MASK];
-            int nameAt = at + KEY_AT + (family == Family.META ? MetaKey.NAMESPACE_BYTES : 0);
+            int nameAt = at + KEY_AT + (family.hasNamespace() ? MetaKey.NAMESPACE_BYTES : 0);
             int rowAt = rowAt(sealed, at);
             visitor.record(
                     family,
                     (kind & RANGE) != 0,
-                    family == Family.META ? sealed.getInt(at + KEY_AT) : 0,
+                    family.hasNamespace() ? sealed.getInt(at + KEY_AT) : 0,
                     copy(sealed, nameAt, rowAt - nameAt),
                     (kind & HELD) != 0
                             ? rows[sealed.getInt(rowAt) - first]
@@ -308,7 +308,7 @@ public final class Records {
         return chunk(address).getInt(offset(address) + LENGTH_AT);
     }
 
-    /** The full key, including the namespace for META. */
+    /** The full key, including the namespace if the family has one. */
     byte[] key(int address) {
         return copy(chunk(address), offset(address) + KEY_AT, keyLength(address));
     }

@@ -5,6 +5,7 @@ import io.cairn.engine.rows.MetaKey;
 import io.cairn.engine.rows.RowChanges;
 import io.cairn.engine.rows.RowHash;
 import io.cairn.engine.rows.RowRange;
+import io.cairn.engine.rows.SplitRow;
 import io.cairn.engine.rows.WouldBlockException;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
@@ -121,8 +122,8 @@ public final class Table {
         size = count;
     }
 
-    /** Puts the changes of a batch. */
-    void put(RowChanges changes) {
+    /** Puts the changes of a batch. With {@code asHeads}, it puts only the head of a long meta row. */
+    void put(RowChanges changes, boolean asHeads) {
         int[] table = slots;
         for (int i = 0; i < changes.size() && table.length > 0; i++) {
             unused += table[changes.hash(i) & table.length - 1]; // prefetch, so that the cache misses overlap
@@ -134,7 +135,9 @@ public final class Table {
             }
         }
         for (int i = 0; i < changes.size(); i++) {
-            put(changes.hash(i), changes.namespace(i), changes.key(i), changes.row(i), changes.isNew(i));
+            byte[] row = changes.row(i);
+            byte[] stored = asHeads && SplitRow.isLong(row) ? SplitRow.head(row) : row;
+            put(changes.hash(i), changes.namespace(i), changes.key(i), stored, changes.isNew(i));
         }
         publish();
     }
@@ -213,7 +216,7 @@ public final class Table {
     // ---- readers
 
     private boolean hasKey(int address, int namespace, byte[] key) {
-        return family == Family.META
+        return family.hasNamespace()
                 ? (int) (records.word(address, 0) >>> Integer.SIZE) == namespace
                         && records.compare(address, MetaKey.NAMESPACE_BYTES, key) == 0
                 : records.compare(address, 0, key) == 0;
@@ -228,8 +231,8 @@ public final class Table {
 
     /** Like {@link #find}, by full key, for a caller that keeps the records alive. They may be retired. */
     byte @Nullable [] findPinned(byte[] fullKey) {
-        int namespace = family == Family.META ? MetaKey.namespace(fullKey) : 0;
-        byte[] key = family == Family.META ? MetaKey.name(fullKey) : fullKey;
+        int namespace = family.hasNamespace() ? MetaKey.namespace(fullKey) : 0;
+        byte[] key = family.hasNamespace() ? MetaKey.name(fullKey) : fullKey;
         return find(RowHash.of(namespace, key), namespace, key, true);
     }
 

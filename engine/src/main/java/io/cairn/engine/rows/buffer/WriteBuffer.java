@@ -6,6 +6,7 @@ import io.cairn.engine.rows.NewerRows;
 import io.cairn.engine.rows.Refusal;
 import io.cairn.engine.rows.RowChanges;
 import io.cairn.engine.rows.RowRange;
+import io.cairn.engine.rows.SplitRow;
 import io.cairn.engine.rows.StorageException;
 import io.cairn.engine.rows.StoreFullException;
 import io.cairn.wal.ThreadEnd;
@@ -128,8 +129,22 @@ public final class WriteBuffer {
 
     // ---- readers
 
-    /** Returns the key's row or {@link RowChanges#DELETED}, or null if the caller must look in RocksDB. */
+    /**
+     * Returns the key's row or {@link RowChanges#DELETED}, or null if the caller must look in RocksDB.
+     *
+     * <p>For META it returns the value row in place of a head if that is buffered too. No writer therefore obtains and
+     * changes a head before its value row is flushed, and the header of a buffered value row is always current.
+     */
     public byte @Nullable [] find(Family family, int hash, int namespace, byte[] key) {
+        byte[] row = findStored(family, hash, namespace, key);
+        if (row == null || family != Family.META || !SplitRow.isHead(row)) {
+            return row;
+        }
+        byte[] value = findStored(Family.VALUES, hash, namespace, key);
+        return value == null || value == RowChanges.DELETED ? row : value;
+    }
+
+    private byte @Nullable [] findStored(Family family, int hash, int namespace, byte[] key) {
         Memtables now = memtables;
         Memtable frozen = now.frozen;
         byte[] row = now.active.table(family).find(hash, namespace, key);

@@ -6,6 +6,7 @@ import io.cairn.engine.rows.RowBatch;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowRange;
 import io.cairn.engine.rows.RowSink;
+import io.cairn.engine.rows.SplitRow;
 import io.cairn.engine.rows.StorageException;
 import io.cairn.engine.rows.buffer.Table;
 import io.cairn.engine.rows.rocks.RocksDatabase;
@@ -128,6 +129,11 @@ public final class BulkLoad implements RowSink, AutoCloseable {
     }
 
     @Override
+    public boolean splitsRows() {
+        return true;
+    }
+
+    @Override
     public void write(RowBatch rows) {
         own.write(rows);
     }
@@ -153,6 +159,11 @@ public final class BulkLoad implements RowSink, AutoCloseable {
         @Override
         public RowBatch newBatch() {
             return batch;
+        }
+
+        @Override
+        public boolean splitsRows() {
+            return true;
         }
 
         /** Only reports failures, because rows are consumed as soon as they are put into the batch. */
@@ -246,7 +257,11 @@ public final class BulkLoad implements RowSink, AutoCloseable {
 
         @Override
         public void putMeta(int hash, int namespace, byte[] key, byte[] row) {
-            pending.put(Family.META, namespace, key, row);
+            boolean isLong = SplitRow.isLong(row);
+            if (isLong) {
+                pending.put(Family.VALUES, namespace, key, row);
+            }
+            pending.put(Family.META, namespace, key, isLong ? SplitRow.head(row) : row);
             size++;
         }
 

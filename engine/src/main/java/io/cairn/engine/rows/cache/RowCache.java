@@ -66,7 +66,10 @@ public final class RowCache implements CommitListener {
 
     /** The kind of rows that a cache holds. */
     public enum Kind {
-        /** META rows. Every written row is cached, because the next write to its key needs it. */
+        /**
+         * META rows, complete if their value was read or written, and otherwise their heads. Every written row is
+         * cached, because the next write to its key needs it.
+         */
         METAS(Family.META, MetaKey.NAMESPACE_BYTES, true, RowLog.RECORD_MAX, RowIndex.WAYS, 60),
         /**
          * ROWS rows. Reads are cached, and writes only for completely cached versions, because many other rows are
@@ -324,6 +327,26 @@ public final class RowCache implements CommitListener {
         try {
             if (stamp(hash) == stamp && locate(hash, namespace, key) < 0 && admits(hash)) {
                 insert(hash, namespace, key, row, false);
+            }
+        } finally {
+            writeLock.unlock();
+        }
+    }
+
+    /**
+     * Like {@link #fill}, for a META row that was joined from a head and its value row. It replaces that head if it is
+     * cached. The stamp covers this case too: after a write of the value, a head is cached again only after an eviction.
+     */
+    public void fillJoined(int hash, int namespace, byte[] key, byte[] head, byte[] row, int stamp) {
+        if (RowLog.recordBytes(key, row) > kind.recordMax || !writeLock.tryLock()) {
+            return;
+        }
+        try {
+            boolean isCached = locate(hash, namespace, key) >= 0;
+            if (stamp(hash) == stamp
+                    && (!isCached || Arrays.equals(head, peekPrefix(hash, namespace, key, head.length + 1)))
+                    && admits(hash)) {
+                insert(hash, namespace, key, row, isCached);
             }
         } finally {
             writeLock.unlock();

@@ -1,6 +1,7 @@
 package io.cairn.engine.rows.disk;
 
 import io.cairn.engine.rows.Family;
+import io.cairn.engine.rows.JoinedCursor;
 import io.cairn.engine.rows.MetaKey;
 import io.cairn.engine.rows.RowChanges;
 import io.cairn.engine.rows.RowCursor;
@@ -65,9 +66,13 @@ final class CacheWarmer {
         this.writing = writing;
     }
 
-    /** Fills the key cache and the key filter, and returns whether they received all keys. */
-    boolean keys(RowCache cache, KeyFilter filter, ToLongFunction<byte[]> versionOfElements) {
-        return fill(Family.META, new byte[0], null, rows -> {
+    /**
+     * Fills the key cache and the key filter, and returns whether they received all keys.
+     *
+     * @param withValues whether to read the value rows too; otherwise only the heads of long rows are cached
+     */
+    boolean keys(RowCache cache, KeyFilter filter, boolean withValues, ToLongFunction<byte[]> versionOfElements) {
+        return fill(Family.META, new byte[0], null, withValues, rows -> {
             for (RowCache.Row each : rows) {
                 filter.add(each.hash());
                 byte[] row = each.row();
@@ -83,7 +88,7 @@ final class CacheWarmer {
     /** Fills the element cache with the collections found by {@link #keys}, until it is full. */
     void elements(RowCache cache) {
         for (long version : versions) {
-            if (!cache.complete(version, () -> fill(Family.ROWS, start(version), start(version + 1), cache::refill))) {
+            if (!cache.complete(version, () -> fill(Family.ROWS, start(version), start(version + 1), false, cache::refill))) {
                 return;
             }
         }
@@ -94,11 +99,11 @@ final class CacheWarmer {
     }
 
     /** Adds the rows of a range to a cache, and returns whether it accepted all of them. */
-    private boolean fill(Family family, byte[] from, byte @Nullable [] to, Predicate<List<RowCache.Row>> cache) {
+    private boolean fill(Family family, byte[] from, byte @Nullable [] to, boolean withValues, Predicate<List<RowCache.Row>> cache) {
         List<RowCache.Row> rows = new ArrayList<>(BATCH_ROWS);
         for (byte[] next = from; next != null; ) {
             long flushed = buffer.flushedFrame();
-            try (RowCursor stored = store.cursor(family, next, to)) {
+            try (RowCursor stored = withValues ? joined(next, to) : store.cursor(family, next, to)) {
                 stored.seekToFirst();
                 while (next != null) {
                     read(family, stored, rows);
@@ -124,13 +129,20 @@ final class CacheWarmer {
         return true;
     }
 
+    /** A key that is written meanwhile may get the wrong value here, but {@link #newest} replaces its row. */
+    private RowCursor joined(byte[] from, byte @Nullable [] to) {
+        return new JoinedCursor(store.cursor(Family.META, from, to), () -> store.cursor(Family.VALUES, from, to));
+    }
+
     /** Reads the next batch of rows. */
     private static void read(Family family, RowCursor rows, List<RowCache.Row> into) {
         for (into.clear(); rows.valid() && into.size() < BATCH_ROWS; rows.next()) {
             byte[] full = rows.key();
             int namespace = family == Family.META ? MetaKey.namespace(full) : 0;
             byte[] key = family == Family.META ? MetaKey.name(full) : full;
-            byte[] row = rows.valueBytes() < TOO_LONG.length ? rows.value() : TOO_LONG;
+            byte[] row = rows instanceof JoinedCursor joined
+                    ? cacheable(joined.valueOrHead())
+                    : rows.valueBytes() < TOO_LONG.length ? rows.value() : TOO_LONG;
             into.add(new RowCache.Row(RowHash.of(namespace, key), namespace, key, row));
         }
     }
@@ -143,6 +155,10 @@ final class CacheWarmer {
                         read.hash(),
                         read.namespace(),
                         read.key(),
-                        row == RowChanges.DELETED ? null : row.length < TOO_LONG.length ? row : TOO_LONG);
+                        row == RowChanges.DELETED ? null : cacheable(row));
+    }
+
+    private static byte[] cacheable(byte[] row) {
+        return row.length < TOO_LONG.length ? row : TOO_LONG;
     }
 }

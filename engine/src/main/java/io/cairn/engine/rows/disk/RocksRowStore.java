@@ -15,6 +15,7 @@ import io.cairn.engine.rows.RowHash;
 import io.cairn.engine.rows.RowRange;
 import io.cairn.engine.rows.RowStore;
 import io.cairn.engine.rows.RowView;
+import io.cairn.engine.rows.SplitRow;
 import io.cairn.engine.rows.StorageException;
 import io.cairn.engine.rows.buffer.Memtable;
 import io.cairn.engine.rows.buffer.Table;
@@ -161,6 +162,7 @@ public final class RocksRowStore implements RowStore {
     private final class Flush implements WriteBuffer.Target {
         @Override
         public void flush(Memtable memtable, DoubleConsumer progress) {
+            awaitListeners();
             beforeFlush.run();
             files.flush(memtable, progress);
             for (Family family : Family.values()) {
@@ -172,6 +174,13 @@ public final class RocksRowStore implements RowStore {
         public long bytesPerSecond() {
             return files.bytesPerSecond();
         }
+    }
+
+    /** Waits for the commit in progress, so that no value row reaches RocksDB while an older head is cached. */
+    @SuppressWarnings("LockNotBeforeTry") // The lock only serves as a barrier.
+    private void awaitListeners() {
+        writing.lock();
+        writing.unlock();
     }
 
     private @Nullable RowCache cache(RowCache.Kind kind, long bytes) {
@@ -222,16 +231,68 @@ public final class RocksRowStore implements RowStore {
 
     @Override
     public byte @Nullable [] get(Family family, byte[] key, ReadOptions mode) {
-        if (family == Family.META) {
+        if (family.hasNamespace()) {
+            int namespace = MetaKey.namespace(key);
             byte[] name = MetaKey.name(key);
-            return meta(RowHash.of(MetaKey.namespace(key), name), MetaKey.namespace(key), name, mode);
+            int hash = RowHash.of(namespace, name);
+            return family == Family.META
+                    ? meta(hash, namespace, name, mode)
+                    : readUncached(family, hash, namespace, name, mode);
         }
         return find(cache(family), family, RowHash.of(key), 0, key, mode);
     }
 
     @Override
     public byte @Nullable [] meta(int hash, int namespace, byte[] key, ReadOptions mode) {
+        byte[] cached = metas == null ? RowCache.MISS : metas.find(hash, namespace, key);
+        if (cached != RowCache.MISS && !SplitRow.isHead(cached)) {
+            return fromCache(cached);
+        }
+        return metas != null && keys.provesAbsent(hash) ? null : readComplete(hash, namespace, key, mode);
+    }
+
+    @Override
+    public byte @Nullable [] head(int hash, int namespace, byte[] key, ReadOptions mode) {
         return find(metas, Family.META, hash, namespace, key, mode);
+    }
+
+    /**
+     * Reads and caches a meta row with its value, without a lock. A value row in RocksDB belongs to the head that was
+     * read before it unless it has been written since. Such a write is still in the write buffer, or a flush has ended.
+     */
+    @SuppressWarnings("ThreadPriorityCheck") // the writer needs only a moment of CPU time to finish
+    private byte @Nullable [] readComplete(int hash, int namespace, byte[] key, ReadOptions mode) {
+        while (true) {
+            long flushed = buffer.flushedFrame();
+            int stamp = metas == null ? 0 : metas.stamp(hash);
+            byte[] row = peekPrefix(hash, namespace, key, SplitRow.HEAD_MAX_BYTES);
+            if (row == null || !SplitRow.isHead(row)) {
+                row = readUncached(Family.META, hash, namespace, key, mode);
+            }
+            if (row == null || !SplitRow.isHead(row)) {
+                if (metas != null) {
+                    metas.fill(hash, namespace, key, row, stamp);
+                }
+                return row;
+            }
+            byte[] value = database.get(Family.VALUES, MetaKey.of(namespace, key), mode);
+            byte[] newer = buffer.find(Family.VALUES, hash, namespace, key);
+            if (newer == null && buffer.flushedFrame() == flushed) {
+                byte[] joined = SplitRow.join(row, value);
+                if (metas != null) {
+                    metas.fillJoined(hash, namespace, key, row, joined, stamp);
+                }
+                return joined;
+            }
+            if (newer != null && newer != RowChanges.DELETED) {
+                return newer;
+            }
+            StorageException failure = buffer.failure();
+            if (failure != null && newer != null) {
+                throw failure; // the commit that deleted the value row will never finish
+            }
+            Thread.yield();
+        }
     }
 
     @Override
@@ -380,7 +441,9 @@ public final class RocksRowStore implements RowStore {
         try {
             CacheWarmer rows = new CacheWarmer(
                     (family, from, to) -> stored(family, from, to, ReadOptions.DISK_ONCE), buffer, writing);
-            if (database.bytes(Family.META) <= ofKeys.capacityBytes() && rows.keys(ofKeys, keys, versionOfElements)) {
+            long spareBytes = ofKeys.capacityBytes() - database.bytes(Family.META);
+            boolean withValues = database.bytes(Family.VALUES) <= spareBytes;
+            if (spareBytes >= 0 && rows.keys(ofKeys, keys, withValues, versionOfElements)) {
                 keys.complete();
             }
             if (database.bytes(Family.ROWS) <= ofElements.capacityBytes()) {
@@ -407,7 +470,12 @@ public final class RocksRowStore implements RowStore {
 
     @Override
     public RowBatch newBatch() {
-        return new BatchRows(BATCH_BYTES_MAX);
+        return new BatchRows(BATCH_BYTES_MAX, true);
+    }
+
+    @Override
+    public boolean splitsRows() {
+        return true;
     }
 
     @Override
@@ -455,7 +523,7 @@ public final class RocksRowStore implements RowStore {
 
     @Override
     public void drop(List<RowRange> ranges) {
-        buffer.drop(ranges);
+        buffer.drop(ranges.stream().flatMap(RocksRowStore::withValues).toList());
         for (RowRange range : ranges) {
             RowCache cache = cache(range.family());
             if (cache != null) {
@@ -464,12 +532,18 @@ public final class RocksRowStore implements RowStore {
         }
     }
 
+    private static Stream<RowRange> withValues(RowRange range) {
+        return range.family() == Family.META
+                ? Stream.of(range, new RowRange(Family.VALUES, range.from(), range.to()))
+                : Stream.of(range);
+    }
+
     private @Nullable RowCache cache(Family family) {
         return switch (family) {
             case META -> metas;
             case ROWS -> elements;
             case SCORES -> nodes;
-            case SYSTEM, EXPIRES -> null;
+            case SYSTEM, EXPIRES, VALUES -> null;
         };
     }
 
@@ -506,9 +580,11 @@ public final class RocksRowStore implements RowStore {
      */
     @Override
     public void reclaim(Family family, byte[] from, byte[] to, long minBytes) {
-        if (minBytes >= MIN_RECLAIM_BYTES || writer.bytes(family, from, to) >= MIN_RECLAIM_BYTES) {
+        List<RowRange> dropped = withValues(new RowRange(family, from, to)).toList();
+        if (minBytes >= MIN_RECLAIM_BYTES
+                || dropped.stream().mapToLong(range -> writer.bytes(range.family(), from, to)).sum() >= MIN_RECLAIM_BYTES) {
             flush();
-            writer.deleteFiles(new RowRange(family, from, to));
+            dropped.forEach(writer::deleteFiles);
         }
     }
 

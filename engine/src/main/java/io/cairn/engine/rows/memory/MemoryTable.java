@@ -24,7 +24,7 @@ final class MemoryTable {
         this.prefixBytes = switch (family) {
             case META -> 4;
             case ROWS, SCORES -> 8;
-            case SYSTEM, EXPIRES -> 0;
+            case SYSTEM, EXPIRES, VALUES -> 0;
         };
     }
 

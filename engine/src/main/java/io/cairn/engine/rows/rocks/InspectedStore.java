@@ -148,12 +148,12 @@ public final class InspectedStore implements RowView {
 
     @Override
     public byte @Nullable [] get(Family family, byte[] key, ReadOptions mode) {
-        return database.get(family, key, mode);
+        return database.getComplete(family, key, mode);
     }
 
     @Override
     public byte @Nullable [] meta(int hash, int namespace, byte[] key, ReadOptions mode) {
-        return database.get(Family.META, MetaKey.of(namespace, key), mode);
+        return get(Family.META, MetaKey.of(namespace, key), mode);
     }
 
     @Override

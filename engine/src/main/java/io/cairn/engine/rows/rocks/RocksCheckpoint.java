@@ -1,6 +1,7 @@
 package io.cairn.engine.rows.rocks;
 
 import io.cairn.engine.rows.Family;
+import io.cairn.engine.rows.JoinedCursor;
 import io.cairn.engine.rows.MetaKey;
 import io.cairn.engine.rows.ReadOptions;
 import io.cairn.engine.rows.RowCursor;
@@ -53,17 +54,20 @@ public final class RocksCheckpoint implements RowView {
 
     @Override
     public byte @Nullable [] get(Family family, byte[] key, ReadOptions mode) {
-        return database.get(family, key, mode);
+        return database.getComplete(family, key, mode);
     }
 
     @Override
     public byte @Nullable [] meta(int hash, int namespace, byte[] key, ReadOptions mode) {
-        return database.get(Family.META, MetaKey.of(namespace, key), mode);
+        return get(Family.META, MetaKey.of(namespace, key), mode);
     }
 
     @Override
     public RowCursor cursor(Family family, byte[] from, byte @Nullable [] to, ReadOptions mode) {
-        return database.cursor(family, from, to, mode);
+        RowCursor rows = database.cursor(family, from, to, mode);
+        return family == Family.META
+                ? new JoinedCursor(rows, () -> database.cursor(Family.VALUES, from, to, mode.once()))
+                : rows;
     }
 
     @Override

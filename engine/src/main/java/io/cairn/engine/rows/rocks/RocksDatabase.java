@@ -5,6 +5,7 @@ import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.LargeRows;
 import io.cairn.engine.rows.ReadOptions;
 import io.cairn.engine.rows.RowCursor;
+import io.cairn.engine.rows.SplitRow;
 import io.cairn.engine.rows.StorageException;
 import io.cairn.engine.rows.WouldBlockException;
 import java.io.IOException;
@@ -19,6 +20,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.rocksdb.ColumnFamilyDescriptor;
 import org.rocksdb.ColumnFamilyHandle;
 import org.rocksdb.KeyMayExist;
 import org.rocksdb.ReadTier;
@@ -102,7 +104,7 @@ public final class RocksDatabase {
         RocksDB db;
         try {
             db = readOnly
-                    ? RocksDB.openReadOnly(tuning.databaseOptions(), directory.toString(), tuning.families(), handles)
+                    ? openReadOnly(directory, tuning, handles)
                     : RocksDB.open(tuning.databaseOptions(), directory.toString(), tuning.families(), handles);
         } catch (RocksDBException e) {
             tuning.close();
@@ -119,8 +121,26 @@ public final class RocksDatabase {
         return database;
     }
 
+    /** A store of an earlier release lacks the last column family, VALUES, until it is opened for writing. */
+    private static RocksDB openReadOnly(Path directory, RocksTuning tuning, List<ColumnFamilyHandle> handles)
+            throws RocksDBException {
+        try {
+            return RocksDB.openReadOnly(tuning.databaseOptions(), directory.toString(), tuning.families(), handles);
+        } catch (RocksDBException e) {
+            if (!RocksFailures.isInvalidArgument(e)) {
+                throw e;
+            }
+            List<ColumnFamilyDescriptor> former = tuning.families().subList(0, Family.VALUES.ordinal());
+            return RocksDB.openReadOnly(tuning.databaseOptions(), directory.toString(), former, handles);
+        }
+    }
+
+    private boolean lacks(Family family) {
+        return family.ordinal() >= handles.length;
+    }
+
     private static void requireIds(Path directory, List<ColumnFamilyHandle> handles) {
-        for (Family family : Family.values()) {
+        for (Family family : Arrays.copyOf(Family.values(), handles.size())) {
             int id = handles.get(family.ordinal()).getID();
             if (id != family.id()) {
                 throw new CorruptStoreException("column family " + family.columnFamily() + " of " + directory
@@ -188,6 +208,9 @@ public final class RocksDatabase {
     // ---- reads
 
     public byte @Nullable [] get(Family family, byte[] key, ReadOptions mode) {
+        if (lacks(family)) {
+            return null;
+        }
         int stripe = gate.enter();
         try {
             return mode.mayWait() ? read(family, key, diskReads) : readMemory(family, key);
@@ -196,6 +219,14 @@ public final class RocksDatabase {
         } finally {
             gate.leave(stripe);
         }
+    }
+
+    /** Like {@link #get}, but joins a head with its value row. Nothing may write to the database meanwhile. */
+    byte @Nullable [] getComplete(Family family, byte[] key, ReadOptions mode) {
+        byte[] row = get(family, key, mode);
+        return family == Family.META && row != null && SplitRow.isHead(row)
+                ? SplitRow.join(row, get(Family.VALUES, key, mode))
+                : row;
     }
 
     /** Reads only data that would survive a power failure. */
@@ -258,8 +289,8 @@ public final class RocksDatabase {
             }
             case kExistsWithValue -> {
                 int length = found.valueLength;
-                if (length == 0 && family == Family.META) {
-                    // A META row is never empty, so this is a cache miss.
+                if (length == 0 && family.hasNamespace()) {
+                    // A META or VALUES row is never empty, so this is a cache miss.
                     throw WouldBlockException.INSTANCE;
                 }
                 if (length == 0 || length > VALUE_BUFFER_BYTES) {
@@ -280,6 +311,9 @@ public final class RocksDatabase {
 
     /** Opens a cursor with a limit on skipped tombstones; see {@link RocksCursor}. */
     public RowCursor cursor(Family family, byte[] from, byte @Nullable [] to, ReadOptions mode, long skippedMax) {
+        if (lacks(family)) {
+            return cursor(Family.SYSTEM, INTERNAL_ROWS, INTERNAL_ROWS, mode, skippedMax); // an empty range
+        }
         int stripe = gate.enter();
         try {
             byte[] end = to == null && family == Family.SYSTEM ? INTERNAL_ROWS : to;

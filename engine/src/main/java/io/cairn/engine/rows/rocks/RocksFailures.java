@@ -45,6 +45,11 @@ public final class RocksFailures {
                 : new StorageException(message, e);
     }
 
+    /** Whether RocksDB rejected a request as invalid, as it does if a column family does not exist. */
+    static boolean isInvalidArgument(RocksDBException e) {
+        return code(e) == Status.Code.InvalidArgument;
+    }
+
     private static Status.@Nullable Code code(RocksDBException e) {
         Status status = e.getStatus();
         return status == null ? null : status.getCode();

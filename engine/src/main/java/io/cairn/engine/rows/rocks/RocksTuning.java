@@ -40,6 +40,11 @@ public final class RocksTuning implements AutoCloseable {
     private static final int WRITE_BUFFERS = 4;
     private static final double BLOOM_BITS = 10;
     private static final int LEVELS = 7;
+    private static final int INDEX_RESTART_INTERVAL = 16;
+
+    /** The divisor of the configured block size that gives the block size of VALUES. */
+    private static final int VALUE_BLOCKS = 4;
+
     private static final int LEVEL_0_FILES = 12;
     private static final int LEVEL_0_MEMTABLES = 6;
 
@@ -222,6 +227,8 @@ public final class RocksTuning implements AutoCloseable {
             set(names, "blob_garbage_collection_age_cutoff", 0.0); // raised on demand, see BlobCollection
             set(names, "blob_garbage_collection_force_threshold", BLOB_GARBAGE_MAX);
         }
+        // A value row is read only if it exists, so a filter in the last level would never save a read.
+        set(names, "optimize_filters_for_hits", family == Family.VALUES);
         if (purpose == Purpose.BULK_LOAD) {
             set(names, "disable_auto_compactions", true);
         }
@@ -248,6 +255,10 @@ public final class RocksTuning implements AutoCloseable {
                 .setCacheIndexAndFilterBlocks(purpose == Purpose.LIVE)
                 .setCacheIndexAndFilterBlocksWithHighPriority(true)
                 .setPinL0FilterAndIndexBlocksInCache(true);
+        if (family == Family.VALUES) {
+            // A read needs one row of a block. The index is delta-encoded, so that it does not grow with the blocks.
+            table.setBlockSize(options.blockBytes() / VALUE_BLOCKS).setIndexBlockRestartInterval(INDEX_RESTART_INTERVAL);
+        }
         if (hasPointReads(family)) {
             table.setFilterPolicy(own(new BloomFilter(BLOOM_BITS))).setOptimizeFiltersForMemory(true);
         }

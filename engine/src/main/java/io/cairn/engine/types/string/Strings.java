@@ -11,6 +11,7 @@ import io.cairn.engine.rows.ReadOptions;
 import io.cairn.engine.rows.RowBatch;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowView;
+import io.cairn.engine.rows.SplitRow;
 import io.cairn.engine.types.element.CanonicalInteger;
 import java.io.EOFException;
 import java.io.IOException;
@@ -152,9 +153,9 @@ public final class Strings {
         return ByteBuffer.wrap(chunkKey).getLong(8) * CHUNK_BYTES;
     }
 
-    /** Length of a stored value in bytes. */
+    /** Length of a stored value in bytes. The row may be a head. */
     public static long length(byte[] row) {
-        return MetaRow.inRows(row) ? MetaRow.payloadLong(row, 8) : row.length - MetaRow.payloadStart(row);
+        return MetaRow.inRows(row) ? MetaRow.payloadLong(row, 8) : SplitRow.payloadBytes(row);
     }
 
     /** A copy of a stored value. */

@@ -4,9 +4,12 @@ import static io.cairn.engine.types.FormatPage.assertDocumented;
 import static io.cairn.engine.types.FormatPage.assertDocumentedRows;
 import static io.cairn.engine.types.Workbench.bytes;
 
+import io.cairn.engine.entry.ValueType;
+import io.cairn.engine.keyspace.Encoding;
 import io.cairn.engine.keyspace.Limits;
 import io.cairn.engine.keyspace.MetaRow;
 import io.cairn.engine.rows.Family;
+import io.cairn.engine.rows.SplitRow;
 import io.cairn.engine.rows.memory.MemoryRowStore;
 import io.cairn.engine.types.Workbench;
 import java.io.IOException;
@@ -26,6 +29,12 @@ class StringFormatTest {
             Strings.set(bench.batch, 0, KEY, bytes("-7"), 1_700_000_000_000L);
             assertDocumented("integer with expiry", row(bench));
         }
+    }
+
+    @Test
+    void headOfALongStringIsAsDocumented() throws IOException {
+        byte[] row = MetaRow.of(ValueType.STRING, Encoding.RAW, false, 1_700_000_000_000L, new byte[1000]);
+        assertDocumented("head", SplitRow.head(row));
     }
 
     @Test

@@ -264,7 +264,7 @@ public final class Call {
      */
     public void notifyOverwriting(byte[] key, ValueType type) {
         if (batch.events().wants(Event.OVERWRITTEN) || batch.events().wants(Event.TYPE_CHANGED)) {
-            notifyOverwritten(db, key, batch.write(db, key), type);
+            notifyOverwritten(db, key, batch.writeHead(db, key), type);
         }
     }
 

@@ -1,5 +1,6 @@
 package io.cairn.server.differential;
 
+import io.cairn.engine.rows.SplitRow;
 import java.nio.charset.StandardCharsets;
 import java.util.Random;
 
@@ -87,7 +88,7 @@ public final class Draw {
         };
     }
 
-    /** A value: short words mostly, numbers, empty, binary, up to some hundred bytes. */
+    /** A value: short words mostly, numbers, empty, binary, and up to 1,500 bytes. */
     public static byte[] value(Random random) {
         return switch (random.nextInt(16)) {
             case 0 -> new byte[0];
@@ -95,10 +96,22 @@ public final class Draw {
             case 4 -> number(random);
             case 5 -> binary(random, random.nextInt(20));
             case 6 -> text(random, 40 + random.nextInt(10));
-            case 7 -> text(random, random.nextInt(300));
+            case 7 -> stretched(text(random, random.nextInt(300)));
             case 8 -> bytes("with space");
             default -> word(random);
         };
+    }
+
+    /** Extends half of the texts to about the length at which the disk store splits a row, or well beyond it. */
+    private static byte[] stretched(byte[] text) {
+        int length = text.length < 150
+                ? text.length
+                : text.length < 225 ? SplitRow.INLINE_MAX_BYTES - 3 + text.length % 8 : 5 * text.length;
+        byte[] longer = new byte[length];
+        for (int i = 0; i < length; i++) {
+            longer[i] = text[i % text.length];
+        }
+        return longer;
     }
 
     /** One of some thirty words: fields, members and list items that meet again. */

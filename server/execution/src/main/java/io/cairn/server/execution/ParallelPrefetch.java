@@ -6,6 +6,7 @@ import io.cairn.engine.rows.WouldBlockException;
 import io.cairn.engine.types.RowReads;
 import io.cairn.server.command.CommandTable;
 import io.cairn.server.command.ElementSpec;
+import io.cairn.server.command.Flag;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -52,7 +53,7 @@ final class ParallelPrefetch {
         if (named == null) {
             entry.command().eachKey(db, args, (key, ofDb) -> {
                 if (ofDb == db) {
-                    reads.key(db, key);
+                    reads.key(db, key, !entry.is(Flag.SKIPS_VALUE));
                 }
             });
             return;
@@ -66,7 +67,7 @@ final class ParallelPrefetch {
         if (elements.size() >= FEW) {
             reads.elements(db, args[entry.onlyKey()], elements);
         } else if (entry.onlyKey() < args.length) {
-            reads.key(db, args[entry.onlyKey()]);
+            reads.key(db, args[entry.onlyKey()], true);
         }
     }
 

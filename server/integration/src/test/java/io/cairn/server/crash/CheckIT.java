@@ -4,7 +4,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.cairn.engine.entry.ValueType;
 import io.cairn.engine.keyspace.AppliedState;
+import io.cairn.engine.keyspace.Encoding;
 import io.cairn.engine.keyspace.KeyHash;
 import io.cairn.engine.keyspace.Keyspace;
 import io.cairn.engine.keyspace.MetaRow;
@@ -15,6 +17,7 @@ import io.cairn.engine.rows.ReadOptions;
 import io.cairn.engine.rows.RowBatch;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowStore;
+import io.cairn.engine.rows.SplitRow;
 import io.cairn.engine.rows.disk.RocksRowStore;
 import io.cairn.engine.rows.rocks.RocksOptions;
 import io.cairn.engine.types.element.ElementRows;
@@ -336,6 +339,30 @@ class CheckIT {
                 error: key "blob": the field count is 1, but 0 are stored
                 error: key "chunks": a chunk extends beyond the length of the string
                 error: key "packed": the element count is 2, but 1 are stored
+                """);
+    }
+
+    @Test
+    void namesKeysWhoseValueRowIsMissingOrUnused() throws IOException {
+        byte[] longRow = MetaRow.of(ValueType.STRING, Encoding.RAW, false, MetaRow.NO_EXPIRY, new byte[1000]);
+        requireFindings(rows -> rows.putMeta(0, "packed", SplitRow.head(longRow)), """
+                error: key "packed": its value row is missing
+                """);
+        requireFindings(
+                rows -> {
+                    rows.putMeta(0, "packed", longRow);
+                    rows.putMeta(0, "packed", SplitRow.head(Arrays.copyOf(longRow, 999)));
+                },
+                """
+                error: key "packed": its value row has another type or length
+                """);
+        requireFindings(
+                rows -> {
+                    rows.putMeta(0, "packed", longRow);
+                    rows.putMeta(0, "packed", rows.meta("packed"));
+                },
+                """
+                warning: key "packed": it has an unused value row
                 """);
     }
 

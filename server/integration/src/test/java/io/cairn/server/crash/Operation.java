@@ -1,5 +1,6 @@
 package io.cairn.server.crash;
 
+import io.cairn.engine.rows.SplitRow;
 import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
@@ -82,7 +83,7 @@ record Operation(int db, List<Object[]> commands, Consumer<Model> effect) {
                         push("RPUSH", key + "l", words));
             }
             default -> {
-                String value = word(random);
+                String value = value(random);
                 yield one(db, model -> model.set(here, value, -1), "SET", key, value);
             }
         };
@@ -116,7 +117,7 @@ record Operation(int db, List<Object[]> commands, Consumer<Model> effect) {
     private static Operation unpredictable(SplittableRandom random, String prefix) {
         String key = "x" + prefix + random.nextInt(NAMES);
         return switch (random.nextInt(5)) {
-            case 0 -> one(model -> {}, "SET", key + "s", word(random), "PX", 1 + random.nextInt(300));
+            case 0 -> one(model -> {}, "SET", key + "s", value(random), "PX", 1 + random.nextInt(300));
             case 1 -> one(model -> {}, push("SADD", key + "t", words(random, 30)));
             case 2 -> one(model -> {}, "SPOP", key + "t", 1 + random.nextInt(4));
             case 3 -> one(model -> {}, "PEXPIRE", key + "t", 1 + random.nextInt(300));
@@ -151,9 +152,10 @@ record Operation(int db, List<Object[]> commands, Consumer<Model> effect) {
         String big = "b" + prefix + random.nextInt(NAMES);
         String counter = "n" + prefix + random.nextInt(NAMES);
         String value = word(random);
+        String whole = value(random);
         return switch (random.nextInt(9)) {
-            case 0, 1 -> one(model -> model.set(at(key), value, -1), "SET", key, value);
-            case 2 -> one(model -> model.set(at(key), value, FAR_MILLIS), "SET", key, value, "PXAT", FAR_MILLIS);
+            case 0, 1 -> one(model -> model.set(at(key), whole, -1), "SET", key, whole);
+            case 2 -> one(model -> model.set(at(key), whole, FAR_MILLIS), "SET", key, whole, "PXAT", FAR_MILLIS);
             case 3, 4, 5 -> {
                 long by = random.nextInt(-5, 100);
                 yield one(model -> model.increment(at(counter), by), "INCRBY", counter, by);
@@ -309,6 +311,17 @@ record Operation(int db, List<Object[]> commands, Consumer<Model> effect) {
             words[i] = word(random);
         }
         return words;
+    }
+
+    /** A string that is short, or about as long as the disk store keeps in a meta row, or longer. */
+    private static String value(SplittableRandom random) {
+        String word = word(random);
+        int length = switch (random.nextInt(3)) {
+            case 0 -> word.length();
+            case 1 -> SplitRow.INLINE_MAX_BYTES + random.nextInt(2);
+            default -> random.nextInt(SplitRow.INLINE_MAX_BYTES, 3000);
+        };
+        return word.repeat(length).substring(0, length);
     }
 
     /** One of not too many, so that elements meet. */

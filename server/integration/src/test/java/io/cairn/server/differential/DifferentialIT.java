@@ -1,10 +1,14 @@
 package io.cairn.server.differential;
 
+import io.cairn.engine.rows.RowStore;
+import io.cairn.engine.rows.disk.RocksRowStore;
 import io.cairn.engine.rows.memory.MemoryRowStore;
+import io.cairn.engine.rows.rocks.RocksOptions;
 import io.cairn.wal.simulation.Seeded;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.io.TempDir;
@@ -59,6 +63,40 @@ final class DifferentialIT {
     @Seeded(runs = 1, longRuns = 20)
     void answersAsARealServerDoesToStreamCommands(long seed) throws IOException {
         compare(seed, List.of(new StreamGenerator()));
+    }
+
+    /** Without a row cache and with frequent flushes, commands find long rows as a head and a value row. */
+    @Seeded(runs = 1, longRuns = 20)
+    void answersAsARealServerDoesWithLongValuesOnDisk(long seed) throws IOException {
+        List<CommandGenerator> generators = new ArrayList<>(Families.generators());
+        generators.addAll(List.of(new StringGenerator(), new KeyGenerator(), new KeyGenerator()));
+        RowStore store = RocksRowStore.open(
+                directory.resolve("rows"), RocksOptions.small().withRowCacheBytes(0));
+        Path log = Files.createDirectory(directory.resolve("log"));
+        try (Node node = new Node(store, log, System::currentTimeMillis, new Random(seed));
+                Peer peer = Peer.start()) {
+            Differential differential = new Differential(node, peer, seed);
+            for (int round = 0; round < 50; round++) {
+                differential.run(15, List.of(DifferentialIT::longValue));
+                node.commit();
+                store.flush();
+                differential.run(60, generators);
+                differential.compareState();
+            }
+        }
+    }
+
+    /** Makes a string or a packed collection longer than a meta row on disk. */
+    private static byte[][] longValue(Random random) {
+        String name = List.of("set", "set", "hset", "rpush", "sadd", "zadd").get(random.nextInt(6));
+        CommandBuilder command = CommandBuilder.of(random, name).key();
+        if (name.equals("set")) {
+            return command.arg(Draw.text(random, 380 + random.nextInt(20))).whole();
+        }
+        for (int i = 0; i < 8; i++) {
+            command.arg(Draw.bytes(Integer.toString(i)), Draw.bytes("element " + i + "e".repeat(45)));
+        }
+        return command.whole();
     }
 
     private void compare(long seed, List<CommandGenerator> generators) throws IOException {

@@ -80,7 +80,7 @@ final class Deadlines {
         Conditions conditions = Conditions.parse(call);
         long dueMillis = dueMillis(call, seconds, absolute, command);
         byte[] key = call.arg(1);
-        byte[] row = call.batch().write(call.db(), key);
+        byte[] row = call.batch().writeHead(call.db(), key);
         if (row == null || !conditions.allow(MetaRow.expireAtMillis(row), dueMillis)) {
             return Reply.ZERO;
         }
@@ -132,7 +132,7 @@ final class Deadlines {
 
     private static Reply left(Call call, boolean seconds, boolean absolute) {
         call.batch().mode().quiet(true);
-        byte[] row = call.batch().read(call.db(), call.arg(1));
+        byte[] row = call.batch().readHead(call.db(), call.arg(1));
         if (row == null) {
             return NO_KEY;
         }
@@ -146,7 +146,7 @@ final class Deadlines {
     }
 
     static Reply persist(Call call) {
-        byte[] row = call.batch().write(call.db(), call.arg(1));
+        byte[] row = call.batch().writeHead(call.db(), call.arg(1));
         if (row == null || MetaRow.expireAtMillis(row) == MetaRow.NO_EXPIRY) {
             return Reply.ZERO;
         }

@@ -144,7 +144,7 @@ final class Dumps {
         Options options = Options.parse(call);
         CommandBatch batch = call.batch();
         byte[] key = call.arg(1);
-        byte[] before = batch.write(call.db(), key);
+        byte[] before = batch.writeHead(call.db(), key);
         boolean exists = before != null;
         require(!exists || options.replace(), "BUSYKEY Target key name already exists.");
         long ttl = call.integer(2);

@@ -28,7 +28,7 @@ final class KeyNameCommands {
         CommandBatch batch = call.batch();
         long deleted = 0;
         for (int at = 1; at < call.count(); at++) {
-            if (batch.write(call.db(), call.arg(at)) != null) {
+            if (batch.writeHead(call.db(), call.arg(at)) != null) {
                 batch.set(call.db(), call.arg(at), null);
                 call.notifyDeleted(call.arg(at));
                 deleted++;
@@ -53,7 +53,7 @@ final class KeyNameCommands {
     private static Reply count(Call call) {
         long found = 0;
         for (int at = 1; at < call.count(); at++) {
-            if (call.batch().read(call.db(), call.arg(at)) != null) {
+            if (call.batch().readHead(call.db(), call.arg(at)) != null) {
                 found++;
             }
         }
@@ -62,7 +62,7 @@ final class KeyNameCommands {
 
     static Reply type(Call call) {
         call.batch().mode().quiet(true);
-        byte[] row = call.batch().read(call.db(), call.arg(1));
+        byte[] row = call.batch().readHead(call.db(), call.arg(1));
         return Reply.simple(row == null ? "none" : MetaRow.type(row).typeName());
     }
 
@@ -87,7 +87,7 @@ final class KeyNameCommands {
         if (Arrays.equals(from, to)) {
             return false;
         }
-        byte[] before = batch.write(call.db(), to);
+        byte[] before = batch.writeHead(call.db(), to);
         if (before != null && !overExisting) {
             return false;
         }
@@ -122,7 +122,7 @@ final class KeyNameCommands {
         if (row == null && !batch.mode().isStreaming()) {
             return Reply.ZERO;
         }
-        byte[] before = batch.write(toDb, call.arg(2));
+        byte[] before = batch.writeHead(toDb, call.arg(2));
         if (before != null && !replace) {
             return Reply.ZERO;
         }
@@ -153,7 +153,7 @@ final class KeyNameCommands {
         CommandBatch batch = call.batch();
         byte[] key = call.arg(1);
         byte[] row = batch.write(call.db(), key);
-        if (row == null || batch.write(toDb, key) != null) {
+        if (row == null || batch.writeHead(toDb, key) != null) {
             return Reply.ZERO;
         }
         batch.set(call.db(), key, null);

@@ -79,7 +79,7 @@ final class ObjectCommands {
 
     private static byte @Nullable [] row(Call call) {
         call.batch().mode().quiet(true);
-        byte[] row = call.batch().peek(call.db(), call.arg(2));
+        byte[] row = call.batch().peekHead(call.db(), call.arg(2));
         call.batch().lookups().add(row != null);
         return row;
     }

@@ -35,7 +35,7 @@ final class Ranges {
     }
 
     static Reply strlen(Call call) {
-        byte[] row = call.read(1, ValueType.STRING);
+        byte[] row = Call.require(call.batch().readHead(call.db(), call.arg(1)), ValueType.STRING);
         return Reply.integer(row == null ? 0 : Strings.length(row));
     }
 

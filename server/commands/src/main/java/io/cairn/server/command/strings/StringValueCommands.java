@@ -43,7 +43,9 @@ final class StringValueCommands {
         long dueMillis = options.dueMillis(call, "set");
         byte[] key = call.arg(1);
         Comparison comparison = options.comparison();
-        byte[] before = options.get() ? call.source(key) : call.batch().write(call.db(), key);
+        byte[] before = options.get()
+                ? call.source(key)
+                : comparison == null ? call.batch().writeHead(call.db(), key) : call.batch().write(call.db(), key);
         if (options.get() || comparison != null) {
             Call.require(before, ValueType.STRING);
         }
@@ -93,7 +95,7 @@ final class StringValueCommands {
     }
 
     static Reply setnx(Call call) {
-        if (call.batch().write(call.db(), call.arg(1)) != null) {
+        if (call.batch().writeHead(call.db(), call.arg(1)) != null) {
             return Reply.ZERO;
         }
         store(call, call.arg(1), call.arg(2), MetaRow.NO_EXPIRY);
@@ -187,7 +189,7 @@ final class StringValueCommands {
     static Reply msetnx(Call call) {
         requirePairs(call, "msetnx");
         for (int at = 1; at < call.count(); at += 2) {
-            if (call.batch().write(call.db(), call.arg(at)) != null) {
+            if (call.batch().writeHead(call.db(), call.arg(at)) != null) {
                 return Reply.ZERO;
             }
         }
@@ -212,7 +214,7 @@ final class StringValueCommands {
         long dueMillis = options.dueMillis(call, "msetex");
         List<byte @Nullable []> before = new ArrayList<>();
         for (int at = 2; at < end; at += 2) {
-            before.add(call.batch().write(call.db(), call.arg(at)));
+            before.add(call.batch().writeHead(call.db(), call.arg(at)));
         }
         boolean isRefused = options.nx() && before.stream().anyMatch(Objects::nonNull)
                 || options.xx() && before.stream().anyMatch(Objects::isNull);
