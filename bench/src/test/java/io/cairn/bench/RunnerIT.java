@@ -81,6 +81,14 @@ class RunnerIT {
     }
 
     @Test
+    void comparesLargeDataWithAnotherCheckout() throws Exception {
+        String printed = run("large-data --memory 0 --keys 2000 --seconds 1 --clients 3 --mixes exists,expire --scan"
+                + " --distributions uniform --without-references --baseline " + System.getProperty("cairn.root"));
+        assertTrue(printed.matches("(?s).*SCAN of all keys.*baseline +2,000 .*"), printed);
+        assertTrue(printed.matches("(?s).*expire uniform P=1 +baseline .*"), printed);
+    }
+
+    @Test
     void refusesUnknownMode() {
         CommandLine line = Main.commandLine().setErr(new PrintWriter(new StringWriter()));
         assertEquals(2, line.execute("compare", "--modes", "tape"));

@@ -1,6 +1,5 @@
 package io.cairn.bench.largedata;
 
-import io.cairn.bench.load.KeyLoader;
 import io.cairn.bench.process.Contender;
 import io.cairn.bench.process.MemoryLimit;
 import io.cairn.bench.process.Scratch;
@@ -20,6 +19,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.Callable;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.HdrHistogram.Histogram;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -62,10 +62,10 @@ public final class LargeDataCommand implements Callable<Integer> {
             names = "--mixes",
             split = ",",
             defaultValue = "read,write",
-            description =
-                    "Requests: read, write, or a mix of YCSB: a (half reads, half writes), b (95 %% reads), c (reads), d (5 %% new"
-                            + " keys), e (MGET of up to 100 keys, 5 %% new keys), f (half of the reads followed by a write)."
-                            + " Default: ${DEFAULT-VALUE}")
+            description = "Requests: read, write (SET of existing keys), exists, expire, or a mix of YCSB:"
+                    + " a (half reads, half writes), b (95 %% reads), c (reads), d (5 %% new"
+                    + " keys), e (MGET of up to 100 keys, 5 %% new keys), f (half of the reads followed by a write)."
+                    + " Default: ${DEFAULT-VALUE}")
     private List<String> mixes = List.of();
 
     @Option(
@@ -112,6 +112,18 @@ public final class LargeDataCommand implements Callable<Integer> {
                     + " it. May be repeated.")
     private List<String> against = List.of();
 
+    @Option(
+            names = "--baseline",
+            paramLabel = "CHECKOUT",
+            description = "Another checkout of Cairn, which gets the same memory limit and takes turns with this one.")
+    private @Nullable Path baseline;
+
+    @Option(names = "--scan", description = "After loading, measure a SCAN of all keys and the bytes that it reads.")
+    private boolean scans;
+
+    @Option(names = "--without-references", description = "Do not measure the read rates of RocksDB and of the disk.")
+    private boolean withoutReferences;
+
     @Option(names = "--loaded", description = "The --against servers are already loaded.")
     private boolean areLoaded;
 
@@ -141,23 +153,13 @@ public final class LargeDataCommand implements Callable<Integer> {
     public Integer call() throws IOException, InterruptedException {
         List<Workload> workloads = workloads();
         List<Pace> paces = parsed(() -> rates.stream().map(Pace::of).toList());
-        @Nullable
-        MemoryLimit limit =
-                memoryMegabytes == 0 || withoutCairn ? null : MemoryLimit.of("cairn-bench", memoryMegabytes << 20);
         try (Scratch scratch = Scratch.create();
-                ServerProcess cairn = ServerProcess.cairn(
-                        "cairn",
-                        Scratch.root(),
-                        scratch.directory("cairn"),
-                        ServerProcess.freePort(),
-                        "--appendfsync",
-                        "everysec")) {
-            cairn.environment("CAIRN_JAVA_OPTS", javaOptions);
+                MemoryLimit limit = withoutCairn ? null : limit("cairn");
+                MemoryLimit otherLimit = baseline == null ? null : limit("baseline");
+                ServerProcess cairn = withoutCairn ? null : start("cairn", Scratch.root(), scratch, limit);
+                ServerProcess other = baseline == null ? null : start("baseline", baseline, scratch, otherLimit)) {
             List<Contender> contenders = new ArrayList<>();
-            if (!withoutCairn) {
-                (limit == null ? cairn : cairn.within(limit)).start();
-                contenders.add(Contender.of(cairn));
-            }
+            Stream.of(cairn, other).filter(Objects::nonNull).map(Contender::of).forEach(contenders::add);
             parsed(() -> against.stream().map(Contender::parse).toList()).forEach(contenders::add);
             Report report = new Report("Cairn: data larger than memory")
                     .fact(
@@ -169,23 +171,41 @@ public final class LargeDataCommand implements Callable<Integer> {
                     .fact("data", String.format(Locale.ROOT, "%,d keys with values of %,d bytes", keys, size))
                     .fact("server memory limit", limit == null ? "no limit set here" : limit)
                     .fact("connections", clients);
-            load(contenders, report);
-            if (!withoutCairn) {
-                report.fact("disk", disk(cairn.directory()));
+            try (Turns turns = new Turns(contenders)) {
+                WholeDataset dataset = new WholeDataset(turns, progress, keys, size);
+                report.table(dataset.load(contenders.stream()
+                        .filter(contender -> !areLoaded || contender.process() != null)
+                        .toList()));
+                if (scans) {
+                    report.table(dataset.scan());
+                }
+                measure(turns, workloads, paces, report);
             }
-            measure(contenders, workloads, paces, report);
-            if (!withoutCairn) {
+            if (other != null) {
+                other.kill();
+            }
+            if (cairn != null && !withoutReferences) {
                 report.fact("RocksDB baseline", raw(cairn, limit));
+                report.fact("disk", disk(cairn.directory()));
             }
             report.note(
                     "At a fixed rate, latency is measured from the scheduled time. Client and server share the CPUs.");
             report.publish(out, spec.commandLine().getOut());
             return 0;
-        } finally {
-            if (limit != null) {
-                limit.close();
-            }
         }
+    }
+
+    private @Nullable MemoryLimit limit(String name) throws IOException {
+        return memoryMegabytes == 0 ? null : MemoryLimit.of("cairn-bench-" + name, memoryMegabytes << 20);
+    }
+
+    private ServerProcess start(String name, Path checkout, Scratch scratch, @Nullable MemoryLimit limit)
+            throws IOException, InterruptedException {
+        ServerProcess server = ServerProcess.cairn(
+                        name, checkout, scratch.directory(name), ServerProcess.freePort(), "--appendfsync", "everysec")
+                .environment("CAIRN_JAVA_OPTS", javaOptions);
+        (limit == null ? server : server.within(limit)).start();
+        return server;
     }
 
     private List<Workload> workloads() {
@@ -229,40 +249,16 @@ public final class LargeDataCommand implements Callable<Integer> {
                 RawReads.THREADS);
     }
 
-    private void load(List<Contender> contenders, Report report) throws IOException {
-        ResultTable table = new ResultTable("Loading", "server", "keys/s", "MB on disk", "space amplification");
-        for (Contender contender : contenders) {
-            if (areLoaded && contender.process() == null) {
-                continue;
-            }
-            KeyLoader loader = new KeyLoader(size, 1);
-            long started = System.nanoTime();
-            long step = Math.max(1, keys / 100);
-            for (long from = 0; from < keys; from += step) {
-                progress.status("loading " + contender.name() + ": " + 100 * from / keys + " %");
-                loader.load(contender.host(), contender.port(), from, Math.min(keys, from + step));
-            }
-            double perSecond = keys * 1e9 / (System.nanoTime() - started);
-            long disk = Usage.diskBytes(contender);
-            table.row(
-                    contender.name(),
-                    String.format(Locale.ROOT, "%,.0f", perSecond),
-                    disk < 0 ? "?" : String.format(Locale.ROOT, "%,d", disk >> 20),
-                    disk < 0 ? "?" : String.format(Locale.ROOT, "%.2f", (double) disk / (keys * (size + 16L))));
-            progress.line(String.format(Locale.ROOT, "loaded %s: %,.0f keys/s", contender.name(), perSecond));
-            keysNow.put(contender.name(), keys);
-        }
-        report.table(table);
-    }
-
-    private void measure(List<Contender> contenders, List<Workload> workloads, List<Pace> paces, Report report)
-            throws IOException {
+    private void measure(Turns turns, List<Workload> workloads, List<Pace> paces, Report report)
+            throws IOException, InterruptedException {
+        List<Contender> contenders = turns.contenders();
         ResultTable table = new ResultTable(
                 "Requests",
                 "what",
                 "server",
                 "rate",
                 "requests/s",
+                "CPU µs",
                 "p50 ms",
                 "p99 ms",
                 "p99.9 ms",
@@ -271,8 +267,9 @@ public final class LargeDataCommand implements Callable<Integer> {
                 "bytes read / written",
                 "misses");
         List<Chart> overTime = new ArrayList<>();
-        for (int round = 1; round <= rounds; round++) {
-            for (Workload workload : workloads) {
+        // All rounds of a workload come first, so that the compactions after writes do not affect earlier workloads.
+        for (Workload workload : workloads) {
+            for (int round = 1; round <= rounds; round++) {
                 Chart chart = new Chart(
                         "Over time: " + workload,
                         "requests/s",
@@ -280,6 +277,7 @@ public final class LargeDataCommand implements Callable<Integer> {
                                 .mapToObj(Integer::toString)
                                 .toList());
                 for (Contender contender : contenders) {
+                    turns.giveTo(contender);
                     double max = 0;
                     for (Pace pace : paces) {
                         Pace chosen = pace.after(max);
@@ -314,7 +312,7 @@ public final class LargeDataCommand implements Callable<Integer> {
         Usage before = Usage.of(contender);
         Load.Outcome outcome = new Load(requests, workload.pipeline(), pace.perSecond())
                 .run(contender.host(), contender.port(), clients, seconds);
-        Usage after = Usage.of(contender);
+        Usage used = Usage.of(contender).since(before);
         keysNow.put(contender.name(), requests.keys());
         Histogram micros = outcome.micros();
         table.row(
@@ -322,6 +320,7 @@ public final class LargeDataCommand implements Callable<Integer> {
                 contender.name(),
                 pace.toString(),
                 String.format(Locale.ROOT, "%,.0f", outcome.perSecond()),
+                used.cpuPer(outcome.done()),
                 millis(micros.getValueAtPercentile(50)),
                 millis(micros.getValueAtPercentile(99)),
                 millis(micros.getValueAtPercentile(99.9)),
@@ -334,7 +333,7 @@ public final class LargeDataCommand implements Callable<Integer> {
                                 .mapToLong(Long::longValue)
                                 .min()
                                 .orElse(0)),
-                after.eachSince(before, outcome.done()),
+                used.bytesPer(outcome.done()),
                 String.format(Locale.ROOT, "%,d", outcome.missing()));
         progress.line(String.format(
                 Locale.ROOT, "%-22s %-10s %-8s %,10.0f/s", workload, contender.name(), pace, outcome.perSecond()));

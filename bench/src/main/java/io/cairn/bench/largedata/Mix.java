@@ -3,7 +3,7 @@ package io.cairn.bench.largedata;
 import java.util.Locale;
 
 /**
- * The request mix: only reads, only writes, or a YCSB workload adapted to plain keys and values.
+ * The request mix: a single command, or a YCSB workload adapted to plain keys and values.
  *
  * <p><i>Immutable.</i>
  */
@@ -12,6 +12,10 @@ enum Mix {
     READ(100, 0, 0, 0),
     /** SET of existing keys. */
     WRITE(0, 100, 0, 0),
+    /** EXISTS. */
+    EXISTS(0, 0, 0, 0),
+    /** EXPIRE with a time that is not reached during the run. */
+    EXPIRE(0, 0, 0, 0),
     /** Half GET, half SET. */
     A(50, 50, 0, 0),
     /** 95 % GET, 5 % SET. */
@@ -47,7 +51,9 @@ enum Mix {
         UPDATE,
         INSERT,
         SCAN,
-        READ_THEN_UPDATE
+        READ_THEN_UPDATE,
+        EXISTS,
+        EXPIRE
     }
 
     /** Maps a number from 0 to 99 to a kind of request. */
@@ -65,7 +71,14 @@ enum Mix {
             return Kind.INSERT;
         }
         left -= scans;
-        return left < 0 ? Kind.SCAN : Kind.READ_THEN_UPDATE;
+        if (left < 0) {
+            return Kind.SCAN;
+        }
+        return switch (this) {
+            case EXISTS -> Kind.EXISTS;
+            case EXPIRE -> Kind.EXPIRE;
+            default -> Kind.READ_THEN_UPDATE;
+        };
     }
 
     @Override

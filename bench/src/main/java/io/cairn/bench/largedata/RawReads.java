@@ -2,6 +2,7 @@ package io.cairn.bench.largedata;
 
 import io.cairn.bench.process.MemoryLimit;
 import io.cairn.engine.rows.Family;
+import io.cairn.engine.rows.SplitRow;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.nio.charset.StandardCharsets;
@@ -94,19 +95,21 @@ final class RawReads {
             List<ColumnFamilyHandle> handles = new ArrayList<>();
             try (RocksDB db = RocksDB.openReadOnly(options, arguments[0], families, handles)) {
                 ColumnFamilyHandle metas = handles.get(Family.META.ordinal());
+                ColumnFamilyHandle values = handles.get(Family.VALUES.ordinal());
                 byte[] first;
                 try (RocksIterator rows = db.newIterator(metas)) {
                     rows.seekToFirst();
                     first = rows.key();
                 }
-                read(db, metas, first, Long.parseLong(arguments[2]), WARM_SECONDS);
-                System.out.println(read(db, metas, first, Long.parseLong(arguments[2]), SECONDS));
+                read(db, metas, values, first, Long.parseLong(arguments[2]), WARM_SECONDS);
+                System.out.println(read(db, metas, values, first, Long.parseLong(arguments[2]), SECONDS));
                 handles.forEach(ColumnFamilyHandle::close);
             }
         }
     }
 
-    private static double read(RocksDB db, ColumnFamilyHandle metas, byte[] first, long keys, int seconds)
+    private static double read(
+            RocksDB db, ColumnFamilyHandle metas, ColumnFamilyHandle values, byte[] first, long keys, int seconds)
             throws IOException, InterruptedException {
         return Repeated.perSecond(THREADS, seconds, thread -> {
             SplittableRandom random = new SplittableRandom(System.nanoTime() + thread);
@@ -115,7 +118,10 @@ final class RawReads {
             return () -> {
                 number(key, random.nextLong(keys));
                 try {
-                    db.get(metas, key, value);
+                    int length = db.get(metas, key, value);
+                    if (length > 0 && (value[1] & SplitRow.HEAD) != 0) {
+                        db.get(values, key, value);
+                    }
                 } catch (RocksDBException e) {
                     throw new IOException("a row cannot be read", e);
                 }

@@ -59,6 +59,8 @@ final class Requests {
         long key = kind == Mix.Kind.INSERT ? keys++ : chooser.next(keys);
         switch (kind) {
             case READ, READ_THEN_UPDATE -> ascii(out, "*2\r\n$3\r\nGET\r\n" + bulk(key));
+            case EXISTS -> ascii(out, "*2\r\n$6\r\nEXISTS\r\n" + bulk(key));
+            case EXPIRE -> ascii(out, "*3\r\n$6\r\nEXPIRE\r\n" + bulk(key) + "$5\r\n86400\r\n");
             case UPDATE, INSERT -> set(out, key);
             case SCAN -> scan(out, key, 1 + random.nextInt(MAX_SCANNED));
         }

@@ -7,6 +7,7 @@ import static io.cairn.server.command.TextBytes.ascii;
 import io.cairn.bench.load.KeyLoader;
 import io.cairn.bench.process.Scratch;
 import io.cairn.bench.process.ServerProcess;
+import io.cairn.bench.process.Signal;
 import io.cairn.bench.recovery.Kind.Pair;
 import io.cairn.bench.report.Chart;
 import io.cairn.bench.report.ProgressOutput;

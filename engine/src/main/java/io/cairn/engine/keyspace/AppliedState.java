@@ -65,7 +65,6 @@ public final class AppliedState {
     /** Added to either format once the rows may be {@linkplain io.cairn.engine.rows.SplitRow split}. */
     private static final byte SPLIT_FORMATS = 2;
 
-
     private static final int ID_BYTES = 40;
 
     private volatile LogIdentity identity;

@@ -88,7 +88,8 @@ final class CacheWarmer {
     /** Fills the element cache with the collections found by {@link #keys}, until it is full. */
     void elements(RowCache cache) {
         for (long version : versions) {
-            if (!cache.complete(version, () -> fill(Family.ROWS, start(version), start(version + 1), false, cache::refill))) {
+            if (!cache.complete(
+                    version, () -> fill(Family.ROWS, start(version), start(version + 1), false, cache::refill))) {
                 return;
             }
         }
@@ -99,7 +100,8 @@ final class CacheWarmer {
     }
 
     /** Adds the rows of a range to a cache, and returns whether it accepted all of them. */
-    private boolean fill(Family family, byte[] from, byte @Nullable [] to, boolean withValues, Predicate<List<RowCache.Row>> cache) {
+    private boolean fill(
+            Family family, byte[] from, byte @Nullable [] to, boolean withValues, Predicate<List<RowCache.Row>> cache) {
         List<RowCache.Row> rows = new ArrayList<>(BATCH_ROWS);
         for (byte[] next = from; next != null; ) {
             long flushed = buffer.flushedFrame();
@@ -152,10 +154,7 @@ final class CacheWarmer {
         return row == null
                 ? read
                 : new RowCache.Row(
-                        read.hash(),
-                        read.namespace(),
-                        read.key(),
-                        row == RowChanges.DELETED ? null : cacheable(row));
+                        read.hash(), read.namespace(), read.key(), row == RowChanges.DELETED ? null : cacheable(row));
     }
 
     private static byte[] cacheable(byte[] row) {

@@ -582,7 +582,10 @@ public final class RocksRowStore implements RowStore {
     public void reclaim(Family family, byte[] from, byte[] to, long minBytes) {
         List<RowRange> dropped = withValues(new RowRange(family, from, to)).toList();
         if (minBytes >= MIN_RECLAIM_BYTES
-                || dropped.stream().mapToLong(range -> writer.bytes(range.family(), from, to)).sum() >= MIN_RECLAIM_BYTES) {
+                || dropped.stream()
+                                .mapToLong(range -> writer.bytes(range.family(), from, to))
+                                .sum()
+                        >= MIN_RECLAIM_BYTES) {
             flush();
             dropped.forEach(writer::deleteFiles);
         }

@@ -257,7 +257,8 @@ public final class RocksTuning implements AutoCloseable {
                 .setPinL0FilterAndIndexBlocksInCache(true);
         if (family == Family.VALUES) {
             // A read needs one row of a block. The index is delta-encoded, so that it does not grow with the blocks.
-            table.setBlockSize(options.blockBytes() / VALUE_BLOCKS).setIndexBlockRestartInterval(INDEX_RESTART_INTERVAL);
+            table.setBlockSize(options.blockBytes() / VALUE_BLOCKS)
+                    .setIndexBlockRestartInterval(INDEX_RESTART_INTERVAL);
         }
         if (hasPointReads(family)) {
             table.setFilterPolicy(own(new BloomFilter(BLOOM_BITS))).setOptimizeFiltersForMemory(true);

@@ -31,7 +31,16 @@ final class LongValuesIT {
 
     /** Runs a server whose row cache is too small to be warmed, so that it reads keys as a head and a value row. */
     private void run(boolean inCluster, String engine, Work work) throws IOException {
-        String[] options = {"--dir", directory.toString(), "--engine", engine, "--rocksdb-row-cache-bytes", "1", "--cluster-require-full-coverage", "no"};
+        String[] options = {
+            "--dir",
+            directory.toString(),
+            "--engine",
+            engine,
+            "--rocksdb-row-cache-bytes",
+            "1",
+            "--cluster-require-full-coverage",
+            "no"
+        };
         try (RunningServer server = inCluster ? RunningServer.clusterNode(options) : RunningServer.start(options);
                 RespClient client = new RespClient(server.port())) {
             work.on(server, client);
@@ -85,7 +94,8 @@ final class LongValuesIT {
     private static int valueRows(RunningServer server) {
         flush(server); // a range deletion takes effect with the next flush
         int count = 0;
-        try (RowCursor rows = server.context().keyspace().store().cursor(Family.VALUES, new byte[0], null, ReadOptions.DISK)) {
+        try (RowCursor rows =
+                server.context().keyspace().store().cursor(Family.VALUES, new byte[0], null, ReadOptions.DISK)) {
             for (rows.seekToFirst(); rows.valid(); rows.next()) {
                 count++;
             }

@@ -45,7 +45,9 @@ final class StringValueCommands {
         Comparison comparison = options.comparison();
         byte[] before = options.get()
                 ? call.source(key)
-                : comparison == null ? call.batch().writeHead(call.db(), key) : call.batch().write(call.db(), key);
+                : comparison == null
+                        ? call.batch().writeHead(call.db(), key)
+                        : call.batch().write(call.db(), key);
         if (options.get() || comparison != null) {
             Call.require(before, ValueType.STRING);
         }

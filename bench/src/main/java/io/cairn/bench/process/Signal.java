@@ -1,10 +1,13 @@
-package io.cairn.bench.recovery;
+package io.cairn.bench.process;
 
-import io.cairn.bench.process.ServerProcess;
 import java.io.IOException;
 
-/** The signals that Java has no API for. */
-enum Signal {
+/**
+ * The signals that Java has no API for.
+ *
+ * <p><i>Immutable.</i>
+ */
+public enum Signal {
     STOP("-STOP"),
     CONTINUE("-CONT");
 
@@ -14,7 +17,8 @@ enum Signal {
         this.option = option;
     }
 
-    void send(ServerProcess server) throws IOException, InterruptedException {
+    /** Sends the signal to a running server. */
+    public void send(ServerProcess server) throws IOException, InterruptedException {
         Process kill = new ProcessBuilder("kill", option, Long.toString(server.pid()))
                 .inheritIO()
                 .start();
