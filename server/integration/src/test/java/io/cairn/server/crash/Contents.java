@@ -7,6 +7,7 @@ import io.cairn.engine.keyspace.AppliedState;
 import io.cairn.engine.keyspace.MetaRow;
 import io.cairn.engine.keyspace.SystemRows;
 import io.cairn.engine.rows.Family;
+import io.cairn.engine.rows.JoinedCursor;
 import io.cairn.engine.rows.ReadOptions;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowView;
@@ -101,11 +102,8 @@ final class Contents {
     }
 
     private RowCursor namespaceRows(int namespace) {
-        return view.cursor(
-                Family.META,
-                SystemRows.namespaceStart(namespace),
-                SystemRows.namespaceStart(namespace + 1),
-                ReadOptions.DISK);
+        return JoinedCursor.over(
+                view, SystemRows.namespaceStart(namespace), SystemRows.namespaceStart(namespace + 1), ReadOptions.DISK);
     }
 
     private void checkExpiryIndex(long expected) {
