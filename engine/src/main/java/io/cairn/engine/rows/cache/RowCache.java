@@ -6,6 +6,7 @@ import io.cairn.engine.rows.MetaKey;
 import io.cairn.engine.rows.RowChanges;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowRange;
+import io.cairn.engine.rows.ScoreKeys;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -32,7 +33,7 @@ import org.jspecify.annotations.Nullable;
  * apart from a few known exceptions ({@link CompleteCollections}). A miss then proves that the row does not exist,
  * which avoids RocksDB's slowest kind of lookup.
  *
- * <p>The rows of a dropped namespace or version are not actively removed. They are never read again, their id is never
+ * <p>The rows of a dropped namespace or version are removed lazily. They are never read again, their id is never
  * reused, and they are evicted first.
  *
  * <p>A full cache whose rows are being reused admits a read row only on its second request ({@link Doorkeeper}).
@@ -58,6 +59,11 @@ public final class RowCache implements CommitListener {
 
     private static final int ENDED_MAX = 10_000;
 
+    /** After this many rows, a purge continues only while one in {@link #PURGE_SHARE} was of a dropped version. */
+    private static final int PURGE_SAMPLE = 64;
+
+    private static final int PURGE_SHARE = 8;
+
     /** Random sampling requires that at least one in this many index slots holds a row of the version. */
     private static final int SLOTS_PER_ROW_MAX = 256;
 
@@ -76,21 +82,13 @@ public final class RowCache implements CommitListener {
          * written once and read in long scans, if at all.
          */
         ELEMENTS(Family.ROWS, 8, false, 9 << 10, RowIndex.WAYS_TO_KEEP_ALL, 44),
-        /** Index nodes, which are the only SCORES rows that are read by key. They have FF bytes in place of a score. */
+        /** Index nodes, which are the only SCORES rows that are read by key. */
         NODES(Family.SCORES, 8, true, RowLog.RECORD_MAX, RowIndex.WAYS, 96) {
             @Override
             boolean holds(byte[] key) {
-                for (int i = SCORE_AT; i < SCORE_END; i++) {
-                    if (i >= key.length || key[i] != -1) {
-                        return false;
-                    }
-                }
-                return true;
+                return ScoreKeys.isIndexNode(key);
             }
         };
-
-        private static final int SCORE_AT = 8;
-        private static final int SCORE_END = 16;
 
         private final Family family;
 
@@ -521,6 +519,9 @@ public final class RowCache implements CommitListener {
         int slot = replaces ? locate(hash, namespace, key) : -1; // reserve() may have evicted it
         RowIndex.Table table = now.index.table(hash);
         if (slot < 0) {
+            if (!ended.isEmpty() && now.index.needsSplit(hash)) {
+                purge(table);
+            }
             table = now.index.tableForInsert(hash);
             slot = victim(table, hash);
             if (table.position(slot) != 0) {
@@ -531,6 +532,25 @@ public final class RowCache implements CommitListener {
         }
         table.set(slot, hash, now.log.append(hash, namespace, key, row));
         live += size;
+    }
+
+    /**
+     * Frees a table's slots that hold rows of dropped namespaces or versions, if a sample shows that there are many.
+     * Otherwise the index would grow with these rows, and {@link #random} would get slower.
+     */
+    private void purge(RowIndex.Table table) {
+        int rows = 0;
+        int purged = 0;
+        for (int slot = 0; slot < RowIndex.SLOTS && (rows < PURGE_SAMPLE || purged >= rows / PURGE_SHARE); slot++) {
+            long position = table.position(slot);
+            if (position != 0) {
+                rows++;
+                if (hasEnded(position)) {
+                    drop(table, slot);
+                    purged++;
+                }
+            }
+        }
     }
 
     /** Chooses the slot for a new row. In a full bucket it prefers a row of a dropped namespace or version. */

@@ -41,7 +41,9 @@ final class RowIndex {
     static final long POSITIONS = 1L << 47;
 
     private static final VarHandle SLOT = MethodHandles.byteBufferViewVarHandle(long[].class, ByteOrder.nativeOrder());
-    private static final int SLOTS = CacheMemory.SEGMENT_BYTES / Long.BYTES;
+
+    /** The slots per table. */
+    static final int SLOTS = CacheMemory.SEGMENT_BYTES / Long.BYTES;
 
     /** The memory of one table, of which one ninth is on the heap. */
     static final int TABLE_BYTES = CacheMemory.SEGMENT_BYTES + SLOTS;
@@ -239,10 +241,16 @@ final class RowIndex {
         return table(hash) == table;
     }
 
-    /** The hash's table, after splitting it if it or the hash's bucket is full and it may still grow. Writer only. */
+    /** Whether the hash's table or bucket is full and the table may still be split. Writer only. */
+    boolean needsSplit(int hash) {
+        Table table = table(hash);
+        return table.bits < bitsMax && table.isFull(hash);
+    }
+
+    /** The hash's table, after splitting it if it {@link #needsSplit}. Writer only. */
     Table tableForInsert(int hash) {
         Table table = table(hash);
-        if (table.bits < bitsMax && table.isFull(hash)) {
+        if (needsSplit(hash)) {
             ByteBuffer more = memory.table(false);
             if (more != null) {
                 split(table, hash, more);

@@ -12,6 +12,7 @@ import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.RowChanges;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowHash;
+import io.cairn.engine.rows.RowRange;
 import io.cairn.engine.rows.RowStoreContract;
 import io.cairn.wal.simulation.Seeded;
 import java.nio.ByteBuffer;
@@ -44,6 +45,34 @@ class RowCacheTest {
         assertEquals("a much longer row than there was before", find(1, "a"));
         put(1, "a", "");
         assertEquals("", find(1, "a"));
+    }
+
+    @Test
+    void theIndexDoesNotGrowWithTheRowsOfDroppedVersions() {
+        int rows = 20_000;
+        RowCache elements = new RowCache(RowCache.Kind.ELEMENTS, 64 << 20);
+        for (long version = 1; version <= 12; version++) {
+            elements.ended(new RowRange(Family.ROWS, versionStart(version - 1), versionStart(version)));
+            BatchRows added = new BatchRows();
+            added.begins(version);
+            for (int i = 0; i < rows; i++) {
+                byte[] key = ByteBuffer.allocate(12).putLong(version).putInt(i).array();
+                added.putNew(Family.ROWS, key, bytes("row"));
+            }
+            elements.committed(added);
+        }
+        Map<String, Long> stats = new HashMap<>();
+        elements.stats("elements", stats);
+        assertTrue(stats.get("elements_rows") < 4 * rows, stats.toString());
+        assertEquals(0, stats.get("elements_evictions"));
+        for (int i = 0; i < rows; i++) {
+            byte[] key = ByteBuffer.allocate(12).putLong(12).putInt(i).array();
+            assertArrayEquals(bytes("row"), elements.find(RowHash.of(key), 0, key));
+        }
+    }
+
+    private static byte[] versionStart(long version) {
+        return ByteBuffer.allocate(Long.BYTES).putLong(version).array();
     }
 
     @Test

@@ -1,0 +1,26 @@
+package io.cairn.engine.rows;
+
+import java.util.Arrays;
+
+/**
+ * What the row stores know about the keys of {@link Family#SCORES}.
+ *
+ * <p><i>Immutable.</i>
+ */
+public final class ScoreKeys {
+    private static final int SCORE_AT = 8;
+    private static final int SCORE_END = 16;
+    private static final byte[] NO_SCORE = {-1, -1, -1, -1, -1, -1, -1, -1};
+
+    private ScoreKeys() {}
+
+    /**
+     * Whether a key belongs to a node of a rank index. These are the only SCORES rows that are read by key, and have FF
+     * bytes in place of a score.
+     */
+    public static boolean isIndexNode(byte[] key) {
+        return key.length >= SCORE_END
+                && key[SCORE_AT] == -1
+                && Arrays.equals(key, SCORE_AT, SCORE_END, NO_SCORE, 0, NO_SCORE.length);
+    }
+}
