@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The in-memory implementation of {@link RowStore}. Nothing survives a restart.
  *
- * <p>META and ROWS rows are indexed by hash. Keys are also kept in order, but only inserts and deletes touch that
+ * <p>META and ROWS rows and the nodes of rank indexes are indexed by hash. Keys are also kept in order, but only inserts and deletes touch that
  * structure, so overwriting a value costs one hash lookup. An entire namespace or version is dropped in constant time.
  * Arrays are stored without copying.
  *
@@ -68,7 +68,7 @@ public final class MemoryRowStore implements RowStore {
         if (partition == null) {
             return null;
         }
-        if (family != Family.ROWS) {
+        if (family == Family.META || !table.isIndexed(key)) {
             return partition.find(key);
         }
         RowNode node = partition.index().find(RowHash.of(key), key);
@@ -360,13 +360,13 @@ public final class MemoryRowStore implements RowStore {
                 }
             }
             seen += partition.rows.touch(keys, count)
-                    + (table.isIndexed() ? partition.index().touch(hashes, hashes.length) : 0);
+                    + (table.family == Family.ROWS ? partition.index().touch(hashes, hashes.length) : 0);
             return to;
         }
 
         private void put(int hash, int namespace, byte[] key, byte[] row) {
             Partition partition = table.partitionOrNew(table.prefix(namespace, key), epoch);
-            if (!table.isIndexed()) {
+            if (!table.isIndexed(key)) {
                 save(partition, key);
                 byte[] before = Partition.row(partition.rows.put(key, row));
                 account(
@@ -404,7 +404,7 @@ public final class MemoryRowStore implements RowStore {
             if (partition == null) {
                 return;
             }
-            if (!table.isIndexed()) {
+            if (!table.isIndexed(key)) {
                 delete(partition, key);
                 return;
             }
@@ -425,7 +425,7 @@ public final class MemoryRowStore implements RowStore {
             if (row != null) {
                 account(
                         partition,
-                        -(table.isIndexed() ? INDEXED_ROW_BYTES : ORDERED_ROW_BYTES) - fullKey.length - row.length);
+                        -(removed instanceof RowNode ? INDEXED_ROW_BYTES : ORDERED_ROW_BYTES) - fullKey.length - row.length);
                 if (table.dropsEmpty() && partition.rows.size() == 0) {
                     drop(partition);
                 }

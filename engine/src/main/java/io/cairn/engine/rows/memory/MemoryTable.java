@@ -1,6 +1,7 @@
 package io.cairn.engine.rows.memory;
 
 import io.cairn.engine.rows.Family;
+import io.cairn.engine.rows.ScoreKeys;
 import java.util.Map;
 import java.util.concurrent.ConcurrentSkipListMap;
 import org.jspecify.annotations.Nullable;
@@ -82,13 +83,13 @@ final class MemoryTable {
                 upwards);
     }
 
-    /** Whether rows have a hash index in addition to the key order. */
-    boolean isIndexed() {
-        return family == Family.META || family == Family.ROWS;
+    /** Whether a row is in the hash index in addition to the key order, because commands look it up by key. */
+    boolean isIndexed(byte[] key) {
+        return family == Family.META || family == Family.ROWS || family == Family.SCORES && ScoreKeys.isIndexNode(key);
     }
 
     private @Nullable HashIndex newIndex() {
-        return isIndexed() ? new HashIndex(family == Family.META ? prefixBytes : 0) : null;
+        return prefixBytes == 0 ? null : new HashIndex(family == Family.META ? prefixBytes : 0);
     }
 
     void remove(Partition partition) {

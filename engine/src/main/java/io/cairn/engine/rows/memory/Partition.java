@@ -6,7 +6,7 @@ import org.jspecify.annotations.Nullable;
  * The rows of the in-memory store that share a key prefix: a namespace in META, a version in ROWS or SCORES, or all
  * rows of any other column family. A partition is dropped in constant time and is immutable afterwards.
  *
- * <p>Values are {@link RowNode}s if there is a hash index, and plain arrays otherwise. It is written under the store's
+ * <p>Values are {@link RowNode}s if they are in the hash index, and plain arrays otherwise. It is written under the store's
  * write lock and may be read by any thread.
  *
  * <p><i>Thread-safe.</i>

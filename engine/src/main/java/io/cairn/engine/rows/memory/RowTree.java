@@ -26,6 +26,11 @@ final class RowTree {
     private TreeNode root;
     private long size;
 
+    /** The leaf of the last change, and whether the change before went there too, as at the ends of a queue. */
+    private @Nullable TreeNode lastLeaf;
+
+    private boolean isSequential;
+
     /** Creates a tree for keys whose first {@code prefixBytes} bytes, padded with zeros, are equal. */
     RowTree(int prefixBytes) {
         this.prefixBytes = prefixBytes;
@@ -134,6 +139,33 @@ final class RowTree {
 
     /** Sets a key's value, and returns the previous one or null. */
     synchronized @Nullable Object put(byte[] key, Object value) {
+        TreeNode leaf = sequentialLeaf(key);
+        if (leaf == null || leaf.size == TreeNode.CAPACITY) {
+            leaf = leafWithSpace(key);
+        }
+        changed(leaf);
+        int entry = leaf.search(key);
+        if (entry >= 0) {
+            Object before = leaf.value(entry);
+            leaf.set(entry, value);
+            return before;
+        }
+        leaf.insert(~entry, key, value);
+        size++;
+        return null;
+    }
+
+    /** Returns the leaf of the last changes if it covers this key too, which saves the descent, or else null. */
+    private @Nullable TreeNode sequentialLeaf(byte[] key) {
+        return isSequential && lastLeaf != null && lastLeaf.covers(key) ? lastLeaf : null;
+    }
+
+    private void changed(TreeNode leaf) {
+        isSequential = leaf == lastLeaf;
+        lastLeaf = leaf;
+    }
+
+    private TreeNode leafWithSpace(byte[] key) {
         if (root.size == TreeNode.CAPACITY) {
             TreeNode above = new TreeNode(false, FIRST, null, prefixBytes, TreeNode.CAPACITY);
             above.insert(0, FIRST, root);
@@ -150,20 +182,13 @@ final class RowTree {
             }
             node = child;
         }
-        int entry = node.search(key);
-        if (entry >= 0) {
-            Object before = node.value(entry);
-            node.set(entry, value);
-            return before;
-        }
-        node.insert(~entry, key, value);
-        size++;
-        return null;
+        return node;
     }
 
     /** Removes a key, and returns its value or null. */
     synchronized @Nullable Object remove(byte[] key) {
-        Object before = remove(root, key);
+        TreeNode leaf = sequentialLeaf(key);
+        Object before = remove(leaf != null && leaf.size > SMALL ? leaf : root, key);
         while (!root.isLeaf && root.size == 1) {
             root = root.child(0);
         }
@@ -172,6 +197,7 @@ final class RowTree {
 
     private @Nullable Object remove(TreeNode node, byte[] key) {
         if (node.isLeaf) {
+            changed(node);
             int entry = node.search(key);
             if (entry < 0) {
                 return null;
@@ -190,7 +216,7 @@ final class RowTree {
     }
 
     /** Merges a child with the next one, if both exist and either one is empty or the result is not nearly full. */
-    private static boolean merge(TreeNode parent, int entry) {
+    private boolean merge(TreeNode parent, int entry) {
         if (entry < 0 || entry + 1 == parent.size) {
             return false;
         }
@@ -201,6 +227,9 @@ final class RowTree {
         }
         lower.merge(upper);
         parent.remove(entry + 1);
+        if (lastLeaf == upper) {
+            lastLeaf = lower;
+        }
         return true;
     }
 
@@ -209,7 +238,7 @@ final class RowTree {
      * result is meaningless.
      */
     synchronized int touch(byte[][] keys, int count) {
-        if (count == 0) {
+        if (count == 0 || sequentialLeaf(keys[0]) != null) {
             return 0;
         }
         TreeNode[] nodes = new TreeNode[count];
@@ -226,6 +255,9 @@ final class RowTree {
         }
         for (int i = 0; i < count; i++) {
             seen += i > 0 && nodes[i] == nodes[i - 1] ? 0 : nodes[i].touch();
+        }
+        for (int i = 0; i < count; i++) {
+            seen += nodes[i].touch(keys[i]);
         }
         return seen;
     }

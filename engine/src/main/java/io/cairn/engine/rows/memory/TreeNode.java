@@ -76,21 +76,18 @@ final class TreeNode {
         return Arrays.copyOfRange(entries, 2 * from, 2 * to);
     }
 
+    /** Whether a key is within the bounds. */
+    boolean covers(byte[] key) {
+        byte[] end = high;
+        return Arrays.compareUnsigned(key, low) >= 0 && (end == null || Arrays.compareUnsigned(key, end) < 0);
+    }
+
     /** Returns the entry with this key, or else the complement of its insertion point. */
     int search(byte[] key) {
         long head = head(key);
-        long[] all = heads;
-        // Find the group and then the entry in it. Unlike a binary search, this has no mispredicted branches.
-        int group = 0;
-        for (int i = GROUP; i < all.length; i += GROUP) {
-            group += GROUP * isLower(all[i], head);
-        }
-        int from = group;
-        for (int i = 0; i < GROUP; i++) {
-            from += isLower(all[group + i], head);
-        }
+        int from = countLower(head);
         int to = from;
-        while (to < size && all[to] == head) {
+        while (to < size && heads[to] == head) {
             to++;
         }
         while (from < to) {
@@ -106,6 +103,20 @@ final class TreeNode {
             }
         }
         return ~from;
+    }
+
+    /** Counts the lower heads, by group and then within one. Unlike a binary search, this mispredicts no branches. */
+    private int countLower(long head) {
+        long[] all = heads;
+        int group = 0;
+        for (int i = GROUP; i < all.length; i += GROUP) {
+            group += GROUP * isLower(all[i], head);
+        }
+        int count = group;
+        for (int i = 0; i < GROUP; i++) {
+            count += isLower(all[group + i], head);
+        }
+        return count;
     }
 
     /** Returns 1 if the first head is lower, and 0 otherwise. */
@@ -144,6 +155,13 @@ final class TreeNode {
             seen += (int) heads[i] + (entries[2 * i] == entries[2 * i + 1] ? 1 : 0);
         }
         return seen;
+    }
+
+    /** Prefetches the stored key with which a search would compare this one, if any. The result is meaningless. */
+    int touch(byte[] key) {
+        long head = head(key);
+        int entry = countLower(head);
+        return entry < size && heads[entry] == head ? key(entry).length : 0;
     }
 
     // ---- changes
