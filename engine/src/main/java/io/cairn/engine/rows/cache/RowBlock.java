@@ -213,9 +213,11 @@ final class RowBlock {
     RowBlock without(List<byte[]> keys) {
         BitSet gone = new BitSet(size());
         int left = live;
+        int row = -1;
         for (byte[] key : keys) {
-            int row = ceiling(key);
-            if (is(row, key) && !gone.get(row)) {
+            boolean isNext = is(row + 1, key); // as in a run of pops
+            row = isNext ? row + 1 : ceiling(key);
+            if ((isNext || is(row, key)) && !gone.get(row)) {
                 gone.set(row);
                 left -= bytes(row);
             }

@@ -28,6 +28,10 @@ final class ScoreCounts {
     private ScoreNode node;
     private boolean isWritable;
 
+    // The entry of the last change, and whether the change before had it too, as at the ends of a queue.
+    private int lastEntry;
+    private boolean isSequential;
+
     /** Reads the root of a set's index. */
     ScoreCounts(CommandBatch batch, long version) {
         this(batch, version, ScoreIndex.ROOT);
@@ -60,7 +64,7 @@ final class ScoreCounts {
     private void apply(List<Change> changes, int from, int to, List<byte[]> unbalanced) {
         for (int first = from, end; first < to; first = end) {
             Change change = changes.get(first);
-            int entry = node.entryOf(change.key());
+            int entry = entryOf(change.key());
             long by = change.by();
             for (end = first + 1;
                     end < to && node.startsAfter(entry + 1, changes.get(end).key());
@@ -80,6 +84,18 @@ final class ScoreCounts {
                 unbalanced.add(change.key());
             }
         }
+    }
+
+    private int entryOf(byte[] member) {
+        if (isSequential
+                && node.startsAfter(lastEntry + 1, member)
+                && (lastEntry == 0 || !node.startsAfter(lastEntry, member))) {
+            return lastEntry;
+        }
+        int entry = node.entryOf(member);
+        isSequential = entry == lastEntry;
+        lastEntry = entry;
+        return entry;
     }
 
     private void raise(int entry, long by) {

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class SortedSetFront {
     private static final int AHEAD_MIN = 16;
-    private static final int AHEAD_MAX = 512;
+    private static final int AHEAD_MAX = 192;
     private static final int AHEAD_BYTES_MAX = 64 << 10;
     private static final int GROWTH = 8;
 
