@@ -425,7 +425,9 @@ public final class MemoryRowStore implements RowStore {
             if (row != null) {
                 account(
                         partition,
-                        -(removed instanceof RowNode ? INDEXED_ROW_BYTES : ORDERED_ROW_BYTES) - fullKey.length - row.length);
+                        -(removed instanceof RowNode ? INDEXED_ROW_BYTES : ORDERED_ROW_BYTES)
+                                - fullKey.length
+                                - row.length);
                 if (table.dropsEmpty() && partition.rows.size() == 0) {
                     drop(partition);
                 }

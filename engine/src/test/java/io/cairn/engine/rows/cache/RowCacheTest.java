@@ -63,7 +63,7 @@ class RowCacheTest {
         }
         Map<String, Long> stats = new HashMap<>();
         elements.stats("elements", stats);
-        assertTrue(stats.get("elements_rows") < 4 * rows, stats.toString());
+        assertTrue(stats.get("elements_rows") < 4L * rows, stats.toString());
         assertEquals(0, stats.get("elements_evictions"));
         for (int i = 0; i < rows; i++) {
             byte[] key = ByteBuffer.allocate(12).putLong(12).putInt(i).array();
