@@ -139,11 +139,6 @@ public final class SortedRun implements RowCursor {
         return records.keyLength(address(at));
     }
 
-    /** Whether no older layer has a row for the current key. */
-    public boolean isNew() {
-        return records.isNew(address(at));
-    }
-
     /** Copies the current key and row into two buffers. Valid only once the table is no longer written. */
     public void copyTo(ByteBuffer key, ByteBuffer row) {
         records.copy(address(at), key, row);

@@ -72,6 +72,7 @@ public final class Table {
     // Accessed only by the writer.
     private int[] hashes = {};
     private final BitSet superseded = new BitSet();
+    private final BitSet omitted = new BitSet(); // superseded, or deleted without hiding a row in an older layer
     private int count;
     private long bytes;
     private int deletions;
@@ -170,7 +171,10 @@ public final class Table {
                 }
                 superseded.set(entry);
                 hasNoOlderRow = records.isNew(addresses[entry]); // the tombstone may hide a row in an older layer
-                deletions -= hasNoOlderRow ? 0 : 1;
+                if (!hasNoOlderRow) {
+                    omit(entry, key);
+                    deletions--;
+                }
                 break;
             }
         }
@@ -185,8 +189,12 @@ public final class Table {
         int address = addresses[entry];
         int before = Math.max(0, records.rowLength(address));
         bytes += row.length - before;
-        if (row == RowChanges.DELETED && records.rowLength(address) >= 0 && !records.isNew(address)) {
-            deletions++;
+        if (row == RowChanges.DELETED && records.rowLength(address) >= 0) {
+            if (records.isNew(address)) {
+                omit(entry, key);
+            } else {
+                deletions++;
+            }
         }
         if (!records.replace(address, row)) {
             // A row that has grown will probably grow again.
@@ -194,6 +202,12 @@ public final class Table {
             int kind = records.isNew(address) ? Records.NEW : 0;
             INTS.setRelease(addresses, entry, records.append(family, kind, namespace, key, row, spare));
         }
+    }
+
+    /** Leaves a deleted entry out of the flush. */
+    private void omit(int entry, byte[] key) {
+        omitted.set(entry);
+        bytes -= key.length;
     }
 
     private void grow() {
@@ -346,13 +360,13 @@ public final class Table {
         return entries;
     }
 
-    /** Sorts all entries that are not superseded, including deletions. The result also replaces the runs. */
+    /** Sorts the entries that a flush writes, including deletions. The result also replaces the runs. */
     private synchronized int[] sortAll() {
         int[] entries = allSorted;
         if (entries == null) {
-            entries = new int[count - superseded.cardinality()];
+            entries = new int[count - omitted.cardinality()];
             for (int i = 0, entry = -1; i < entries.length; i++) {
-                entry = superseded.nextClearBit(entry + 1);
+                entry = omitted.nextClearBit(entry + 1);
                 entries[i] = entry;
             }
             runs.set(new Run[] {new Run(KeySorter.of(records, addresses, entries), count)});
@@ -362,8 +376,9 @@ public final class Table {
     }
 
     /**
-     * Returns all rows in order, except those in the given ranges. Valid only once the table is no longer written. The
-     * cursor need not be closed, and is valid as long as the records are.
+     * Returns in order all rows, and the deletions that may hide a row in an older layer, except those in the given
+     * ranges. Valid only once the table is no longer written. The cursor need not be closed, and is valid as long as
+     * the records are.
      */
     public SortedRun sorted(List<RowRange> without) {
         int[] entries = sortAll();

@@ -176,7 +176,7 @@ public final class SstIngester {
             throws RocksDBException, IOException {
         Family family = table.family();
         SortedRun rows = table.sorted(dropped);
-        double bytes = (double) table.bytes() * rows.size() / Math.max(1, table.size());
+        double bytes = (double) table.bytes() * rows.size() / Math.max(1, table.sorted(List.of()).size());
         if (bytes * FILE_SHARE < database.tuning().options().writeBufferBytes()) {
             put(family, rows, 0, batch);
         } else if (completeFiles.contains(family)) {
@@ -300,7 +300,7 @@ public final class SstIngester {
                 int length = rows.valueBytes();
                 if (length >= longBytes) {
                     batch.put(database.handle(family), rows.key(), rows.value());
-                } else if (length >= 0 || !isBottommost && !rows.isNew()) {
+                } else if (length >= 0 || !isBottommost) {
                     put(rows, length, buffers.directKey, buffers.directValue, out);
                     any = true;
                     unpaced += rows.keyBytes() + Math.max(0, length);
@@ -362,7 +362,7 @@ public final class SstIngester {
         for (rows.seekToFirst(); rows.valid(); rows.next()) {
             if (rows.valueBytes() >= minBytes) {
                 batch.put(handle, rows.key(), rows.value());
-            } else if (minBytes == 0 && !rows.isNew()) {
+            } else if (minBytes == 0) {
                 batch.delete(handle, rows.key());
             }
         }

@@ -246,10 +246,9 @@ class TableTest {
                 table.put(7, 0, FIRST, new byte[] {(byte) i}, true);
                 assertArrayEquals(new byte[] {(byte) i}, table.find(7, 0, FIRST));
             }
-            SortedRun all = table.sorted(List.of());
-            all.seekToFirst();
-            assertEquals(1, all.size());
-            assertEquals(wasNew, all.isNew());
+            table.put(7, 0, FIRST, RowChanges.DELETED, false);
+            assertEquals(wasNew ? 0 : 1, table.sorted(List.of()).size());
+            assertEquals(wasNew ? 0 : 1, table.deletions());
         }
     }
 

@@ -190,6 +190,27 @@ class SstIngesterTest {
         }
     }
 
+    /** A tiny file that overlaps no other would be ingested into the last level, and stay there. */
+    @Test
+    void rowsThatCameAndWentDoNotCountTowardsAFile() {
+        store.flush();
+        for (int i = 0; i < 1000; i++) {
+            byte[] key = Arrays.copyOf(key(ROWS + i), 200);
+            RowBatch batch = store.newBatch();
+            batch.putNew(Family.ROWS, key, STATE);
+            if (i > 0) {
+                batch.delete(Family.ROWS, key);
+            }
+            store.write(batch);
+        }
+        store.flush();
+        List<Integer> levels = store.db().getLiveFilesMetaData().stream()
+                .filter(file -> file.smallestKey().length == 200)
+                .map(LiveFileMetaData::level)
+                .toList();
+        assertEquals(List.of(0), levels);
+    }
+
     @Test
     void theLogIsAskedToBeDurableBeforeRowsAre() {
         List<byte[]> durable = new ArrayList<>();
