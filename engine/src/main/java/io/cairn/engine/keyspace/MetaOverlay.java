@@ -79,7 +79,7 @@ final class MetaOverlay {
             if (left != null && original != null) {
                 into.replaceMeta(hash, namespace, key, left);
             } else if (left != null) {
-                into.putMeta(hash, namespace, key, left);
+                into.putNewMeta(hash, namespace, key, left);
             } else if (original != null) {
                 into.deleteMeta(hash, namespace, key);
             }

@@ -53,6 +53,15 @@ public final class BatchRows implements RowBatch {
     }
 
     @Override
+    public void putNewMeta(int hash, int namespace, byte[] key, byte[] row) {
+        putMeta(hash, namespace, key, row);
+        of(Family.META).lastIsNew();
+        if (splitsRows && SplitRow.isLong(row)) {
+            of(Family.VALUES).lastIsNew();
+        }
+    }
+
+    @Override
     public void replaceMeta(int hash, int namespace, byte[] key, byte[] row) {
         putMeta(hash, namespace, key, row);
         of(Family.META).lastReplaces();

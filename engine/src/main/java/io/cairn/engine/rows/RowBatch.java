@@ -12,6 +12,11 @@ public interface RowBatch {
     /** Sets the row of a key in {@link Family#META}. The disk store {@linkplain SplitRow splits} a long one. */
     void putMeta(int hash, int namespace, byte[] key, byte[] row);
 
+    /** Sets the row of a key that is known not to exist. If it is deleted again soon, it never reaches the disk. */
+    default void putNewMeta(int hash, int namespace, byte[] key, byte[] row) {
+        putMeta(hash, namespace, key, row);
+    }
+
     /** Sets the row of a key that is known to exist in {@link Family#META}, which may let the store save work. */
     default void replaceMeta(int hash, int namespace, byte[] key, byte[] row) {
         putMeta(hash, namespace, key, row);

@@ -132,6 +132,18 @@ class DeletedRowsTest {
         }
     }
 
+    @Test
+    void shortLivedKeysAndPendingEntriesLeaveNoTombstones() {
+        for (int i = 1; i <= HISTORY; i++) {
+            run("SET lock:# " + "x".repeat(1000) + " EX 9;XADD jobs #-1 f v;XREADGROUP GROUP g c STREAMS jobs >", i);
+            node.commit();
+            run("DEL lock:#;XACK jobs g #-1;XDEL jobs #-1", i);
+        }
+        flushIf(true);
+        long bytes = store.stats().get("sst_bytes");
+        assertTrue(bytes < 3 * HISTORY, bytes + " bytes");
+    }
+
     /** Refreshing a TTL moves the key's entry in the expiry index, whose first entry the janitor keeps looking up. */
     @Test
     void theNextExpiryIsFoundWithoutSkippingEarlierOnes() {
