@@ -176,7 +176,9 @@ public final class SstIngester {
             throws RocksDBException, IOException {
         Family family = table.family();
         SortedRun rows = table.sorted(dropped);
-        double bytes = (double) table.bytes() * rows.size() / Math.max(1, table.sorted(List.of()).size());
+        double bytes = (double) table.bytes()
+                * rows.size()
+                / Math.max(1, table.sorted(List.of()).size());
         if (bytes * FILE_SHARE < database.tuning().options().writeBufferBytes()) {
             put(family, rows, 0, batch);
         } else if (completeFiles.contains(family)) {
