@@ -427,7 +427,7 @@ public final class Generation implements Closeable {
         }
         if (keyspace.state().offset() > position) {
             keyspace.setPosition(position, streamDb);
-            keyspace.store().flush(); // otherwise a crash would leave the rows ahead of the new WAL
+            keyspace.store().flushUrgently(); // otherwise a crash would leave the rows ahead of the new WAL
         }
         steps.at(Step.BEFORE_CUT);
         wal.copyTo(FsDirectory.open(emptyLog(data, name)), position, streamDb, next);

@@ -344,7 +344,7 @@ public final class Keyspace implements AutoCloseable {
             return;
         }
         try {
-            store.flush();
+            store.flushUrgently();
             identityDurable = identityChanges;
         } catch (StoreFullException e) {
             throw e; // can be retried once there is space

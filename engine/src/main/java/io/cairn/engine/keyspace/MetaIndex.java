@@ -72,7 +72,7 @@ final class MetaIndex implements NewerRows {
 
     private final MetaOverlay metas;
     private Map<Long, Group> groups = Map.of();
-    private final NavigableMap<byte[], byte[]> live = new TreeMap<>(Arrays::compareUnsigned); // changed keys that exist
+    private final NavigableMap<byte[], byte[]> live = new TreeMap<>(Arrays::compareUnsigned); // written keys that exist
     private int indexed; // the number of entries that have a node
     private @Nullable Node outdated;
 
@@ -138,7 +138,8 @@ final class MetaIndex implements NewerRows {
         node.addedKeys = entry.addedKeys();
         node.addedExpires = entry.addedExpires();
         byte[] key = SystemRows.meta(entry.namespace, entry.key);
-        if (entry.changed() && entry.row != null) {
+        // A key that was renamed away and back has its original row, but a gap may cover that in the store.
+        if (entry.row != null && (entry.changed() || entry.touched())) {
             live.put(key, entry.row);
         } else {
             live.remove(key);

@@ -247,7 +247,7 @@ public final class Janitor {
     private boolean reclaimDeleted() {
         Keyspace keyspace = context.keyspace();
         if (keyspace.failure() == null && space.spareBytes() >= 0) { // on a nearly full disk, Reclaimer compacts
-            keyspace.store().reclaimDeleted(wallMillis.getAsLong());
+            keyspace.store().reclaimDeleted(wallMillis.getAsLong(), space::spareBytes);
         }
         return false;
     }

@@ -4,6 +4,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 import java.util.function.ToLongFunction;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
@@ -143,6 +144,11 @@ public interface RowStore extends RowView, RowSink {
     /** Makes everything written so far durable. */
     void flush();
 
+    /** Like {@link #flush}, but without the background rate limit, for a caller whose locks block clients. */
+    default void flushUrgently() {
+        flush();
+    }
+
     /** Whether a flush is in progress, so that {@link #persisted} will soon see newer data. */
     default boolean isFlushing() {
         return false;
@@ -162,8 +168,10 @@ public interface RowStore extends RowView, RowSink {
     /**
      * Frees the disk space of deleted rows that the compactions caused by writes do not reach. One thread calls this
      * about once per second. It may run a compaction, which takes long.
+     *
+     * @param spareBytes returns the disk space that may be used before writes are refused
      */
-    default void reclaimDeleted(long nowMillis) {}
+    default void reclaimDeleted(long nowMillis, LongSupplier spareBytes) {}
 
     /** Reports the usable disk space, so that background compactions can be sized to fit. */
     default void usableBytes(long bytes) {}

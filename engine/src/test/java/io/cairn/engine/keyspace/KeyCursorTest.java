@@ -126,6 +126,22 @@ class KeyCursorTest {
         assertTrue(steps < 32 * keys, steps + " steps");
     }
 
+    /** RENAME moves the same array, so a key that is renamed back has its stored row again. */
+    @Test
+    void showsAKeyThatReturnsToItsStoredRowInsideAGap() {
+        for (int i = 0; i < 40; i++) {
+            put(0, "k" + i, true);
+        }
+        batch.exclusively(1, () -> {
+            byte[] key = "k2".getBytes(StandardCharsets.US_ASCII);
+            byte[] row = batch.write(0, key);
+            keys().forEach(each -> put(0, each, false));
+            assertEquals(List.of(), keys());
+            batch.set(0, key, row);
+            assertEquals(List.of("k2"), keys());
+        });
+    }
+
     @Test
     void showsWhatTheTurnMakesOfKeys() {
         put(0, "a", true);

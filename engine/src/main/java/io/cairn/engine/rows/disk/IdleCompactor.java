@@ -6,6 +6,7 @@ import io.cairn.engine.rows.rocks.FileCounts;
 import io.cairn.engine.rows.rocks.RocksDatabase;
 import io.cairn.engine.rows.rocks.RocksWriter;
 import java.util.List;
+import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 
 /**
@@ -20,6 +21,9 @@ import java.util.stream.Stream;
  *   <li>It would reach that if the deleted rows were among the largest, and nothing has been deleted for many times as
  *       long as the compaction takes.
  * </ul>
+ *
+ * <p>The compaction proceeds in key ranges, and stops between two if writes have resumed or disk space is short. The
+ * latter can happen because checkpoints keep the replaced files. Ranges that are done cost nothing at the next attempt.
  *
  * <p><i>Confined to the {@code idle-compaction} thread.</i>
  */
@@ -40,6 +44,9 @@ final class IdleCompactor {
     /** The number of rows that a range tombstone is assumed to delete. Fewer rows are deleted one by one. */
     private static final int RANGE_ROWS = 512;
 
+    /** The size of one key range, in memtables. */
+    private static final int PART_MEMTABLES = 4;
+
     /** The state of one column family. */
     private static final class Garbage {
         final Family family;
@@ -58,17 +65,19 @@ final class IdleCompactor {
     private final WriteBuffer buffer;
     private final List<Garbage> families =
             Stream.of(Family.values()).map(Garbage::new).toList();
+    private final long partBytes;
     private long checkedMillis;
     private long checkedBytes = -1;
 
-    IdleCompactor(RocksDatabase database, RocksWriter writer, WriteBuffer buffer) {
+    IdleCompactor(RocksDatabase database, RocksWriter writer, WriteBuffer buffer, long memtableBytes) {
+        this.partBytes = PART_MEMTABLES * memtableBytes;
         this.database = database;
         this.writer = writer;
         this.buffer = buffer;
     }
 
     /** Compacts the column families that are due. */
-    void runOnce(long nowMillis) {
+    void runOnce(long nowMillis, LongSupplier spareBytes) {
         if (checkedBytes >= 0 && Math.abs(nowMillis - checkedMillis) < CHECK_MILLIS) {
             return;
         }
@@ -78,7 +87,7 @@ final class IdleCompactor {
         for (Garbage garbage : families) {
             // Checked for each column family, because writes may have resumed during the previous compaction.
             if (before >= 0 && buffer.addedBytes() - before <= IDLE_BYTES && isDue(garbage, nowMillis)) {
-                compact(garbage);
+                compact(garbage, spareBytes);
             }
         }
     }
@@ -106,10 +115,29 @@ final class IdleCompactor {
         return garbage.files.deletions() + RANGE_ROWS * garbage.files.rangeDeletions();
     }
 
-    private void compact(Garbage garbage) {
+    /** Whether there is space for the output of one range, and for further writes in proportion to the data. */
+    private boolean hasSpace(Garbage garbage, LongSupplier spareBytes) {
+        long bytes = garbage.files.sstBytes();
+        return spareBytes.getAsLong() >= Math.max(Math.min(bytes, 4 * partBytes), bytes / GARBAGE_PART);
+    }
+
+    private void compact(Garbage garbage, LongSupplier spareBytes) {
+        if (!hasSpace(garbage, spareBytes)) {
+            return;
+        }
         buffer.flush();
         long flushed = buffer.flushedFrame();
-        writer.compact(garbage.family);
+        byte[] from = null;
+        for (byte[] to : writer.boundaries(garbage.family, partBytes)) {
+            long added = buffer.addedBytes();
+            writer.compact(garbage.family, from, to);
+            writer.adjustBlobCollection();
+            if (!hasSpace(garbage, spareBytes) || buffer.addedBytes() - added > IDLE_BYTES) {
+                return;
+            }
+            from = to;
+        }
+        writer.compact(garbage.family, from, null);
         long left = deletionsInFiles(garbage);
         // RocksDB moves a file that overlaps no other without removing its tombstones. Another try would not help.
         garbage.kept = buffer.flushedFrame() == flushed && !buffer.isFlushing() ? left : 0;

@@ -46,6 +46,7 @@ import java.util.Objects;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 import java.util.function.DoubleConsumer;
+import java.util.function.LongSupplier;
 import java.util.function.ToLongFunction;
 import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
@@ -130,7 +131,7 @@ public final class RocksRowStore implements RowStore {
         this.writer = writer;
         this.files = new SstIngester(database, writer, directory);
         this.buffer = new WriteBuffer(new Flush(), options.writeBufferBytes(), directory, files.flushedFrame());
-        this.idle = new IdleCompactor(database, writer, buffer);
+        this.idle = new IdleCompactor(database, writer, buffer, options.writeBufferBytes());
         this.options = options;
         long cacheBytes = options.rowCacheBytes();
         long elementsBytes = cacheBytes / ELEMENTS_SHARE;
@@ -564,6 +565,16 @@ public final class RocksRowStore implements RowStore {
     }
 
     @Override
+    public void flushUrgently() {
+        files.suspendPacing();
+        try {
+            flush();
+        } finally {
+            files.resumePacing();
+        }
+    }
+
+    @Override
     public boolean isFlushing() {
         return buffer.isFlushing();
     }
@@ -592,9 +603,9 @@ public final class RocksRowStore implements RowStore {
     }
 
     @Override
-    public void reclaimDeleted(long nowMillis) {
+    public void reclaimDeleted(long nowMillis, LongSupplier spareBytes) {
         writer.adjustBlobCollection();
-        idle.runOnce(nowMillis);
+        idle.runOnce(nowMillis, spareBytes);
     }
 
     @Override
@@ -617,7 +628,7 @@ public final class RocksRowStore implements RowStore {
     @Override
     public void cancelCompactions() {
         writer.cancelCompactions();
-        files.stopPacing();
+        files.suspendPacing();
     }
 
     @Override
@@ -684,7 +695,7 @@ public final class RocksRowStore implements RowStore {
 
     @Override
     public void close() {
-        files.stopPacing();
+        files.suspendPacing();
         buffer.close();
         ahead.close();
         memory.close();

@@ -13,7 +13,7 @@ import org.rocksdb.RateLimiter;
  * flush gets whatever RocksDB leaves. {@link RateLimiter#request} cannot be used instead, because it passes a priority
  * for which the limiter has no queue.
  *
- * <p><i>Confined to the flushing thread</i>, except for {@link #stop}.
+ * <p><i>Confined to the flushing thread</i>, except for {@link #suspend} and {@link #resume}.
  */
 final class FlushPacer {
     private static final long PAUSE_NANOS_MAX = 100_000_000;
@@ -21,11 +21,14 @@ final class FlushPacer {
     /** Time that a flush has spent on other work counts towards its next bytes, up to this much. */
     private static final long CREDIT_NANOS = 100_000_000;
 
+    private static final long UNLIMITED = 1L << 40;
+
     private final @Nullable RateLimiter limiter;
     private final long bytesPerSecond;
     private final LongSupplier nanos;
     private final LongConsumer pause;
-    private volatile boolean isStopped;
+    private volatile int suspensions; // written under this
+    private boolean isWriting; // guarded by this
     private long countedBytes; // of the current file and of RocksDB
     private long dueNanos;
 
@@ -44,7 +47,7 @@ final class FlushPacer {
     /** Starts a file. {@link #end} must follow. */
     void begin() {
         if (limiter != null) {
-            limiter.setBytesPerSecond(Math.max(1, bytesPerSecond / 2));
+            writing(true);
             countedBytes = limiter.getTotalBytesThrough();
             dueNanos = nanos.getAsLong();
         }
@@ -60,19 +63,38 @@ final class FlushPacer {
         countedBytes = total;
         long left = dueNanos - nanos.getAsLong();
         dueNanos += Math.max(0, -left - CREDIT_NANOS);
-        for (; left > 0 && !isStopped; left = dueNanos - nanos.getAsLong()) {
+        for (; left > 0 && suspensions == 0; left = dueNanos - nanos.getAsLong()) {
             pause.accept(Math.min(left, PAUSE_NANOS_MAX));
         }
+        dueNanos -= Math.max(0, left); // what was written during a suspension is not made up for
     }
 
     void end() {
-        if (limiter != null) {
-            limiter.setBytesPerSecond(bytesPerSecond);
-        }
+        writing(false);
     }
 
-    /** Lets the current flush and all later ones run at full speed. */
-    void stop() {
-        isStopped = true;
+    private synchronized void writing(boolean now) {
+        isWriting = now;
+        updateLimiter();
+    }
+
+    /** Lifts the limit until {@link #resume}, also for RocksDB, which flushes the long rows itself. */
+    @SuppressWarnings("NonAtomicVolatileUpdate") // written only under the lock
+    synchronized void suspend() {
+        suspensions++;
+        updateLimiter();
+    }
+
+    @SuppressWarnings("NonAtomicVolatileUpdate") // written only under the lock
+    synchronized void resume() {
+        suspensions--;
+        updateLimiter();
+    }
+
+    private void updateLimiter() {
+        if (limiter != null) {
+            long share = isWriting ? Math.max(1, bytesPerSecond / 2) : bytesPerSecond;
+            limiter.setBytesPerSecond(suspensions > 0 ? UNLIMITED : share);
+        }
     }
 }

@@ -11,6 +11,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Comparator;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.ColumnFamilyHandle;
@@ -22,6 +24,7 @@ import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.SizeApproximationFlag;
 import org.rocksdb.Slice;
+import org.rocksdb.SstFileMetaData;
 import org.rocksdb.WriteBatch;
 import org.rocksdb.WriteOptions;
 
@@ -188,7 +191,33 @@ public final class RocksWriter implements AutoCloseable {
 
     /** Compacts an entire column family, which removes all deleted rows. */
     public void compact(Family family) {
-        database.work("compact files", db -> compactRange(db, family, null, null));
+        compact(family, null, null);
+    }
+
+    /** Compacts a range of a column family. A null bound means no bound. */
+    public void compact(Family family, byte @Nullable [] from, byte @Nullable [] to) {
+        database.work("compact files", db -> compactRange(db, family, from, to));
+    }
+
+    /** Returns ascending keys that divide the SST files of a column family into parts of about the given size. */
+    public List<byte[]> boundaries(Family family, long partBytes) {
+        List<SstFileMetaData> files = new ArrayList<>();
+        database.work(
+                "list its files",
+                db -> db.getColumnFamilyMetaData(database.handle(family))
+                        .levels()
+                        .forEach(level -> files.addAll(level.files())));
+        files.sort(Comparator.comparing(SstFileMetaData::smallestKey, Arrays::compareUnsigned));
+        List<byte[]> boundaries = new ArrayList<>();
+        long bytes = 0;
+        for (SstFileMetaData file : files) {
+            if (bytes >= partBytes) {
+                boundaries.add(file.smallestKey());
+                bytes = 0;
+            }
+            bytes += file.size();
+        }
+        return boundaries;
     }
 
     /** Compacts all column families, and collects all the garbage in blob files that the compactions come across. */

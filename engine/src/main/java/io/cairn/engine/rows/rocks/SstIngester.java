@@ -28,6 +28,8 @@ import org.rocksdb.Options;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.SstFileWriter;
 import org.rocksdb.WriteBatch;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Writes all rows to RocksDB, normally by creating SST files and ingesting them. Column families with too few rows for
@@ -57,6 +59,7 @@ import org.rocksdb.WriteBatch;
  * <p>Only one memtable is flushed at a time. <i>Thread-safe.</i>
  */
 public final class SstIngester {
+    private static final Logger LOG = LoggerFactory.getLogger(SstIngester.class);
     static final byte[] INTENT = {-1, 'n', 0, 0, 0, 0, 0, 0, 0};
     private static final byte[] FLUSHED = {-1, -1, 'f'};
     static final String FLUSH_PREFIX = "window-";
@@ -129,9 +132,19 @@ public final class SstIngester {
         return database.property(Family.SYSTEM, "rocksdb.actual-delayed-write-rate");
     }
 
-    /** Exempts the current flush and all later ones from the rate limit, so that closing does not wait for them. */
-    public void stopPacing() {
-        pacer.stop();
+    /** Lifts the rate limit, also for the flush in progress, until {@link #resumePacing}. */
+    public void suspendPacing() {
+        changePacing(pacer::suspend);
+    }
+
+    public void resumePacing() {
+        changePacing(pacer::resume);
+    }
+
+    private void changePacing(Runnable change) {
+        if (!database.isClosed()) { // the rate limiter is freed with the database
+            database.work("change the rate limit", db -> change.run());
+        }
     }
 
     // ---- memtable flushes
@@ -193,7 +206,7 @@ public final class SstIngester {
      * Reads a file back into the page cache, from which {@link SstFileWriter} has evicted it. Otherwise its first
      * readers and its compaction would go to the disk even if all data fits into memory.
      */
-    private void cache(Path file) throws RocksDBException, IOException {
+    private void cache(Path file) throws RocksDBException {
         long storeBytes = database.db().getAggregatedLongProperty("rocksdb.live-sst-files-size");
         if (database.tuning().databaseOptions().useDirectReads()
                 || storeBytes > MachineMemory.read().limitBytes() / CACHED_SHARE) {
@@ -204,6 +217,8 @@ public final class SstIngester {
             while (in.read(buffer.clear()) >= 0) {
                 // Only the read matters.
             }
+        } catch (IOException e) {
+            LOG.warn("cannot read a flushed file into the page cache file={} reason=\"{}\"", file, e.toString());
         }
     }
 

@@ -19,10 +19,13 @@ import java.util.List;
 import java.util.Random;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.IntPredicate;
+import java.util.function.LongSupplier;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.rocksdb.RocksDBException;
 
 /** Counts the bytes that flushes and compactions write, and the bytes that they leave on disk. */
@@ -35,13 +38,15 @@ class BackgroundWritesTest {
 
     private RocksRowStore store;
     private long nowMillis;
+    private long memtableBytes = 16 * MB;
+    private LongSupplier spareBytes = () -> Long.MAX_VALUE;
 
     private void open(long bytesPerSecond, String familyOptions) {
         RocksOptions small = RocksOptions.small();
         RocksOptions options = new RocksOptions(
                 small.blockCacheBytes(),
                 0,
-                16 * MB,
+                memtableBytes,
                 small.backgroundJobs(),
                 bytesPerSecond,
                 small.blockBytes(),
@@ -83,7 +88,7 @@ class BackgroundWritesTest {
     private void idle(int seconds) {
         for (int i = 0; i < seconds; i++) {
             nowMillis += 1000;
-            store.reclaimDeleted(nowMillis);
+            store.reclaimDeleted(nowMillis, spareBytes);
         }
     }
 
@@ -173,6 +178,35 @@ class BackgroundWritesTest {
         assertEquals(0, compactedBytes());
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void stopsBetweenRangesWhenWritesResumeOrSpaceIsShort(boolean isSpaceShort) throws RocksDBException {
+        memtableBytes = MB / 4;
+        open(0, "disable_auto_compactions=true");
+        for (int i = 0; i < 600; i += 100) {
+            put(i, i + 100, 10_000);
+            store.flush();
+        }
+        for (int i = 0; i < 600; i += 100) {
+            int from = i;
+            delete(from + 100, each -> each >= from && each % 4 > 0);
+            store.flush();
+        }
+        spareBytes = () -> { // is asked before each range
+            if (compactedBytes() > 0 && !isSpaceShort) {
+                put(1000, 1001, MB / 2);
+            }
+            return compactedBytes() > 0 && isSpaceShort ? 0 : Long.MAX_VALUE;
+        };
+        idle(6);
+        long sstBytes = property("live-sst-files-size");
+        assertTrue(sstBytes > 3_000_000 && sstBytes < 5_500_000, sstBytes + " bytes");
+
+        spareBytes = () -> Long.MAX_VALUE;
+        idle(10);
+        assertTrue(property("live-sst-files-size") < 1_700_000);
+    }
+
     // ---- blob files
 
     @Test
@@ -221,8 +255,10 @@ class BackgroundWritesTest {
     // ---- flushes
 
     /** At this rate the flush would take minutes. */
-    @Test
-    void aFlushWaitsForTheRateLimitUntilTheStoreIsAboutToClose() throws InterruptedException {
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aFlushWaitsForTheRateLimitUntilItIsUrgentOrTheStoreIsAboutToClose(boolean isUrgent)
+            throws InterruptedException {
         open(32 << 10, "");
         put(0, 1000, 8000);
         Thread flush = new Thread(store::flush);
@@ -233,7 +269,11 @@ class BackgroundWritesTest {
             assertTrue(flush.isAlive(), "the flush did not wait");
             LockSupport.parkNanos(1_000_000);
         }
-        store.cancelCompactions();
+        if (isUrgent) {
+            store.flushUrgently();
+        } else {
+            store.cancelCompactions();
+        }
         flush.join();
         assertArrayEquals(value(1, 8000), store.persisted(Family.ROWS, key(1)));
     }

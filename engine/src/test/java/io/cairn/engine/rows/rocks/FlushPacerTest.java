@@ -1,6 +1,7 @@
 package io.cairn.engine.rows.rocks;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -62,10 +63,15 @@ class FlushPacerTest {
     }
 
     @Test
-    void doesNotWaitOnceStopped() {
+    void limitsNothingWhileSuspended() {
+        pacer.suspend();
         pacer.begin();
-        pacer.stop();
         pacer.written(RATE);
         assertEquals(0, millis());
+        assertTrue(limiter.getBytesPerSecond() > 1000 * RATE);
+        pacer.resume();
+        assertEquals(RATE / 2, limiter.getBytesPerSecond());
+        pacer.written(2 * RATE);
+        assertEquals(1000, millis());
     }
 }
