@@ -56,6 +56,13 @@ class RunnerIT {
     }
 
     @Test
+    void comparesAFullResyncWithACopyOfTheFiles() throws Exception {
+        String printed = run("fullsync --pairs cairn-cairn --keys 2000 --json --rounds 1 --rate 100 --copy");
+        assertTrue(printed.contains("p99 of writers"), printed);
+        assertTrue(printed.contains("Copy of the primary's files"), printed);
+    }
+
+    @Test
     void bringsReplicasBackWithoutFullSynchronization() throws Exception {
         String printed = run("partial --megabytes 3 --rounds 1 --stopped 1");
         assertEquals(4, count(printed, "1 of 1"), printed);

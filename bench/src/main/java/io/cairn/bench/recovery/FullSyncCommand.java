@@ -1,5 +1,13 @@
 package io.cairn.bench.recovery;
 
+import io.cairn.bench.process.MemoryLimit;
+import org.jspecify.annotations.Nullable;
+import java.io.UncheckedIOException;
+import java.util.stream.Stream;
+import io.cairn.bench.process.Contender;
+import java.nio.file.Files;
+import java.util.function.ToDoubleFunction;
+import redis.clients.jedis.Jedis;
 import static io.cairn.bench.recovery.ReplicationPair.secondsSince;
 import static io.cairn.bench.recovery.ReplicationPair.text;
 
@@ -52,11 +60,11 @@ public final class FullSyncCommand implements Callable<Integer> {
             description = "Primary and replica. Default: ${DEFAULT-VALUE}")
     private List<String> pairs = List.of();
 
-    @Option(
-            names = "--keys",
-            defaultValue = "3000000",
-            description = "Keys of the primaries. Default: ${DEFAULT-VALUE}")
-    private long keys;
+    @Option(names = "--keys", split = ",", defaultValue = "3000000", description = "Keys of the primaries. With several ascending numbers, the data grows from one to the next. Default: ${DEFAULT-VALUE}")
+    private List<Long> keyCounts = List.of();
+
+    @Option(names = "--json", description = "Use JSON documents of about 150 bytes as values.")
+    private boolean json;
 
     @Option(names = "--size", defaultValue = "100", description = "Value size in bytes. Default: ${DEFAULT-VALUE}")
     private int size;
@@ -73,149 +81,258 @@ public final class FullSyncCommand implements Callable<Integer> {
             description = "Clients that write to the primary during the resync. Default: ${DEFAULT-VALUE}")
     private int writers;
 
+    @Option(names = "--rate", defaultValue = "0", description = "Writes per second of all writers, of which there are 10 unless --writers is given; 0 for as many as possible.")
+    private int rate;
+
+    @Option(names = "--memory", defaultValue = "0", description = "Memory limit of each Cairn server in MiB, including page cache; 0 for none.")
+    private long memoryMegabytes;
+
+    @Option(names = "--copy", description = "Also time a copy of the Cairn primary's files over a socket.")
+    private boolean copy;
+
     @Option(names = "--out", defaultValue = "bench-report.html", description = "Report file. Default: ${DEFAULT-VALUE}")
     private Path out = Path.of("bench-report.html");
 
     /** The number of requests per p99 sample, which takes a fraction of a second. */
     private static final int WINDOW = 8_000;
 
+    private static final int PACED_WRITERS = 10;
+    private static final long WARM_UP_MILLIS = 2_000;
+    private static final long POLL_MILLIS = 20;
+ private static final long TIMEOUT_MILLIS = 3_600_000;
+ private static final int POLLS_PER_SAMPLE = 10;
+
     private final ProgressOutput progress = ProgressOutput.standard();
     private final Map<Kind, ServerProcess> primaries = new EnumMap<>(Kind.class);
+    private final Map<Case, List<Sync>> found = new LinkedHashMap<>();
+    private final Map<Long, FileCopy> copies = new LinkedHashMap<>();
 
-    /**
-     * @param waits the writers' p99 latency in each window of requests, in milliseconds
-     */
-    private record Sync(double seconds, long bytes, List<Double> waits) {}
+    /** @param dataBytes the size of all keys and values */
+    private record Case(Pair pair, long keys, long dataBytes) {}
+
+    /** @param waits the writers' p99 latency in milliseconds: of all requests if they are paced, else of each window */
+    private record Sync(double seconds, long bytes, List<Double> waits, Usage primary, Usage replica) {}
+
+    /** The CPU time of a server during a full resync, and its highest resident memory. */
+    private static final class Usage {
+        private final ServerProcess server;
+        private final long startNanos;
+        double cpuSeconds;
+        long residentBytes;
+
+        Usage(ServerProcess server) {
+            this.server = server;
+            this.startNanos = Contender.of(server).cpuNanos();
+        }
+
+        void sample() {
+            cpuSeconds = (Contender.of(server).cpuNanos() - startNanos) / 1e9;
+            try (Stream<String> status = Files.lines(Path.of("/proc", Long.toString(server.pid()), "status"))) {
+                status.filter(line -> line.startsWith("VmRSS:"))
+                        .forEach(line -> residentBytes = Math.max(residentBytes, Long.parseLong(line.replaceAll("[^0-9]", "")) << 10));
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
+            }
+        }
+    }
 
     /** Runs the rounds. */
     @Override
-    public Integer call() throws IOException, InterruptedException {
+    public Integer call() throws IOException, InterruptedException, ExecutionException {
         List<Pair> chosen = pairs.stream().map(Pair::of).toList();
-        Map<Pair, List<Sync>> found = new LinkedHashMap<>();
-        try (Scratch scratch = Scratch.create()) {
+        try (Scratch scratch = Scratch.create();
+                MemoryLimit ofPrimary = limit("cairn-bench-primary");
+                MemoryLimit ofReplica = limit("cairn-bench-replica")) {
             try {
                 for (Pair pair : chosen) {
-                    startPrimary(pair.primary(), scratch);
-                }
-                for (int round = 1; round <= rounds; round++) {
-                    for (Pair pair : chosen) {
-                        Sync sync = synchronize(pair, scratch);
-                        found.computeIfAbsent(pair, key -> new ArrayList<>()).add(sync);
-                        progress.line(text(
-                                "round %d/%d  %-16s %6.2f s  %,10.0f keys/s  %,d bytes%s",
-                                round,
-                                rounds,
-                                pair,
-                                sync.seconds(),
-                                keys / sync.seconds(),
-                                sync.bytes(),
-                                sync.waits().isEmpty()
-                                        ? ""
-                                        : text(
-                                                "  p99 of writers %.1f ms",
-                                                Spread.of(sync.waits()).median())));
+                    if (!primaries.containsKey(pair.primary())) {
+                        ServerProcess primary = server(pair.primary(), "-primary", scratch, ofPrimary);
+                        primaries.put(pair.primary(), primary);
+                        primary.start();
                     }
+                }
+                long loadedKeys = 0;
+                long dataBytes = 0;
+                for (long keys : keyCounts) {
+                    dataBytes += load(loadedKeys, keys);
+                    loadedKeys = keys;
+                    measure(chosen, keys, dataBytes, scratch, ofReplica);
                 }
             } finally {
                 primaries.values().forEach(ServerProcess::close);
             }
         }
-        report(found);
+        report();
         return 0;
     }
 
-    private void startPrimary(Kind kind, Scratch scratch) throws IOException, InterruptedException {
-        if (primaries.containsKey(kind)) {
-            return;
-        }
-        ServerProcess primary = kind.server(scratch.directory(kind.text() + "-primary"));
-        primaries.put(kind, primary);
-        progress.status("loading " + keys + " keys into " + primary.name());
-        primary.start();
-        new KeyLoader(size, 1).load("127.0.0.1", primary.port(), 0, keys);
+    private @Nullable MemoryLimit limit(String name) throws IOException {
+        return memoryMegabytes == 0 ? null : MemoryLimit.of(name, memoryMegabytes << 20);
     }
 
-    private Sync synchronize(Pair pair, Scratch scratch) throws IOException, InterruptedException {
-        ServerProcess primary = Objects.requireNonNull(primaries.get(pair.primary()));
-        Path directory = scratch.directory(pair.replica().text() + "-replica");
-        try (ServerProcess replica = pair.replica().server(directory)) {
-            progress.status("starting a replica for " + pair);
-            replica.start();
-            ReplicationPair link = new ReplicationPair(primary, replica);
-            long sentBefore = link.sentBytes();
-            progress.status("synchronizing " + pair);
-            AtomicBoolean ended = new AtomicBoolean(writers == 0);
-            FutureTask<List<Double>> writing = new FutureTask<>(() -> write(primary, ended));
-            long started = System.nanoTime();
+    private static ServerProcess server(Kind kind, String role, Scratch scratch, @Nullable MemoryLimit limit) throws IOException {
+        ServerProcess server = kind.server(scratch.directory(kind.text() + role));
+        return limit == null || kind != Kind.CAIRN ? server : server.within(limit);
+    }
+
+    /** Adds the same keys to each primary, and returns their size with their values. */
+    private long load(long from, long to) throws IOException {
+        long valueBytes = (to - from) * size;
+        for (ServerProcess primary : primaries.values()) {
+            progress.status("loading " + (to - from) + " keys into " + primary.name());
+            if (json) {
+                valueBytes = JsonValues.load(primary, from, to);
+            } else {
+                new KeyLoader(size, 1 + from).load("127.0.0.1", primary.port(), from, to);
+            }
+        }
+        return valueBytes + (to - from) * KeyLoader.name("key:", 0).length();
+    }
+
+    private void measure(List<Pair> chosen, long keys, long dataBytes, Scratch scratch, @Nullable MemoryLimit limit)
+            throws IOException, InterruptedException, ExecutionException {
+        for (int round = 1; round <= rounds; round++) {
+            for (Pair pair : chosen) {
+                ServerProcess replica = server(pair.replica(), "-replica", scratch, limit);
+                Sync sync;
+                try (replica) {
+                    progress.status("starting a replica for " + pair);
+                    replica.start();
+                    progress.status("synchronizing " + pair);
+                    sync = synchronize(Objects.requireNonNull(primaries.get(pair.primary())), replica, keys);
+                } finally {
+                    Scratch.delete(replica.directory());
+                }
+                found.computeIfAbsent(new Case(pair, keys, dataBytes), key -> new ArrayList<>()).add(sync);
+                progress.line(text(
+                        "round %d/%d  %-16s %6.2f s  %,10.0f keys/s  %,d bytes%s",
+                        round, rounds, pair, sync.seconds(), keys / sync.seconds(), sync.bytes(),
+                        sync.waits().isEmpty() ? "" : text("  p99 of writers %.1f ms", Spread.of(sync.waits()).median())));
+            }
+        }
+        ServerProcess cairn = primaries.get(Kind.CAIRN);
+        if (copy && cairn != null) {
+            progress.status("copying the files of " + cairn.name());
+            copies.put(keys, FileCopy.measure(cairn.directory(), scratch.directory("copy")));
+        }
+    }
+
+    private Sync synchronize(ServerProcess primary, ServerProcess replica, long keys)
+            throws IOException, InterruptedException, ExecutionException {
+        ReplicationPair link = new ReplicationPair(primary, replica);
+        PacedWriters paced = rate == 0 ? null : new PacedWriters(primary, writers == 0 ? PACED_WRITERS : writers, rate, keys, size);
+        if (paced != null) {
+            Thread.sleep(WARM_UP_MILLIS);
+            paced.reset();
+        }
+        AtomicBoolean ended = new AtomicBoolean(writers == 0 || paced != null);
+        FutureTask<List<Double>> writing = new FutureTask<>(() -> write(primary, keys, ended));
+        long sentBefore = sentBytes(primary);
+        Usage ofPrimary = new Usage(primary);
+        Usage ofReplica = new Usage(replica);
+        List<Double> waits = new ArrayList<>();
+        double seconds;
+        long started = System.nanoTime();
+        try {
             link.attach();
             new Thread(writing, "writers").start();
-            try {
-                link.awaitSameKeys();
-            } finally {
-                ended.set(true);
-            }
-            double seconds = secondsSince(started);
-            return new Sync(seconds, link.sentBytes() - sentBefore, writing.get());
-        } catch (ExecutionException e) {
-            throw new IOException("the writers failed", e);
+            awaitLink(link, List.of(ofPrimary, ofReplica));
+            link.awaitSameKeys();
+            seconds = secondsSince(started);
         } finally {
-            Scratch.delete(directory);
+            ended.set(true);
+            if (paced != null) {
+                waits.add(paced.stop());
+            }
         }
+        waits.addAll(writing.get());
+        return new Sync(seconds, sentBytes(primary) - sentBefore, waits, ofPrimary, ofReplica);
     }
 
-    private List<Double> write(ServerProcess primary, AtomicBoolean ended) throws IOException, InterruptedException {
+    /** Polls with a cheap command over one connection, because the servers need the processors. */
+    private static void awaitLink(ReplicationPair link, List<Usage> usages) throws IOException, InterruptedException {
+        try (Jedis client = link.replica().client()) {
+            for (int polls = 0; !"connected".equals(client.role().get(3)); polls++) {
+                if (polls * POLL_MILLIS > TIMEOUT_MILLIS) {
+                    throw new IOException("the link is not up, see " + link.replica().log());
+                }
+                if (polls % POLLS_PER_SAMPLE == 0) {
+                    usages.forEach(Usage::sample);
+                }
+                Thread.sleep(POLL_MILLIS);
+            }
+        }
+        usages.forEach(Usage::sample);
+    }
+
+    private static long sentBytes(ServerProcess primary) {
+        return ReplicationPair.number(primary, "stats", "total_net_repl_output_bytes");
+    }
+
+    private List<Double> write(ServerProcess primary, long keys, AtomicBoolean ended) throws IOException, InterruptedException {
         List<Double> waits = new ArrayList<>();
         while (!ended.get()) {
             waits.add(new RedisBenchmark(WINDOW, writers, (int) keys, size)
-                    .run("127.0.0.1", primary.port(), "set", 1, rate -> {})
+                    .run("127.0.0.1", primary.port(), "set", 1, perSecond -> {})
                     .p99Millis());
         }
         return waits;
     }
 
-    private void report(Map<Pair, List<Sync>> found) throws IOException {
-        Report report = new Report("Cairn: full synchronization")
-                .fact("data", text("%,d keys of %d bytes", keys, size))
+    private static Spread spread(List<Sync> syncs, ToDoubleFunction<Sync> figure) {
+        return Spread.of(syncs.stream().mapToDouble(figure).toArray());
+    }
+
+    private void report() throws IOException {
+        Report report = new Report("Cairn: full resync")
+                .fact("values", json ? "JSON documents" : text("%d random letters, which do not compress", size))
+                .fact("writes per second", rate > 0 ? rate : writers > 0 ? "as many as possible" : "none")
+                .fact("memory limit", memoryMegabytes == 0 ? "none" : memoryMegabytes + " MiB for each Cairn server")
                 .fact("rounds", rounds + ", alternating between pairs, each with a new empty replica")
                 .note("Time runs from REPLICAOF to a link that is up and an equal number of keys; Redis as primary has"
                         + " repl-diskless-sync-delay 0, since it would wait for 5 s.")
-                .note("Values are random letters, which neither server's snapshot compression shrinks.");
-        ResultTable table = new ResultTable(
-                "Full synchronization",
-                "primary -> replica",
-                "seconds",
-                "min",
-                "max",
-                "keys/s",
-                "MB sent",
-                "MB/s",
-                "p99 of writers, ms",
-                "max");
-        List<Spread> spreads = new ArrayList<>();
-        for (Map.Entry<Pair, List<Sync>> entry : found.entrySet()) {
-            Spread seconds =
-                    Spread.of(entry.getValue().stream().map(Sync::seconds).toList());
-            Spread bytes = Spread.of(
-                    entry.getValue().stream().map(sync -> (double) sync.bytes()).toList());
-            List<Double> waits = entry.getValue().stream()
-                    .flatMap(sync -> sync.waits().stream())
-                    .toList();
-            spreads.add(seconds);
-            table.row(
-                    entry.getKey().toString(),
+                .note("CPU time and memory leave out the child process that Redis forks.");
+        ResultTable times = new ResultTable(
+                "Full resync", "primary -> replica", "keys", "seconds", "min", "max", "keys/s", "p99 of writers, ms", "max");
+        ResultTable costs = new ResultTable(
+                "Cost", "primary -> replica", "keys", "MB sent", "of the data", "MB/s", "CPU s, primary", "replica", "resident MB, primary", "replica");
+        found.forEach((of, syncs) -> {
+            Spread seconds = spread(syncs, Sync::seconds);
+            double bytes = spread(syncs, Sync::bytes).median();
+            List<Double> waits = syncs.stream().flatMap(sync -> sync.waits().stream()).toList();
+            times.row(
+                    of.pair().toString(),
+                    text("%,d", of.keys()),
                     text("%.2f", seconds.median()),
                     text("%.2f", seconds.min()),
                     text("%.2f", seconds.max()),
-                    text("%,.0f", keys / seconds.median()),
-                    bytes.median() == 0 ? "-" : text("%.0f", bytes.median() / 1e6),
-                    bytes.median() == 0 ? "-" : text("%.0f", bytes.median() / 1e6 / seconds.median()),
+                    text("%,.0f", of.keys() / seconds.median()),
                     waits.isEmpty() ? "-" : text("%.1f", Spread.of(waits).median()),
                     waits.isEmpty() ? "-" : text("%.1f", Spread.of(waits).max()));
+            costs.row(
+                    of.pair().toString(),
+                    text("%,d", of.keys()),
+                    bytes == 0 ? "-" : text("%.0f", bytes / 1e6),
+                    bytes == 0 ? "-" : text("%.2f", bytes / of.dataBytes()),
+                    bytes == 0 ? "-" : text("%.0f", bytes / 1e6 / seconds.median()),
+                    text("%.1f", spread(syncs, sync -> sync.primary().cpuSeconds).median()),
+                    text("%.1f", spread(syncs, sync -> sync.replica().cpuSeconds).median()),
+                    text("%.0f", spread(syncs, sync -> sync.primary().residentBytes).max() / 1e6),
+                    text("%.0f", spread(syncs, sync -> sync.replica().residentBytes).max() / 1e6));
+        });
+        report.table(times).table(costs);
+        if (!copies.isEmpty()) {
+            ResultTable baseline = new ResultTable("Copy of the primary's files over a socket", "keys", "MB", "seconds", "MB/s");
+            copies.forEach((keys, files) -> baseline.row(
+                    text("%,d", keys),
+                    text("%.0f", files.bytes() / 1e6),
+                    text("%.2f", files.seconds()),
+                    text("%.0f", files.bytes() / 1e6 / files.seconds())));
+            report.table(baseline);
         }
-        List<String> names = found.keySet().stream().map(Pair::toString).toList();
-        report.table(table)
-                .chart(new Chart("REPLICAOF to equal numbers of keys (median, lowest and highest)", "seconds", names)
-                        .series("full synchronization", spreads))
+        List<String> names = found.keySet().stream().map(of -> text("%s, %,d keys", of.pair(), of.keys())).toList();
+        report.chart(new Chart("REPLICAOF to equal numbers of keys (median, lowest and highest)", "seconds", names)
+                        .series("full resync", found.values().stream().map(syncs -> spread(syncs, Sync::seconds)).toList()))
                 .publish(out, spec.commandLine().getOut());
     }
 }

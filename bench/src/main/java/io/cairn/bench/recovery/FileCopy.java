@@ -1,0 +1,83 @@
+package io.cairn.bench.recovery;
+
+import java.nio.file.NoSuchFileException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.nio.file.StandardOpenOption;
+import io.cairn.bench.process.Scratch;
+import java.nio.ByteBuffer;
+import java.nio.channels.SocketChannel;
+import java.util.concurrent.FutureTask;
+import java.nio.channels.ServerSocketChannel;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.nio.channels.FileChannel;
+import java.util.concurrent.ExecutionException;
+import java.nio.file.Files;
+import java.util.ArrayList;
+/**
+ * The baseline of a full resync: a durable copy of a server's SST and blob files over one loopback socket.
+ *
+ * @param bytes the size of the files
+ */
+record FileCopy(long bytes, double seconds) {
+    private static final int BUFFER_BYTES = 1 << 20;
+
+    /** Copies the files below a data directory, by way of hard links in an empty directory. */
+    static FileCopy measure(Path data, Path work) throws IOException, InterruptedException, ExecutionException {
+        List<Path> files = link(data, work);
+        try (ServerSocketChannel listener = ServerSocketChannel.open().bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
+                SocketChannel in = SocketChannel.open(listener.getLocalAddress())) {
+            FutureTask<Long> sending = new FutureTask<>(() -> send(files, listener));
+            long started = System.nanoTime();
+            new Thread(sending, "copy").start();
+            receive(in, work.resolve("copy"));
+            return new FileCopy(sending.get(), ReplicationPair.secondsSince(started));
+        } finally {
+            Scratch.delete(work);
+        }
+    }
+
+    private static List<Path> link(Path data, Path work) throws IOException {
+        List<Path> links = new ArrayList<>();
+        for (Path file : Scratch.sizes(data).keySet()) {
+            Path name = file.getFileName();
+            if (name.toString().matches("[0-9]+\\.(sst|blob)") && file.endsWith(Path.of("store").resolve(name))) {
+                try {
+                    links.add(Files.createLink(work.resolve(name), file));
+                } catch (NoSuchFileException e) {
+                    throw new IOException("a compaction replaced " + file + "; run the benchmark again", e);
+                }
+            }
+        }
+        return links;
+    }
+
+    private static long send(List<Path> files, ServerSocketChannel listener) throws IOException {
+        long bytes = 0;
+        try (SocketChannel out = listener.accept()) {
+            for (Path path : files) {
+                try (FileChannel file = FileChannel.open(path)) {
+                    for (long at = 0; at < file.size(); ) {
+                        at += file.transferTo(at, file.size() - at, out);
+                    }
+                    bytes += file.size();
+                }
+            }
+        }
+        return bytes;
+    }
+
+    private static void receive(SocketChannel in, Path path) throws IOException {
+        ByteBuffer buffer = ByteBuffer.allocateDirect(BUFFER_BYTES);
+        try (FileChannel file = FileChannel.open(path, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE)) {
+            while (in.read(buffer.clear()) >= 0) {
+                for (buffer.flip(); buffer.hasRemaining(); ) {
+                    file.write(buffer);
+                }
+            }
+            file.force(true);
+        }
+    }
+}
