@@ -327,7 +327,9 @@ public final class Engine implements Closeable {
      */
     public @Nullable Staging interruptedResync() throws IOException {
         ResumeNote note = data.unfinished();
-        return note == null ? null : Staging.resume(data, options, context.limits(), note);
+        return note == null || note.kind() != ResumeNote.Kind.RESYNC
+                ? null
+                : Staging.resume(data, options, context.limits(), note);
     }
 
     /**

@@ -10,6 +10,7 @@ import io.cairn.engine.directory.Staging;
 import io.cairn.engine.keyspace.CommandBatch;
 import io.cairn.engine.keyspace.Limits;
 import io.cairn.engine.keyspace.Step;
+import io.cairn.engine.offline.DirectoryRestore;
 import io.cairn.engine.recovery.SnapshotSource;
 import io.cairn.engine.rows.rocks.RocksOptions;
 import io.cairn.wal.LogIdentity;
@@ -71,6 +72,26 @@ class UnfinishedTest {
             assertEquals(0, engine.offset());
         }
         assertEquals(1, generations());
+    }
+
+    @Test
+    void restoreWithANoteOfFormat1BlocksAStartAndIsRestarted() throws IOException {
+        Path data = path.resolve("data");
+        Path leftover =
+                Files.createDirectories(data.resolve("gen-000001/store")).resolve("000007.sst");
+        Files.writeString(leftover, "rows");
+        Files.writeString(current(), "cairn 1 gen-000001 making\n");
+        Files.writeString(data.resolve("RESTORING"), "cairn 1 gen-000001 running\nearlier description\n");
+        IOException refused = assertThrows(IOException.class, this::open);
+        assertTrue(String.valueOf(refused.getMessage()).contains("is not restored yet"), refused.getMessage());
+
+        try (DirectoryRestore restore = DirectoryRestore.open(options(), "description\n")) {
+            assertEquals(DirectoryRestore.Leftover.USELESS, restore.left());
+        }
+        assertFalse(Files.exists(leftover));
+        assertFalse(Files.exists(data.resolve("RESTORING")));
+        assertEquals("cairn 2 gen-000001 restore copying\ndescription\n", Files.readString(data.resolve("LOADING")));
+        assertThrows(IOException.class, this::open);
     }
 
     @Test

@@ -1,21 +1,22 @@
 package io.cairn.bench.recovery;
 
-import java.nio.file.NoSuchFileException;
+import io.cairn.bench.process.Scratch;
+import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.nio.file.StandardOpenOption;
-import io.cairn.bench.process.Scratch;
 import java.nio.ByteBuffer;
-import java.nio.channels.SocketChannel;
-import java.util.concurrent.FutureTask;
-import java.nio.channels.ServerSocketChannel;
-import java.io.IOException;
-import java.nio.file.Path;
-import java.util.List;
 import java.nio.channels.FileChannel;
-import java.util.concurrent.ExecutionException;
+import java.nio.channels.ServerSocketChannel;
+import java.nio.channels.SocketChannel;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
+
 /**
  * The baseline of a full resync: a durable copy of a server's SST and blob files over one loopback socket.
  *
@@ -27,7 +28,8 @@ record FileCopy(long bytes, double seconds) {
     /** Copies the files below a data directory, by way of hard links in an empty directory. */
     static FileCopy measure(Path data, Path work) throws IOException, InterruptedException, ExecutionException {
         List<Path> files = link(data, work);
-        try (ServerSocketChannel listener = ServerSocketChannel.open().bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
+        try (ServerSocketChannel listener =
+                        ServerSocketChannel.open().bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
                 SocketChannel in = SocketChannel.open(listener.getLocalAddress())) {
             FutureTask<Long> sending = new FutureTask<>(() -> send(files, listener));
             long started = System.nanoTime();
@@ -43,7 +45,8 @@ record FileCopy(long bytes, double seconds) {
         List<Path> links = new ArrayList<>();
         for (Path file : Scratch.sizes(data).keySet()) {
             Path name = file.getFileName();
-            if (name.toString().matches("[0-9]+\\.(sst|blob)") && file.endsWith(Path.of("store").resolve(name))) {
+            if (name.toString().matches("[0-9]+\\.(sst|blob)")
+                    && file.endsWith(Path.of("store").resolve(name))) {
                 try {
                     links.add(Files.createLink(work.resolve(name), file));
                 } catch (NoSuchFileException e) {

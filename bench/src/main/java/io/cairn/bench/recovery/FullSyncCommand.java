@@ -1,18 +1,12 @@
 package io.cairn.bench.recovery;
 
-import io.cairn.bench.process.MemoryLimit;
-import org.jspecify.annotations.Nullable;
-import java.io.UncheckedIOException;
-import java.util.stream.Stream;
-import io.cairn.bench.process.Contender;
-import java.nio.file.Files;
-import java.util.function.ToDoubleFunction;
-import redis.clients.jedis.Jedis;
 import static io.cairn.bench.recovery.ReplicationPair.secondsSince;
 import static io.cairn.bench.recovery.ReplicationPair.text;
 
 import io.cairn.bench.load.KeyLoader;
 import io.cairn.bench.load.RedisBenchmark;
+import io.cairn.bench.process.Contender;
+import io.cairn.bench.process.MemoryLimit;
 import io.cairn.bench.process.Scratch;
 import io.cairn.bench.process.ServerProcess;
 import io.cairn.bench.recovery.Kind.Pair;
@@ -22,6 +16,8 @@ import io.cairn.bench.report.Report;
 import io.cairn.bench.report.ResultTable;
 import io.cairn.bench.report.Spread;
 import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.EnumMap;
@@ -33,10 +29,14 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.ToDoubleFunction;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
+import redis.clients.jedis.Jedis;
 
 /**
  * {@code cairn-bench fullsync}: the time from REPLICAOF on an empty replica until its link is up and it has as many
@@ -60,7 +60,12 @@ public final class FullSyncCommand implements Callable<Integer> {
             description = "Primary and replica. Default: ${DEFAULT-VALUE}")
     private List<String> pairs = List.of();
 
-    @Option(names = "--keys", split = ",", defaultValue = "3000000", description = "Keys of the primaries. With several ascending numbers, the data grows from one to the next. Default: ${DEFAULT-VALUE}")
+    @Option(
+            names = "--keys",
+            split = ",",
+            defaultValue = "3000000",
+            description =
+                    "Keys of the primaries. With several ascending numbers, the data grows from one to the next. Default: ${DEFAULT-VALUE}")
     private List<Long> keyCounts = List.of();
 
     @Option(names = "--json", description = "Use JSON documents of about 150 bytes as values.")
@@ -81,10 +86,17 @@ public final class FullSyncCommand implements Callable<Integer> {
             description = "Clients that write to the primary during the resync. Default: ${DEFAULT-VALUE}")
     private int writers;
 
-    @Option(names = "--rate", defaultValue = "0", description = "Writes per second of all writers, of which there are 10 unless --writers is given; 0 for as many as possible.")
+    @Option(
+            names = "--rate",
+            defaultValue = "0",
+            description =
+                    "Writes per second of all writers, of which there are 10 unless --writers is given; 0 for as many as possible.")
     private int rate;
 
-    @Option(names = "--memory", defaultValue = "0", description = "Memory limit of each Cairn server in MiB, including page cache; 0 for none.")
+    @Option(
+            names = "--memory",
+            defaultValue = "0",
+            description = "Memory limit of each Cairn server in MiB, including page cache; 0 for none.")
     private long memoryMegabytes;
 
     @Option(names = "--copy", description = "Also time a copy of the Cairn primary's files over a socket.")
@@ -99,8 +111,8 @@ public final class FullSyncCommand implements Callable<Integer> {
     private static final int PACED_WRITERS = 10;
     private static final long WARM_UP_MILLIS = 2_000;
     private static final long POLL_MILLIS = 20;
- private static final long TIMEOUT_MILLIS = 3_600_000;
- private static final int POLLS_PER_SAMPLE = 10;
+    private static final long TIMEOUT_MILLIS = 3_600_000;
+    private static final int POLLS_PER_SAMPLE = 10;
 
     private final ProgressOutput progress = ProgressOutput.standard();
     private final Map<Kind, ServerProcess> primaries = new EnumMap<>(Kind.class);
@@ -129,7 +141,8 @@ public final class FullSyncCommand implements Callable<Integer> {
             cpuSeconds = (Contender.of(server).cpuNanos() - startNanos) / 1e9;
             try (Stream<String> status = Files.lines(Path.of("/proc", Long.toString(server.pid()), "status"))) {
                 status.filter(line -> line.startsWith("VmRSS:"))
-                        .forEach(line -> residentBytes = Math.max(residentBytes, Long.parseLong(line.replaceAll("[^0-9]", "")) << 10));
+                        .forEach(line -> residentBytes =
+                                Math.max(residentBytes, Long.parseLong(line.replaceAll("[^0-9]", "")) << 10));
             } catch (IOException e) {
                 throw new UncheckedIOException(e);
             }
@@ -170,7 +183,8 @@ public final class FullSyncCommand implements Callable<Integer> {
         return memoryMegabytes == 0 ? null : MemoryLimit.of(name, memoryMegabytes << 20);
     }
 
-    private static ServerProcess server(Kind kind, String role, Scratch scratch, @Nullable MemoryLimit limit) throws IOException {
+    private static ServerProcess server(Kind kind, String role, Scratch scratch, @Nullable MemoryLimit limit)
+            throws IOException {
         ServerProcess server = kind.server(scratch.directory(kind.text() + role));
         return limit == null || kind != Kind.CAIRN ? server : server.within(limit);
     }
@@ -203,11 +217,21 @@ public final class FullSyncCommand implements Callable<Integer> {
                 } finally {
                     Scratch.delete(replica.directory());
                 }
-                found.computeIfAbsent(new Case(pair, keys, dataBytes), key -> new ArrayList<>()).add(sync);
+                found.computeIfAbsent(new Case(pair, keys, dataBytes), key -> new ArrayList<>())
+                        .add(sync);
                 progress.line(text(
                         "round %d/%d  %-16s %6.2f s  %,10.0f keys/s  %,d bytes%s",
-                        round, rounds, pair, sync.seconds(), keys / sync.seconds(), sync.bytes(),
-                        sync.waits().isEmpty() ? "" : text("  p99 of writers %.1f ms", Spread.of(sync.waits()).median())));
+                        round,
+                        rounds,
+                        pair,
+                        sync.seconds(),
+                        keys / sync.seconds(),
+                        sync.bytes(),
+                        sync.waits().isEmpty()
+                                ? ""
+                                : text(
+                                        "  p99 of writers %.1f ms",
+                                        Spread.of(sync.waits()).median())));
             }
         }
         ServerProcess cairn = primaries.get(Kind.CAIRN);
@@ -220,7 +244,8 @@ public final class FullSyncCommand implements Callable<Integer> {
     private Sync synchronize(ServerProcess primary, ServerProcess replica, long keys)
             throws IOException, InterruptedException, ExecutionException {
         ReplicationPair link = new ReplicationPair(primary, replica);
-        PacedWriters paced = rate == 0 ? null : new PacedWriters(primary, writers == 0 ? PACED_WRITERS : writers, rate, keys, size);
+        PacedWriters paced =
+                rate == 0 ? null : new PacedWriters(primary, writers == 0 ? PACED_WRITERS : writers, rate, keys, size);
         if (paced != null) {
             Thread.sleep(WARM_UP_MILLIS);
             paced.reset();
@@ -254,7 +279,8 @@ public final class FullSyncCommand implements Callable<Integer> {
         try (Jedis client = link.replica().client()) {
             for (int polls = 0; !"connected".equals(client.role().get(3)); polls++) {
                 if (polls * POLL_MILLIS > TIMEOUT_MILLIS) {
-                    throw new IOException("the link is not up, see " + link.replica().log());
+                    throw new IOException(
+                            "the link is not up, see " + link.replica().log());
                 }
                 if (polls % POLLS_PER_SAMPLE == 0) {
                     usages.forEach(Usage::sample);
@@ -269,7 +295,8 @@ public final class FullSyncCommand implements Callable<Integer> {
         return ReplicationPair.number(primary, "stats", "total_net_repl_output_bytes");
     }
 
-    private List<Double> write(ServerProcess primary, long keys, AtomicBoolean ended) throws IOException, InterruptedException {
+    private List<Double> write(ServerProcess primary, long keys, AtomicBoolean ended)
+            throws IOException, InterruptedException {
         List<Double> waits = new ArrayList<>();
         while (!ended.get()) {
             waits.add(new RedisBenchmark(WINDOW, writers, (int) keys, size)
@@ -293,13 +320,31 @@ public final class FullSyncCommand implements Callable<Integer> {
                         + " repl-diskless-sync-delay 0, since it would wait for 5 s.")
                 .note("CPU time and memory leave out the child process that Redis forks.");
         ResultTable times = new ResultTable(
-                "Full resync", "primary -> replica", "keys", "seconds", "min", "max", "keys/s", "p99 of writers, ms", "max");
+                "Full resync",
+                "primary -> replica",
+                "keys",
+                "seconds",
+                "min",
+                "max",
+                "keys/s",
+                "p99 of writers, ms",
+                "max");
         ResultTable costs = new ResultTable(
-                "Cost", "primary -> replica", "keys", "MB sent", "of the data", "MB/s", "CPU s, primary", "replica", "resident MB, primary", "replica");
+                "Cost",
+                "primary -> replica",
+                "keys",
+                "MB sent",
+                "of the data",
+                "MB/s",
+                "CPU s, primary",
+                "replica",
+                "resident MB, primary",
+                "replica");
         found.forEach((of, syncs) -> {
             Spread seconds = spread(syncs, Sync::seconds);
             double bytes = spread(syncs, Sync::bytes).median();
-            List<Double> waits = syncs.stream().flatMap(sync -> sync.waits().stream()).toList();
+            List<Double> waits =
+                    syncs.stream().flatMap(sync -> sync.waits().stream()).toList();
             times.row(
                     of.pair().toString(),
                     text("%,d", of.keys()),
@@ -315,14 +360,23 @@ public final class FullSyncCommand implements Callable<Integer> {
                     bytes == 0 ? "-" : text("%.0f", bytes / 1e6),
                     bytes == 0 ? "-" : text("%.2f", bytes / of.dataBytes()),
                     bytes == 0 ? "-" : text("%.0f", bytes / 1e6 / seconds.median()),
-                    text("%.1f", spread(syncs, sync -> sync.primary().cpuSeconds).median()),
-                    text("%.1f", spread(syncs, sync -> sync.replica().cpuSeconds).median()),
-                    text("%.0f", spread(syncs, sync -> sync.primary().residentBytes).max() / 1e6),
-                    text("%.0f", spread(syncs, sync -> sync.replica().residentBytes).max() / 1e6));
+                    text(
+                            "%.1f",
+                            spread(syncs, sync -> sync.primary().cpuSeconds).median()),
+                    text(
+                            "%.1f",
+                            spread(syncs, sync -> sync.replica().cpuSeconds).median()),
+                    text(
+                            "%.0f",
+                            spread(syncs, sync -> sync.primary().residentBytes).max() / 1e6),
+                    text(
+                            "%.0f",
+                            spread(syncs, sync -> sync.replica().residentBytes).max() / 1e6));
         });
         report.table(times).table(costs);
         if (!copies.isEmpty()) {
-            ResultTable baseline = new ResultTable("Copy of the primary's files over a socket", "keys", "MB", "seconds", "MB/s");
+            ResultTable baseline =
+                    new ResultTable("Copy of the primary's files over a socket", "keys", "MB", "seconds", "MB/s");
             copies.forEach((keys, files) -> baseline.row(
                     text("%,d", keys),
                     text("%.0f", files.bytes() / 1e6),
@@ -330,9 +384,15 @@ public final class FullSyncCommand implements Callable<Integer> {
                     text("%.0f", files.bytes() / 1e6 / files.seconds())));
             report.table(baseline);
         }
-        List<String> names = found.keySet().stream().map(of -> text("%s, %,d keys", of.pair(), of.keys())).toList();
+        List<String> names = found.keySet().stream()
+                .map(of -> text("%s, %,d keys", of.pair(), of.keys()))
+                .toList();
         report.chart(new Chart("REPLICAOF to equal numbers of keys (median, lowest and highest)", "seconds", names)
-                        .series("full resync", found.values().stream().map(syncs -> spread(syncs, Sync::seconds)).toList()))
+                        .series(
+                                "full resync",
+                                found.values().stream()
+                                        .map(syncs -> spread(syncs, Sync::seconds))
+                                        .toList()))
                 .publish(out, spec.commandLine().getOut());
     }
 }

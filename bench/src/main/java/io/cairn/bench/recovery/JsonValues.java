@@ -1,11 +1,12 @@
 package io.cairn.bench.recovery;
 
-import redis.clients.jedis.Jedis;
-import redis.clients.jedis.Pipeline;
 import io.cairn.bench.load.KeyLoader;
 import io.cairn.bench.process.ServerProcess;
-import java.util.SplittableRandom;
 import java.util.List;
+import java.util.SplittableRandom;
+import redis.clients.jedis.Jedis;
+import redis.clients.jedis.Pipeline;
+
 /** Loads small JSON documents with the same field names and random contents. */
 final class JsonValues {
     private static final List<String> PLANS = List.of("free", "basic", "team", "enterprise");
@@ -37,6 +38,7 @@ final class JsonValues {
         return "{\"id\":" + number + ",\"name\":\"" + name + "\",\"email\":\"" + name + "@example.com\",\"country\":\""
                 + COUNTRIES.get(random.nextInt(COUNTRIES.size())) + "\",\"plan\":\""
                 + PLANS.get(random.nextInt(PLANS.size())) + "\",\"active\":" + random.nextBoolean()
-                + ",\"logins\":" + random.nextInt(1000) + ",\"last_seen\":" + (1_700_000_000 + random.nextInt(30_000_000)) + "}";
+                + ",\"logins\":" + random.nextInt(1000) + ",\"last_seen\":"
+                + (1_700_000_000 + random.nextInt(30_000_000)) + "}";
     }
 }

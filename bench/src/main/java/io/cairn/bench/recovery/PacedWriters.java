@@ -1,27 +1,28 @@
 package io.cairn.bench.recovery;
 
-import java.nio.channels.SelectionKey;
-import java.nio.ByteBuffer;
-import java.net.InetAddress;
-import java.util.concurrent.FutureTask;
-import java.io.ByteArrayOutputStream;
-import java.util.ArrayDeque;
-import java.util.List;
-import java.nio.charset.StandardCharsets;
-import java.nio.channels.Selector;
-import org.HdrHistogram.Histogram;
-import java.util.SplittableRandom;
-import java.util.ArrayList;
-import io.cairn.engine.resp.RequestEncoder;
-import java.net.StandardSocketOptions;
-import java.util.concurrent.ExecutionException;
-import java.net.InetSocketAddress;
-import io.cairn.bench.process.ServerProcess;
 import io.cairn.bench.load.KeyLoader;
-import java.nio.channels.SocketChannel;
-import java.util.Queue;
-import org.HdrHistogram.SynchronizedHistogram;
+import io.cairn.bench.process.ServerProcess;
+import io.cairn.engine.resp.RequestEncoder;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.StandardSocketOptions;
+import java.nio.ByteBuffer;
+import java.nio.channels.SelectionKey;
+import java.nio.channels.Selector;
+import java.nio.channels.SocketChannel;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Queue;
+import java.util.SplittableRandom;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
+import org.HdrHistogram.Histogram;
+import org.HdrHistogram.SynchronizedHistogram;
+
 /**
  * Connections that overwrite random keys at a fixed total rate, from one thread. Each has one request in progress at a
  * time. A request that finds no idle connection is measured from that moment, so a stall counts for all requests that it
@@ -53,11 +54,13 @@ final class PacedWriters {
     private volatile boolean isStopped;
 
     /** Starts writing. */
-    PacedWriters(ServerProcess server, int connections, double perSecond, long keys, int valueBytes) throws IOException {
+    PacedWriters(ServerProcess server, int connections, double perSecond, long keys, int valueBytes)
+            throws IOException {
         this.keys = keys;
         this.valueBytes = valueBytes;
         for (int i = 0; i < connections; i++) {
-            Client client = new Client(SocketChannel.open(new InetSocketAddress(InetAddress.getLoopbackAddress(), server.port())));
+            Client client = new Client(
+                    SocketChannel.open(new InetSocketAddress(InetAddress.getLoopbackAddress(), server.port())));
             clients.add(client);
             client.channel.setOption(StandardSocketOptions.TCP_NODELAY, true).configureBlocking(false);
             client.channel.register(selector, SelectionKey.OP_READ, client);
@@ -95,7 +98,8 @@ final class PacedWriters {
         byte[] value = new byte[valueBytes];
         random.nextBytes(value);
         ByteArrayOutputStream request = new ByteArrayOutputStream(valueBytes + 64);
-        RequestEncoder.write(request, SET, KeyLoader.name("key:", random.nextLong(keys)).getBytes(StandardCharsets.US_ASCII), value);
+        RequestEncoder.write(
+                request, SET, KeyLoader.name("key:", random.nextLong(keys)).getBytes(StandardCharsets.US_ASCII), value);
         client.startNanos = startNanos;
         for (ByteBuffer bytes = ByteBuffer.wrap(request.toByteArray()); bytes.hasRemaining(); ) {
             client.channel.write(bytes);

@@ -32,11 +32,11 @@ public final class SyncProgress {
         this.newer = older;
     }
 
-    /** Records the amount done so far. Returns true once in 10 seconds, when the progress should be logged. */
+    /** Records the amount done so far. Returns true at most once in 10 seconds, when it should be logged. */
     public synchronized boolean advance(long doneSoFar) {
         done = doneSoFar;
         long now = wallMillis.getAsLong();
-        if (now - newer.millis() < SAMPLE_MILLIS) {
+        if (now - newer.millis() < SAMPLE_MILLIS || done == newer.done()) {
             return false;
         }
         older = newer;
@@ -62,8 +62,8 @@ public final class SyncProgress {
         if (isFinished) {
             return 0;
         }
-        long millis = wallMillis.getAsLong() - older.millis();
-        if (total <= 0 || done <= older.done() || millis <= 0) {
+        long millis = Math.max(0, wallMillis.getAsLong() - older.millis());
+        if (total <= 0 || done <= older.done()) {
             return -1;
         }
         return (long) Math.ceil(Math.max(0, total - done) * (millis / 1000.0) / (done - older.done()));

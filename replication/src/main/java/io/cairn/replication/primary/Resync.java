@@ -38,7 +38,7 @@ public record Resync(boolean partial, long position, Reason reason) {
         TOO_SLOW,
         /** The replica continues an interrupted full resync. */
         RESUMED,
-        /** The interrupted full resync was not resumed within the retention time. */
+        /** The interrupted full resync was not resumed in time, or too many others were interrupted after it. */
         RESUME_EXPIRED,
         /** The interrupted full resync exceeded the limit on retained WAL. */
         RESUME_WAL_LIMIT,

@@ -32,6 +32,9 @@ final class SharedCheckpoints {
     private static final Logger LOG = LoggerFactory.getLogger(SharedCheckpoints.class);
     private static final int REASONS_MAX = 256;
 
+    /** Each checkpoint costs memory and file descriptors, and replicas that keep failing may never come back. */
+    static final int RETAINED_MAX = 4;
+
     /** One transfer's reference to a checkpoint. Only the first call that ends it has an effect. */
     final class Lease implements AutoCloseable {
         private final Shared shared;
@@ -201,6 +204,9 @@ final class SharedCheckpoints {
             retained.suspendedMillis = wallMillis.getAsLong();
             leases.remove(lease);
             releaseIfUnusable(retained);
+            while (suspended().stream().map(each -> each.shared).distinct().count() > RETAINED_MAX) {
+                suspended().get(0).close(Resync.Reason.RESUME_EXPIRED);
+            }
         } else {
             release(lease, null);
         }

@@ -10,9 +10,11 @@ import io.cairn.replication.peer.SyncProgress;
 import io.cairn.snapshot.chunk.Chunk;
 import io.cairn.snapshot.chunk.ChunkParser;
 import io.cairn.snapshot.chunk.ChunkPosition;
+import java.io.File;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.util.Arrays;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -127,6 +129,19 @@ final class ChunkDownload implements Download {
         return spool.position();
     }
 
+    /** The disk space that has been used so far. */
+    long diskBytes() {
+        return size(staging.directory().toFile());
+    }
+
+    /** Unlike {@code Files.walk}, this tolerates files that are deleted meanwhile. */
+    private static long size(File file) {
+        File[] children = file.listFiles();
+        return children == null
+                ? file.length()
+                : Arrays.stream(children).mapToLong(ChunkDownload::size).sum();
+    }
+
     /** Whether the download has been handed over for installation, suspended or discarded. */
     boolean isOver() {
         return isOver;
@@ -136,6 +151,7 @@ final class ChunkDownload implements Download {
     void attach(Events ofConnection) {
         events = ofConnection;
         isPaused = false;
+        readBytes.set(0);
         parser = new ChunkParser(position());
         progress = new SyncProgress(position().rows(), note.snapshot().rows(), context.wallMillis());
         if (isComplete()) {

@@ -93,6 +93,7 @@ final class Downloads {
             throw new IOException("primary resumed a snapshot that this node does not have");
         }
         download.attach(events);
+        space.resumed(download.diskBytes());
         statistics.fullResyncResumed();
         LOG.info("full resync resumed id={} offset={} {}", point.id(), point.offset(), download.progress());
         return download;

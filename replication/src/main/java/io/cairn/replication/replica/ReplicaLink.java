@@ -6,6 +6,7 @@ import io.cairn.engine.replay.Applier;
 import io.cairn.engine.replay.StreamEndedException;
 import io.cairn.engine.replay.UnitFailedException;
 import io.cairn.engine.resp.ProtocolException;
+import io.cairn.engine.rows.StorageException;
 import io.cairn.replication.peer.PeerChannel;
 import io.cairn.replication.peer.ReplicationSettings;
 import io.cairn.replication.peer.SyncProgress;
@@ -652,10 +653,14 @@ public final class ReplicaLink {
 
         @Override
         public void received(Staging staging, ByteBuffer rest, long keys, long bytes) {
-            if (stopped) {
-                staging.close();
-            } else {
+            if (!stopped) {
                 install(staging, rest, keys, bytes);
+                return;
+            }
+            try {
+                staging.suspend();
+            } catch (IOException | StorageException e) {
+                LOG.warn("cannot close the received snapshot", e);
             }
         }
 

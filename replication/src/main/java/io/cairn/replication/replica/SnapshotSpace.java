@@ -52,6 +52,11 @@ final class SnapshotSpace {
         }
     }
 
+    /** Counts the space that a resumed transfer has used already as part of what it started with. */
+    void resumed(long usedBytes) {
+        initialSpareBytes += usedBytes;
+    }
+
     /** Throws if the transfer has used up the space. The next attempt then requires more than this one started with. */
     void requireRest() throws IOException {
         long spare = spareBytes();

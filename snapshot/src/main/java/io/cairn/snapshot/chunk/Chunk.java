@@ -33,6 +33,7 @@ public final class Chunk {
     /** The position after a key is one byte longer than the key. */
     private static final int KEY_BYTES_MAX = RowLimits.KEY_BYTES_MAX + 1;
 
+    private static final int SAMPLE_BYTES = 16 << 10;
     private static final int RAW_AT = 1;
     private static final int STORED_AT = 5;
     private static final int KEY_LENGTH_AT = 9;
@@ -46,8 +47,8 @@ public final class Chunk {
 
     private final ByteBuffer frame;
 
-    private Chunk(byte[] frame) {
-        this.frame = ByteBuffer.wrap(frame);
+    private Chunk(byte[] frame, int length) {
+        this.frame = ByteBuffer.wrap(frame, 0, length);
     }
 
     /** The size of the scratch array that {@link #of} needs for the given length of RDB data. */
@@ -55,9 +56,11 @@ public final class Chunk {
         return LZ4.fastCompressor().maxCompressedLength(rawBytes);
     }
 
-    /** Compresses the RDB data between two positions. Data that does not shrink is stored as it is. */
+    /** Compresses the RDB data between two positions. Data that hardly shrinks is stored as it is. */
     static Chunk of(ChunkPosition start, ChunkPosition end, int rows, byte[] raw, int rawBytes, byte[] scratch) {
-        int compressed = LZ4.fastCompressor().compress(raw, 0, rawBytes, scratch, 0);
+        int compressed = isCompressible(raw, rawBytes, scratch)
+                ? LZ4.fastCompressor().compress(raw, 0, rawBytes, scratch, 0)
+                : rawBytes;
         int stored = Math.min(compressed, rawBytes);
         ByteBuffer frame = ByteBuffer.allocate(HEADER_BYTES + end.key().length + stored);
         frame.put(MAGIC).putInt(rawBytes).putInt(stored).putInt(end.key().length);
@@ -65,7 +68,13 @@ public final class Chunk {
         frame.position(HEADER_BYTES).put(end.key()).put(stored < rawBytes ? scratch : raw, 0, stored);
         frame.putInt(BODY_AT, checksum(frame.array(), HEADER_BYTES, frame.capacity()));
         frame.putInt(CHECK_AT, checksum(frame.array(), 0, CHECK_AT));
-        return new Chunk(frame.array());
+        return new Chunk(frame.array(), frame.capacity());
+    }
+
+    /** Whether a sample from the middle shrinks by an eighth. Saving less is not worth a quarter of the CPU time. */
+    private static boolean isCompressible(byte[] raw, int rawBytes, byte[] scratch) {
+        return rawBytes < 4 * SAMPLE_BYTES
+                || LZ4.fastCompressor().compress(raw, rawBytes / 2, SAMPLE_BYTES, scratch, 0) < SAMPLE_BYTES / 8 * 7;
     }
 
     /** Verifies a header, and returns the length of the whole chunk. */
@@ -83,9 +92,9 @@ public final class Chunk {
     }
 
     /** Verifies the rest of a chunk whose header is valid. */
-    static Chunk verified(byte[] frame) throws CorruptChunkException {
-        Chunk chunk = new Chunk(frame);
-        if (chunk.frame.getInt(BODY_AT) != checksum(frame, HEADER_BYTES, frame.length)) {
+    static Chunk verified(byte[] frame, int length) throws CorruptChunkException {
+        Chunk chunk = new Chunk(frame, length);
+        if (chunk.frame.getInt(BODY_AT) != checksum(frame, HEADER_BYTES, length)) {
             throw new CorruptChunkException("the data fails its checksum");
         }
         return chunk;

@@ -7,14 +7,14 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Splits untrusted input into consecutive chunks, and verifies their lengths, checksums and positions. Newlines between
- * chunks are keepalives. It buffers one chunk, whose length is limited. After an exception it must not be used again.
+ * chunks are keepalives. It buffers one chunk, whose length is limited, and reuses that buffer: a chunk is
+ * valid only until the next call. After an exception it must not be used again.
  *
  * <p><i>Confined to the reading thread.</i>
  */
 public final class ChunkParser {
-    private final ByteBuffer header = ByteBuffer.allocate(Chunk.HEADER_BYTES);
-    private ByteBuffer target = header;
-    private boolean hasLength; // whether the header is complete, and the target is the whole chunk
+    private ByteBuffer target = ByteBuffer.allocate(Chunk.HEADER_BYTES);
+    private boolean hasLength; // whether the header is complete, and the target's limit is the end of the chunk
     private ChunkPosition position;
 
     /** Creates a parser whose first chunk must start at the given position. */
@@ -33,7 +33,7 @@ public final class ChunkParser {
             if (position.isEnd()) {
                 throw new CorruptChunkException("data follows the last chunk");
             }
-            if (header.position() == 0 && input.get(input.position()) == '\n') {
+            if (target.position() == 0 && input.get(input.position()) == '\n') {
                 input.get();
                 continue;
             }
@@ -60,16 +60,20 @@ public final class ChunkParser {
     }
 
     private @Nullable Chunk parseTarget() throws CorruptChunkException {
-        if (!hasLength && !header.hasRemaining()) {
-            target = ByteBuffer.allocate(Chunk.length(header)).put(header.array());
+        if (!hasLength && !target.hasRemaining()) {
+            int length = Chunk.length(target);
+            if (length > target.capacity()) {
+                target = ByteBuffer.allocate(length + length / 4).put(target.flip());
+            }
+            target.limit(length);
             hasLength = true;
         }
         if (target.hasRemaining()) {
             return null;
         }
-        Chunk chunk = Chunk.verified(target.array());
+        Chunk chunk = Chunk.verified(target.array(), target.limit());
         position = chunk.end(position);
-        target = header.clear();
+        target.clear().limit(Chunk.HEADER_BYTES);
         hasLength = false;
         return chunk;
     }

@@ -72,7 +72,8 @@ public final class BulkLoad implements RowSink, AutoCloseable {
         }
         this.tableBytes = tableBytes(options);
         // The first tables are small, so that file writing starts early.
-        this.own = new Writer(tableBytes / 8, Math.max(1, Math.min(WRITERS_MAX, options.backgroundJobs() / 2)));
+        this.own = new Writer(
+                tableBytes / 8, tableBytes, Math.max(1, Math.min(WRITERS_MAX, options.backgroundJobs() / 2)));
     }
 
     /** The memory in which one writer collects rows before it writes a file. */
@@ -80,11 +81,19 @@ public final class BulkLoad implements RowSink, AutoCloseable {
         return Math.min(64 << 20, options.blockCacheBytes() / 4);
     }
 
-    /** The number of writers that should run at once. Each fills one table while it writes another. */
+    /** The tables of parallel writers are smaller, so that three writers need no more memory than the block cache. */
+    private static long parallelTableBytes(long tableBytes) {
+        return tableBytes * 2 / 3;
+    }
+
+    /**
+     * The number of writers that should run at once. Each fills one table while it writes another, and one of them is
+     * usually waiting for an fsync.
+     */
     public static int parallelism(RocksOptions options) {
-        long fitting = options.blockCacheBytes() / (2 * tableBytes(options));
+        long fitting = options.blockCacheBytes() / (2 * parallelTableBytes(tableBytes(options)));
         return (int)
-                Math.min(fitting, Math.min(PARALLELISM_MAX, Runtime.getRuntime().availableProcessors()));
+                Math.min(fitting, Math.min(PARALLELISM_MAX, Runtime.getRuntime().availableProcessors() + 1));
     }
 
     /** Starts a load in a new or empty directory. */
@@ -140,7 +149,7 @@ public final class BulkLoad implements RowSink, AutoCloseable {
 
     /** Creates a writer for another thread. May be called from any thread. */
     public Writer newWriter() {
-        return new Writer(tableBytes, 1);
+        return new Writer(parallelTableBytes(tableBytes), parallelTableBytes(tableBytes), 1);
     }
 
     /** Collects the rows of one thread and writes them as SST files. */
@@ -150,9 +159,9 @@ public final class BulkLoad implements RowSink, AutoCloseable {
         private final int threadsMax;
         private final Deque<Thread> threads = new ArrayDeque<>(); // one table each, which bounds memory
 
-        private Writer(long firstTableBytes, int threadsMax) {
+        private Writer(long firstTableBytes, long tableBytesMax, int threadsMax) {
             this.threadsMax = threadsMax;
-            this.pending = NewFiles.outsideHeap(firstTableBytes, tableBytes, this::write);
+            this.pending = NewFiles.outsideHeap(firstTableBytes, tableBytesMax, this::write);
             this.batch = new Rows(pending);
         }
 

@@ -14,8 +14,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A read-only RocksDB instance, opened on the hard links of a checkpoint or on a store that is only inspected. It has
- * its own small block cache, so that a full scan does not evict the live store's blocks. Closing a checkpoint deletes
- * its links.
+ * its own small block cache, so that a full scan does not evict the live store's blocks. A checkpoint that is larger than
+ * memory also bypasses the page cache. Closing a checkpoint deletes its links.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -36,18 +36,18 @@ public final class RocksCheckpoint implements RowView {
      * @param links whether the files are hard links that were created for this view and are deleted when it is closed
      */
     public static RocksCheckpoint open(Path directory, RocksOptions options, boolean links) {
-        RocksTuning tuning = new RocksTuning(options, RocksTuning.Purpose.CHECKPOINT);
         if (!links) {
+            RocksTuning tuning = new RocksTuning(options, RocksTuning.Purpose.CHECKPOINT);
             // Reads only flushed data: pointing RocksDB elsewhere hides any RocksDB WAL that an earlier release left in
             // the store.
             tuning.databaseOptions().setWalDir(directory.resolve("..").toString());
+            return new RocksCheckpoint(RocksDatabase.open(directory, tuning, true), directory, false);
         }
         try {
-            return new RocksCheckpoint(RocksDatabase.open(directory, tuning, true), directory, links);
+            return new RocksCheckpoint(
+                    RocksDatabase.open(directory, options, RocksTuning.Purpose.CHECKPOINT), directory, true);
         } catch (StorageException e) {
-            if (links) {
-                remove(directory);
-            }
+            remove(directory);
             throw e;
         }
     }

@@ -82,17 +82,22 @@ public final class RocksDatabase {
 
     /** Opens the live database in a directory. */
     static RocksDatabase open(Path directory, RocksOptions options) {
+        return open(directory, options, RocksTuning.Purpose.LIVE);
+    }
+
+    /** Opens the live database or a checkpoint, and decides whether its reads use direct I/O. */
+    static RocksDatabase open(Path directory, RocksOptions options, RocksTuning.Purpose purpose) {
         if (options.directReads() == DirectReads.AUTO
                 && DirectReads.isLarger(directory, MachineMemory.read().limitBytes())) {
             try {
-                return open(directory, options.withDirectReads(DirectReads.YES));
+                return open(directory, options.withDirectReads(DirectReads.YES), purpose);
             } catch (StorageException e) {
                 LOG.info(
                         "cannot open the row store with direct reads, using the page cache instead: {}",
                         e.getMessage());
             }
         }
-        return open(directory, new RocksTuning(options, RocksTuning.Purpose.LIVE), false);
+        return open(directory, new RocksTuning(options, purpose), purpose == RocksTuning.Purpose.CHECKPOINT);
     }
 
     /**

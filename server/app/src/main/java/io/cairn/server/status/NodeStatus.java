@@ -41,7 +41,11 @@ record NodeStatus(
             String address,
             String state,
             @Nullable Long applyLagBytes,
-            @Nullable Long applyLagMillis) {}
+            @Nullable Long applyLagMillis,
+            @Nullable FullResync fullResync) {}
+
+    /** The progress of a full resync. */
+    record FullResync(long percent, @Nullable Long secondsLeft) {}
 
     /**
      * A connected replica.
@@ -56,7 +60,8 @@ record NodeStatus(
             long lagBytes,
             @Nullable Long lagMillis,
             @Nullable Boolean counts,
-            @Nullable String reason) {}
+            @Nullable String reason,
+            @Nullable FullResync fullResync) {}
 
     /** The last result of {@code cairn check-replicas}. A replica counts only itself. */
     record ReplicaCheck(
@@ -158,7 +163,18 @@ record NodeStatus(
                 info.text("master_host") + ":" + info.text("master_port"),
                 info.number("master_sync_in_progress") == 1 ? "full_resync" : info.text("master_link_status"),
                 info.optionalNumber("apply_lag_bytes"),
-                info.optionalNumber("apply_lag_millis"));
+                info.optionalNumber("apply_lag_millis"),
+                fullResync(info, "master_"));
+    }
+
+    private static @Nullable FullResync fullResync(InfoFields fields, String prefix) {
+        String percent = fields.text(prefix + "sync_perc");
+        Long secondsLeft = fields.optionalNumber(prefix + "sync_seconds_left");
+        return percent.matches("[0-9]{1,3}\\.[0-9]+")
+                ? new FullResync(
+                        Long.parseLong(percent.substring(0, percent.indexOf('.'))),
+                        secondsLeft == null || secondsLeft < 0 ? null : secondsLeft)
+                : null;
     }
 
     private static List<Replica> replicas(InfoFields info) {
@@ -174,7 +190,8 @@ record NodeStatus(
                             : Math.max(0, info.number("master_repl_offset") - replica.number("offset")),
                     replica.optionalNumber("lag_millis"),
                     replica.has("counts") ? replica.text("counts").equals("yes") : null,
-                    replica.values().get("reason")));
+                    replica.values().get("reason"),
+                    fullResync(replica, "")));
         }
         return replicas;
     }

@@ -6,6 +6,7 @@ import io.cairn.engine.entry.SlotRanges;
 import io.cairn.server.status.ClusterStatus.Member;
 import io.cairn.server.status.NodeStatus.Archive;
 import io.cairn.server.status.NodeStatus.Backups;
+import io.cairn.server.status.NodeStatus.FullResync;
 import io.cairn.server.status.NodeStatus.Link;
 import io.cairn.server.status.NodeStatus.Quorum;
 import io.cairn.server.status.NodeStatus.Replica;
@@ -109,7 +110,17 @@ final class StatusText {
     }
 
     private static String state(Link link) {
-        return link.state().equals("full_resync") ? "full resync" : "link " + link.state();
+        return link.state().equals("full_resync")
+                ? "full resync" + progress(link.fullResync())
+                : "link " + link.state();
+    }
+
+    private static String progress(@Nullable FullResync resync) {
+        if (resync == null) {
+            return "";
+        }
+        Long left = resync.secondsLeft();
+        return " (" + resync.percent() + " % done" + (left == null ? "" : ", " + duration(left) + " left") + ")";
     }
 
     private static String replica(Replica replica) {
@@ -118,8 +129,8 @@ final class StatusText {
                 : replica.counts()
                         ? ", counts for the quorum"
                         : ", does not count for the quorum (" + replica.reason() + ")";
-        return replica.address() + ", " + replica.state() + ", lag " + lag(replica.lagBytes(), replica.lagMillis())
-                + counts;
+        return replica.address() + ", " + replica.state() + progress(replica.fullResync()) + ", lag "
+                + lag(replica.lagBytes(), replica.lagMillis()) + counts;
     }
 
     /** The lag of a replica according to its primary, which measures both offsets at the same time. */

@@ -75,6 +75,21 @@ class NodeStatusTest {
                 """, text(INFO));
     }
 
+    @Test
+    void printsTheProgressOfAFullResyncOnBothSides() {
+        String text = text("""
+                role:slave
+                master_host:::1
+                master_port:1
+                master_sync_in_progress:1
+                master_sync_perc:41.70
+                master_sync_seconds_left:600
+                slave0:ip=::1,port=2,state=send_bulk,offset=0,lag=0,sync_perc=0.00,sync_seconds_left=-1
+                """);
+        assertTrue(text.contains("replica of ::1:1, full resync (41 % done, 10 min left),"), text);
+        assertTrue(text.contains("::1:2, send_bulk (0 % done), lag"), text);
+    }
+
     @Seeded(runs = 1, longRuns = 100)
     void printsCorruptInfoWithoutControlCharacters(long seed) {
         Random random = new Random(seed);

@@ -1,8 +1,8 @@
 package io.cairn.server.net;
 
-import java.util.function.LongSupplier;
 import io.netty.channel.SelectStrategy;
 import io.netty.util.IntSupplier;
+import java.util.function.LongSupplier;
 
 /**
  * A select strategy that yields the CPU and polls again a few times before the event loop sleeps.

@@ -1,8 +1,10 @@
 package io.cairn.server.net;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import org.junit.jupiter.api.Test;
+
 import io.netty.channel.SelectStrategy;
+import org.junit.jupiter.api.Test;
+
 class YieldingSelectStrategyTest {
     private static final long MILLI = 1_000_000;
 

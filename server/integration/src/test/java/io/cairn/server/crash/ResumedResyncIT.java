@@ -219,7 +219,7 @@ class ResumedResyncIT {
 
     private static String field(int port, String name) throws IOException {
         try (RespClient client = new RespClient(port)) {
-            return Await.field(client.text("INFO"), name);
+            return Await.field(client.text("INFO", "replication", "stats"), name);
         }
     }
 
@@ -320,6 +320,7 @@ class ResumedResyncIT {
         String counts =
                 "bytes=" + once + " received=" + received + " sent=" + sent + " interruptions=" + percents.length;
         System.out.println(counts);
+        // With the default size only the first bound is tight, since socket buffers can hold most of the snapshot.
         assertTrue(received - once <= percents.length * 500_000L + once / 200, counts);
         assertTrue(sent - once <= percents.length * RESENT_BYTES_MAX, counts);
     }

@@ -191,6 +191,11 @@ final class InterruptedLoadIT {
                     () -> RunningServer.start("--dir", data.toString()).close());
             assertTrue(
                     String.valueOf(refusal.getMessage()).contains("cairn-load was interrupted"), refusal.getMessage());
+            if (kills % 2 == 1) {
+                Path note = data.resolve("LOADING");
+                // Format 1, as releases without the kind of operation wrote it.
+                Files.writeString(note, Files.readString(note).replaceFirst("^cairn 2 (\\S+) load", "cairn 1 $1"));
+            }
             load = start(files);
         }
         assertEquals(0, load.exitValue(), told());

@@ -40,12 +40,18 @@ final class StatePanels {
         }
     }
 
+    private static String fullResync(String percent, long secondsLeft) {
+        return "full resync, " + percent + " % done" + (secondsLeft < 0 ? "" : ", " + span(secondsLeft) + " left");
+    }
+
     private void replication() {
         if (!snapshot.text("role").equals("master")) {
             page.table("Primary", "Link", "Last I/O", "Apply lag");
             page.row(
                     snapshot.text("master_host") + ":" + snapshot.text("master_port"),
-                    snapshot.text("master_link_status"),
+                    snapshot.has("master_sync_perc")
+                            ? fullResync(snapshot.text("master_sync_perc"), snapshot.number("master_sync_seconds_left"))
+                            : snapshot.text("master_link_status"),
                     snapshot.number("master_last_io_seconds_ago") < 0
                             ? Units.NONE
                             : span(snapshot.number("master_last_io_seconds_ago")) + " ago",
@@ -60,7 +66,9 @@ final class StatePanels {
             for (InfoValues replica : replicas) {
                 page.row(
                         replica.text("ip") + ":" + replica.text("port"),
-                        replica.text("state"),
+                        replica.has("sync_perc")
+                                ? fullResync(replica.text("sync_perc"), replica.number("sync_seconds_left"))
+                                : replica.text("state"),
                         bytes(replica.number("lag_bytes")),
                         duration((double) replica.number("lag_millis")));
             }

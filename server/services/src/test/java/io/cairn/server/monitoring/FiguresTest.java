@@ -184,6 +184,23 @@ class FiguresTest {
     }
 
     @Test
+    void pageShowsTheProgressOfAFullResyncOnBothSides() {
+        InfoValues info = new InfoValues()
+                .add("role", "slave")
+                .add("master_sync_perc", InfoValues.decimal(41.7, 2))
+                .add("master_sync_seconds_left", 600)
+                .add(
+                        "slave0",
+                        laggingReplica(1)
+                                .add("sync_perc", InfoValues.decimal(5, 2))
+                                .add("sync_seconds_left", -1));
+        Counters counters = new Counters();
+        String page = new StatusPage(info, new History(counters), counters, new CommandTable(List.of()), 0).text();
+        assertTrue(page.contains(">full resync, 41.70 % done, " + Units.span(600) + " left<"), page);
+        assertTrue(page.contains(">full resync, 5.00 % done<"), page);
+    }
+
+    @Test
     void pageEscapesTextInEveryPanel() {
         String markup = "<u>'&";
         InfoValues info = new InfoValues()

@@ -1,0 +1,482 @@
+package io.cairn.replication.replica;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.cairn.engine.Engine;
+import io.cairn.engine.LiveCopy;
+import io.cairn.engine.SimpleCommands;
+import io.cairn.engine.directory.Checkpoint;
+import io.cairn.engine.directory.EngineOptions;
+import io.cairn.engine.entry.ValueType;
+import io.cairn.engine.inspect.DirectoryCheck;
+import io.cairn.engine.keyspace.CommandBatch;
+import io.cairn.engine.keyspace.Limits;
+import io.cairn.engine.recovery.SnapshotSource;
+import io.cairn.engine.rows.Family;
+import io.cairn.engine.rows.rocks.RocksDatabase;
+import io.cairn.engine.rows.rocks.RocksOptions;
+import io.cairn.engine.rows.rocks.RocksTuning;
+import io.cairn.replication.EngineNode;
+import io.cairn.replication.QuorumSettings;
+import io.cairn.replication.peer.PeerChannel;
+import io.cairn.replication.peer.ReplicationSettings;
+import io.cairn.replication.quorum.Voter;
+import io.cairn.replication.quorum.VoterState;
+import io.cairn.snapshot.chunk.Chunk;
+import io.cairn.snapshot.chunk.ChunkPosition;
+import io.cairn.snapshot.chunk.ChunkSource;
+import io.cairn.snapshot.rdb.Dump;
+import io.cairn.wal.Region;
+import io.cairn.wal.WalOptions;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Locale;
+import java.util.Queue;
+import java.util.Random;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import java.util.zip.CRC32C;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.rocksdb.LiveFileMetaData;
+import org.rocksdb.RocksDBException;
+
+/** Tests the replica's side of a snapshot in chunks on one thread, with the test acting as the primary. */
+class ChunkDownloadTest {
+    private static final String PRIMARY = "f".repeat(40);
+    private static final long OFFSET = 5000;
+    private static final int KEYS = 400;
+    private static final Pattern REQUEST = Pattern.compile("snapshot-chunks(?::token:(\\S+))?\r\n");
+    private static final List<Chunk> CHUNKS = new ArrayList<>();
+    private static final List<ChunkPosition> STARTS = new ArrayList<>();
+    private static final Dump EXPECTED = new Dump();
+
+    private final SimpleCommands commands = new SimpleCommands();
+    private final AtomicLong clock = new AtomicLong(1_000_000);
+    private final Queue<Runnable> onLink = new ArrayDeque<>();
+    private final Queue<Runnable> onSnapshot = new ArrayDeque<>();
+    private final StringBuilder sent = new StringBuilder();
+
+    @TempDir
+    private Path path;
+
+    private Path directory;
+    private int crashes;
+    private Engine engine;
+    private ReplicaLink link;
+    private Connector.Events connection;
+    private boolean isReading = true;
+
+    /** Encodes 4 MB of hashes with rows of their own, which make four or more segments. */
+    @BeforeAll
+    static void encode(@TempDir Path source) throws IOException {
+        Random random = new Random(1);
+        try (Engine primary =
+                Engine.open(EngineOptions.defaults(source).inMemory(true), new SimpleCommands(), SnapshotSource.NONE)) {
+            primary.load(sink -> {
+                for (int key = 0; key < KEYS; key++) {
+                    sink.begin(key % 2, Dump.bytes("key" + key), 4_000_000_000_000L + key, ValueType.HASH, 20);
+                    for (int field = 0; field < 20; field++) {
+                        sink.pair(
+                                Dump.bytes("field" + field),
+                                Dump.bytes(String.format(Locale.ROOT, "%500d", random.nextLong())));
+                    }
+                    sink.end();
+                }
+            });
+            try (Checkpoint checkpoint = primary.checkpoint();
+                    ChunkSource chunks =
+                            ChunkSource.start(checkpoint, ChunkPosition.START, task -> new Thread(task).start(), 2)) {
+                checkpoint.drain(EXPECTED);
+                for (STARTS.add(ChunkPosition.START); !STARTS.get(CHUNKS.size()).isEnd(); ) {
+                    Chunk chunk = chunks.next();
+                    STARTS.add(chunk.end(STARTS.get(CHUNKS.size())));
+                    CHUNKS.add(chunk);
+                }
+            }
+        }
+    }
+
+    @BeforeEach
+    void startWithOldData() throws IOException {
+        directory = path.resolve("data");
+        start(16);
+        CommandBatch batch = new CommandBatch(engine.context(), true);
+        commands.run(batch, clock.get(), 0, "SET", "old", "data");
+        batch.commit();
+        follow();
+    }
+
+    private void start(int databases) throws IOException {
+        EngineOptions options = new EngineOptions(
+                directory,
+                false,
+                true,
+                databases,
+                WalOptions.defaults(),
+                RocksOptions.small(),
+                1 << 20,
+                0,
+                clock::get,
+                EngineOptions::randomId,
+                Limits.DEFAULT);
+        engine = Engine.open(options, commands, SnapshotSource.NONE);
+    }
+
+    private void follow() {
+        engine.follow();
+        LinkContext context = new LinkContext(
+                engine,
+                commands,
+                new CommandBatch(engine.context(), true),
+                new Network(),
+                onSnapshot::add,
+                () -> ReplicationSettings.defaults(1),
+                clock::get,
+                () -> 0);
+        Voter voter = new Voter(new EngineNode(engine, () -> QuorumSettings.DEFAULTS), VoterState.NONE);
+        link = new ReplicaLink("primary", 1, false, context, voter, reason -> {});
+        link.start();
+        run(onLink);
+    }
+
+    @AfterEach
+    void stop() throws IOException {
+        link.stop();
+        run(onLink);
+        run(onSnapshot);
+        engine.close();
+    }
+
+    /** Stops the node, and makes what a killed process would have left the next data directory. */
+    private void kill() throws IOException {
+        Path left = path.resolve("crash" + ++crashes);
+        LiveCopy.take(directory, left);
+        stop();
+        directory = left;
+    }
+
+    private static void run(Queue<Runnable> tasks) {
+        for (Runnable task = tasks.poll(); task != null; task = tasks.poll()) {
+            task.run();
+        }
+    }
+
+    private void load() {
+        run(onSnapshot);
+        run(onLink);
+    }
+
+    private void receive(ByteBuffer bytes) {
+        connection.received(bytes);
+        run(onLink);
+    }
+
+    private String answer(String text) {
+        sent.setLength(0);
+        receive(ByteBuffer.wrap(Dump.bytes(text)));
+        return sent.toString();
+    }
+
+    /** Answers the handshake, and returns the index of the chunk that the replica asks for, or -1 for none. */
+    private int handshake() {
+        clock.addAndGet(10_000);
+        link.tick();
+        run(onLink);
+        String introduction = answer("+PONG\r\n");
+        answer("+OK\r\n".repeat(introduction.split("REPLCONF", -1).length - 1) + "-ERR no INFO\r\n");
+        Matcher request = REQUEST.matcher(introduction);
+        assertTrue(request.find(), introduction);
+        String position = request.group(1);
+        if (position != null && ChunkPosition.parse(position).isEnd()) {
+            return CHUNKS.size();
+        }
+        return STARTS.stream().map(ChunkPosition::encode).toList().indexOf(position);
+    }
+
+    private void announce(String reason) {
+        answer("+FULLRESYNC " + PRIMARY + " " + OFFSET + "\r\n\n$CHUNKS:token 1 8400 databases " + reason + "\r\n");
+    }
+
+    private void send(int from, int to) {
+        for (Chunk chunk : CHUNKS.subList(from, to)) {
+            receive(ByteBuffer.wrap(new byte[] {'\n'}));
+            receive(chunk.bytes());
+        }
+    }
+
+    private void begin(int chunks) {
+        assertEquals(-1, handshake());
+        announce("requested");
+        send(0, chunks);
+    }
+
+    private void cut() {
+        connection.closed("cut");
+        run(onLink);
+    }
+
+    private void resumeAndComplete(int expectedChunk) throws IOException {
+        assertEquals(expectedChunk, handshake());
+        assertOldData();
+        announce("resumed");
+        send(expectedChunk, CHUNKS.size());
+        load();
+        assertNewData();
+    }
+
+    private void assertOldData() {
+        assertEquals(1, engine.keyspace().state().allKeys());
+    }
+
+    private void assertNewData() throws IOException {
+        assertEquals(LinkState.CONNECTED, link.state());
+        assertEquals(OFFSET, engine.offset());
+        assertEquals(1, engine.keyspace().state().streamDb());
+        assertEquals(KEYS / 2, engine.keyspace().state().expires(1));
+        assertEquals(KEYS, engine.keyspace().state().allKeys());
+        Dump found = new Dump();
+        try (Checkpoint checkpoint = engine.checkpoint()) {
+            checkpoint.drain(found);
+        }
+        assertTrue(EXPECTED.equals(found), "the data differs");
+        assertNothingPartial();
+        Path copy = path.resolve("checked");
+        LiveCopy.take(directory, copy);
+        assertEquals(List.of(), new DirectoryCheck(copy).run().findings());
+    }
+
+    private void assertNothingPartial() throws IOException {
+        assertFalse(Files.exists(directory.resolve("LOADING")));
+        try (Stream<Path> files = Files.list(directory)) {
+            assertEquals(
+                    1,
+                    files.filter(file -> file.getFileName().toString().startsWith("gen-"))
+                            .count());
+        }
+    }
+
+    private Path lastSegment() throws IOException {
+        try (Stream<Path> files = Files.list(directory.resolve("gen-000002/chunks"))) {
+            return files.max(Comparator.naturalOrder()).orElseThrow();
+        }
+    }
+
+    /** Checks that the keys and elements need no compaction: all their files are in RocksDB's last level. */
+    private void assertInLastLevel() throws RocksDBException {
+        RocksTuning tuning = new RocksTuning(RocksOptions.small(), RocksTuning.Purpose.CHECKPOINT);
+        RocksDatabase rows = RocksDatabase.open(directory.resolve("gen-000002/store"), tuning, true);
+        try {
+            for (Family family : List.of(Family.META, Family.ROWS)) {
+                List<Integer> levels = rows.db().getLiveFilesMetaData().stream()
+                        .filter(file -> Dump.text(file.columnFamilyName()).equals(family.columnFamily()))
+                        .map(LiveFileMetaData::level)
+                        .toList();
+                assertTrue(levels.size() >= 4, family + " " + levels);
+                assertEquals(Set.of(6), Set.copyOf(levels), family.toString());
+            }
+        } finally {
+            rows.close();
+        }
+    }
+
+    @Test
+    void pausesReadingWhileLoadingIsBehindAndNeedsNoCompaction() throws Exception {
+        begin(CHUNKS.size() - 1);
+        assertFalse(isReading);
+        clock.addAndGet(3_600_000);
+        link.tick();
+        assertEquals(LinkState.TRANSFER, link.state());
+        load();
+        assertTrue(isReading);
+        send(CHUNKS.size() - 1, CHUNKS.size());
+        load();
+        assertNewData();
+        assertInLastLevel();
+    }
+
+    @Test
+    void resumesAfterKillsBeforeAndAfterSegmentsAreLoaded() throws Exception {
+        begin(0);
+        for (int chunk = 0; chunk < CHUNKS.size(); chunk++) {
+            send(chunk, chunk + 1);
+            if (chunk % 2 == 1) {
+                run(onSnapshot);
+            }
+            kill();
+            start(16);
+            follow();
+            if (chunk + 1 < CHUNKS.size()) {
+                assertEquals(chunk + 1, handshake());
+                announce("resumed");
+            }
+        }
+        load();
+        kill(); // everything is loaded, but the primary has not confirmed it
+        start(16);
+        follow();
+        load();
+        resumeAndComplete(CHUNKS.size());
+        assertInLastLevel();
+    }
+
+    /** The segment's rows are in the store already, because only its commit fails. */
+    @Test
+    void loadsASegmentAgainThatWasNotCommitted() throws Exception {
+        begin(3);
+        load();
+        send(3, CHUNKS.size() - 1);
+        Path blocker = Files.createDirectory(directory.resolve("LOADING.tmp"));
+        run(onSnapshot);
+        Files.delete(blocker);
+        Path left = path.resolve("crash");
+        LiveCopy.take(directory, left);
+        run(onLink);
+        assertEquals(LinkState.CONNECT, link.state());
+        assertNothingPartial();
+        stop();
+        directory = left;
+        start(16);
+        follow();
+        resumeAndComplete(CHUNKS.size() - 1);
+    }
+
+    @Test
+    void resumesEarlierAfterAPowerFailureHasCorruptedTheSpool() throws IOException {
+        begin(3);
+        kill();
+        byte[] bytes = Files.readAllBytes(lastSegment());
+        bytes[bytes.length - 1] ^= 1;
+        Files.write(lastSegment(), bytes);
+        start(16);
+        follow();
+        resumeAndComplete(2);
+    }
+
+    @Test
+    void disconnectsAPeerThatSendsWrongLengthsPositionsOrChecksums() throws IOException {
+        begin(2);
+        ByteBuffer valid = CHUNKS.get(2).bytes();
+        ByteBuffer flipped = ByteBuffer.wrap(valid.array().clone()).put(100, (byte) (valid.get(100) + 1));
+        ByteBuffer huge = ByteBuffer.wrap(valid.array().clone())
+                .putInt(1, Integer.MAX_VALUE)
+                .putInt(5, Integer.MAX_VALUE - 100);
+        CRC32C crc = new CRC32C();
+        crc.update(huge.array(), 0, 37);
+        huge.putInt(37, (int) crc.getValue());
+        List<ByteBuffer> wrong =
+                List.of(flipped, huge, CHUNKS.get(1).bytes(), CHUNKS.get(3).bytes());
+        for (ByteBuffer bytes : wrong) {
+            receive(bytes);
+            assertEquals(LinkState.CONNECT, link.state());
+            assertOldData();
+            assertEquals(2, handshake());
+            announce("resumed");
+        }
+        assertEquals(wrong.size(), link.statistics().corruptChunks());
+        cut();
+        resumeAndComplete(2);
+    }
+
+    @Test
+    void startsOverWithThePrimarysReason() throws IOException {
+        begin(3);
+        load();
+        cut();
+        assertEquals(3, handshake());
+        announce("resume_expired");
+        assertEquals("resume_expired", link.statistics().lastRestartReason());
+        send(0, CHUNKS.size());
+        load();
+        assertNewData();
+    }
+
+    @Test
+    void startsOverIfTheNumberOfDatabasesHasChanged() throws IOException {
+        begin(3);
+        kill();
+        start(8);
+        follow();
+        assertEquals(-1, handshake());
+        assertEquals("unusable_files", link.statistics().lastRestartReason());
+        assertNothingPartial();
+    }
+
+    @Test
+    void rejectsTheResumptionOfAnotherSnapshot() throws IOException {
+        begin(3);
+        cut();
+        assertEquals(3, handshake());
+        answer("+FULLRESYNC " + PRIMARY + " " + (OFFSET + 1) + "\r\n$CHUNKS:token 1 8400 databases resumed\r\n");
+        assertEquals(LinkState.CONNECT, link.state());
+        assertOldData();
+        assertNothingPartial();
+    }
+
+    @Test
+    void deletesThePartialSnapshotAfterAPartialResync() throws IOException {
+        begin(3);
+        cut();
+        assertEquals(3, handshake());
+        answer("+CONTINUE\r\n");
+        assertEquals(LinkState.CONNECTED, link.state());
+        assertNothingPartial();
+    }
+
+    private final class Network implements Connector, PeerChannel {
+        @Override
+        public void connect(String host, int port, Events events) {
+            connection = events;
+            isReading = true;
+            onLink.add(() -> events.connected(this));
+        }
+
+        @Override
+        public void execute(Runnable task) {
+            onLink.add(task);
+        }
+
+        @Override
+        public void send(ByteBuffer bytes) {
+            sent.append(StandardCharsets.ISO_8859_1.decode(bytes));
+        }
+
+        @Override
+        public void send(Region region) {
+            throw new IllegalStateException("a replica sends no WAL");
+        }
+
+        @Override
+        public boolean isWritable() {
+            return true;
+        }
+
+        @Override
+        public void reading(boolean on) {
+            isReading = on;
+        }
+
+        @Override
+        public void close() {}
+
+        @Override
+        public String remoteHost() {
+            return "127.0.0.1";
+        }
+    }
+}
