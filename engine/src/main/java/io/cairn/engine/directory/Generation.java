@@ -18,7 +18,9 @@ import io.cairn.wal.LogIdentity;
 import io.cairn.wal.Wal;
 import java.io.Closeable;
 import java.io.IOException;
+import java.nio.file.AccessMode;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.Objects;
 import java.util.function.Supplier;
@@ -326,9 +328,13 @@ public final class Generation implements Closeable {
     }
 
     private static void requirePart(DataDirectory data, Path part) throws IOException {
-        if (!Files.exists(part)) {
-            throw new IOException(part + " is missing: put it back, or move " + data.root()
-                    + " away and resynchronize from another node");
+        try {
+            part.getFileSystem().provider().checkAccess(part, AccessMode.READ);
+        } catch (NoSuchFileException e) {
+            throw new IOException(
+                    part + " is missing: put it back, or move " + data.root()
+                            + " away and resynchronize from another node",
+                    e);
         }
     }
 

@@ -3,6 +3,8 @@ package io.cairn.snapshot.peer;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -20,7 +22,7 @@ public final class S3Server implements AutoCloseable {
     public static final String SECRET_KEY = "test-secret-key";
 
     private static final PeerProgram RCLONE = new PeerProgram("rclone");
-    private static final Pattern ENDPOINT = Pattern.compile("(http://127\\.0\\.0\\.1:\\d+)/");
+    private static final Pattern ENDPOINT = Pattern.compile("(https?://127\\.0\\.0\\.1:\\d+)/");
 
     private final Path directory;
     private final Process process;
@@ -31,15 +33,15 @@ public final class S3Server implements AutoCloseable {
         this(directory, SECRET_KEY);
     }
 
-    /** Starts a server that expects the given secret key. */
-    public S3Server(Path directory, String secretKey) throws IOException {
+    /** Starts a server that expects the given secret key, with further options of rclone. */
+    public S3Server(Path directory, String secretKey, String... options) throws IOException {
         System.setProperty("aws.accessKeyId", ACCESS_KEY);
         System.setProperty("aws.secretAccessKey", SECRET_KEY);
         System.setProperty("aws.disableEc2Metadata", "true");
         this.directory = directory;
         Files.createDirectories(file(""));
         Path log = directory.resolve("log");
-        process = new ProcessBuilder(
+        List<String> command = new ArrayList<>(List.of(
                         RCLONE.path(),
                         "serve",
                         "s3",
@@ -47,7 +49,9 @@ public final class S3Server implements AutoCloseable {
                         "--addr=127.0.0.1:0",
                         "--auth-key=" + ACCESS_KEY + "," + secretKey,
                         "--config=/dev/null",
-                        "--cache-dir=" + directory.resolve("cache"))
+                        "--cache-dir=" + directory.resolve("cache")));
+        command.addAll(List.of(options));
+        process = new ProcessBuilder(command)
                 .redirectErrorStream(true)
                 .redirectOutput(log.toFile())
                 .start();

@@ -52,7 +52,9 @@ public final class RestoredData implements Closeable {
     /** Opens an existing data directory. */
     public static RestoredData open(Configuration configuration) throws IOException {
         EngineOptions options = new EngineSettings(configuration).options();
-        if (!Files.exists(options.directory().resolve("CURRENT"))) {
+        Path current = options.directory().resolve("CURRENT");
+        // If neither exists nor notExists holds, the directory is unreadable, which opening it reports.
+        if (Files.notExists(current) || Files.isRegularFile(options.directory())) {
             throw new IOException(options.directory() + " is not a data directory");
         }
         return new RestoredData(configuration, Engine.open(options, FileCommands.ofLog(), SnapshotSource.NONE));

@@ -5,6 +5,7 @@ import io.cairn.server.tool.Console;
 import io.cairn.server.tool.Examples;
 import io.cairn.server.tool.Json;
 import io.cairn.server.tool.JsonOption;
+import io.cairn.server.tool.RefusedException;
 import io.cairn.server.tool.ServerAddress;
 import io.cairn.server.tool.ServerSession;
 import java.io.IOException;
@@ -50,6 +51,9 @@ final class TakeCommand implements Callable<Integer> {
     public Integer call() throws IOException {
         String there = location;
         try (ServerSession connection = server.connect()) {
+            if (there != null) {
+                requireLogin(connection);
+            }
             String name = there == null
                     ? connection.call("BACKUP")
                     : connection.call("BACKUP", "TO", Archive.make(there).location());
@@ -59,6 +63,17 @@ final class TakeCommand implements Callable<Integer> {
                 console.line(name);
             }
             return 0;
+        }
+    }
+
+    /** A missing password or client certificate shows only in the first reply, which must precede any new file. */
+    private static void requireLogin(ServerSession connection) throws IOException {
+        try {
+            connection.call("PING");
+        } catch (RefusedException e) {
+            if (e.error().startsWith("NOAUTH") || e.error().contains("requires TLS")) {
+                throw e; // Other refusals, such as a missing permission for PING, need not apply to BACKUP.
+            }
         }
     }
 }
