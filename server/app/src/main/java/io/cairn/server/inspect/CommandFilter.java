@@ -10,6 +10,7 @@ import io.cairn.server.pubsub.Broker;
 import io.cairn.server.replay.ReplicatedCommands;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
@@ -26,6 +27,7 @@ final class CommandFilter {
     static final long ANY_DB = -1;
 
     private static final Set<String> FRAMING = Set.of("SELECT", "PING", "REPLCONF", "MULTI", "EXEC");
+    private static final byte[] RECORD_PREFIX = "cairn:".getBytes(StandardCharsets.US_ASCII);
     private static final Set<String> ALL_DATABASES = Set.of("FLUSHALL", "SWAPDB");
 
     /** Key counts and keywords are short and come early, so this much of a command determines its key positions. */
@@ -74,13 +76,20 @@ final class CommandFilter {
         return patterns.isEmpty() || name.equals("FLUSHDB") || hasMatchingKey(command);
     }
 
-    /** A PING with an argument records a change of cluster slots. */
-    private static boolean isNoise(LoggedCommand command) {
+    private static boolean isNoise(LoggedCommand command) throws IOException {
         return switch (command.name()) {
             case "SELECT", "REPLCONF" -> true;
-            case "PING" -> command.count() == 1;
+            case "PING" -> !isRecord(command);
             default -> false;
         };
+    }
+
+    /** Whether a PING records a change of cluster slots or a replica check, and not just the committed offset. */
+    private static boolean isRecord(LoggedCommand ping) throws IOException {
+        ping.rewind();
+        return ping.nextArgument()
+                && ping.nextArgument()
+                && Arrays.equals(ping.read(RECORD_PREFIX.length), RECORD_PREFIX);
     }
 
     private boolean hasMatchingKey(LoggedCommand command) throws IOException {

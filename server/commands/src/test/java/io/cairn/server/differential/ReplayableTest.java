@@ -3,7 +3,6 @@ package io.cairn.server.differential;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.cairn.engine.keyspace.Limits;
-import io.cairn.engine.keyspace.MetaRow;
 import io.cairn.engine.keyspace.SystemRows;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.ReadOptions;
@@ -11,7 +10,8 @@ import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.memory.MemoryRowStore;
 import io.cairn.engine.types.StoredValues;
 import io.cairn.server.command.Reply;
-import io.cairn.snapshot.digest.DumpDigest;
+import io.cairn.snapshot.digest.KeyDigest;
+import io.cairn.snapshot.digest.KeyDigests;
 import io.cairn.wal.simulation.Seeded;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -64,7 +64,7 @@ final class ReplayableTest {
             clock.addAndGet(1L << random.nextInt(40));
             again.limits(limits(random));
             again.applyLogOf(primary);
-            assertEquals(digests(first), digests(second));
+            assertEquals(digests(first, clock.get()), digests(second, clock.get()));
         }
     }
 
@@ -84,18 +84,20 @@ final class ReplayableTest {
                 1 + random.nextInt(20));
     }
 
-    /** Each key with its type and what its value comes to. */
-    private static Map<String, String> digests(MemoryRowStore store) throws IOException {
+    /** The digest of each key, without the idempotent messages that have expired by the given time. */
+    private static Map<String, String> digests(MemoryRowStore store, long nowMillis) throws IOException {
         Map<String, String> digests = new TreeMap<>();
+        KeyDigests sink = new KeyDigests(nowMillis) {
+            @Override
+            protected void key(int namespace, byte[] key, KeyDigest digest) {
+                digests.put(namespace + " " + Answers.text(key), digest.toString());
+            }
+        };
         try (RowCursor keys = store.cursor(Family.META, SystemRows.EMPTY, null, ReadOptions.DISK)) {
             for (keys.seekToFirst(); keys.valid(); keys.next()) {
                 int namespace = ByteBuffer.wrap(keys.key()).getInt();
                 byte[] key = Arrays.copyOfRange(keys.key(), Integer.BYTES, keys.key().length);
-                DumpDigest digest = new DumpDigest();
-                StoredValues.drain(namespace, key, keys.value(), store, digest);
-                digests.put(
-                        namespace + " " + Answers.text(key),
-                        MetaRow.type(keys.value()) + " " + digest.sum().hex());
+                StoredValues.drain(namespace, key, keys.value(), store, sink);
             }
         }
         return digests;

@@ -90,8 +90,8 @@ class CheckReplicasIT {
     }
 
     private static void awaitOnline(Member primary, Member replica) throws IOException {
-        awaitInfo(primary.client, "port=" + replica.port() + ",state=online");
         awaitInStep(primary.client, replica.client);
+        awaitInfo(primary.client, "port=" + replica.port() + ",state=online");
     }
 
     private static CommandRun check(int port, Object... args) {
@@ -366,7 +366,7 @@ class CheckReplicasIT {
     }
 
     @Test
-    void releasesCheckpointsOnARoleChangeAndAFullResync() throws IOException {
+    void releasesCheckpointsOnARoleChangeAFullResyncAndAFullDisk() throws IOException {
         Member primary = start();
         Member replica = replicaOf(primary);
         primary.client.succeed("SET", "large", "x".repeat(200_000));
@@ -388,6 +388,11 @@ class CheckReplicasIT {
         String line = linesOf(replica.port(), running.join().exited(1)).get(0);
         assertTrue(line.matches(".*(full resync is in progress|data was replaced)"), line);
         awaitOnline(primary, replica);
+
+        running = slowCheck(primary, replica);
+        primary.client.succeed("CONFIG", "SET", "min-free-disk-bytes", "1000000gb");
+        String report = running.join().exited(1).out();
+        assertTrue(report.contains("the disk is nearly full"), report);
         awaitReleased(primary, replica);
         assertEquals("0", primary.info("replica_check_last_time"));
     }
@@ -415,6 +420,22 @@ class CheckReplicasIT {
 
     private static void assertRefused(String reason, Object reply) {
         assertTrue(Objects.toString(reply).contains(reason), Objects.toString(reply));
+    }
+
+    @Test
+    void worksWithSynchronousReplicationAndShowsInTheLog() throws IOException {
+        Member primary = start("--engine", "memory", "--min-replicas-to-ack", "1");
+        replicaOf(primary, "--engine", "memory");
+        awaitInfo(primary.client, "quorum_state:ok");
+        primary.client.succeed("SET", "a", 1);
+        check(primary.port()).exited(0);
+        Path data = primary.server.directory();
+        await(
+                "the committed offset is logged",
+                () -> CommandRun.of("log", data, "--command", "PING").out().matches("(?s).*PING \"[0-9]+\".*"));
+        List<String> lines = CommandRun.of("log", data).exited(0).out().lines().toList();
+        assertEquals(2, lines.size(), lines::toString);
+        assertTrue(lines.get(1).matches(".* PING \"cairn:check [0-9a-f-]+\""), lines::toString);
     }
 
     @Test
