@@ -42,14 +42,14 @@ public final class S3Server implements AutoCloseable {
         Files.createDirectories(file(""));
         Path log = directory.resolve("log");
         List<String> command = new ArrayList<>(List.of(
-                        RCLONE.path(),
-                        "serve",
-                        "s3",
-                        directory.resolve("buckets").toString(),
-                        "--addr=127.0.0.1:0",
-                        "--auth-key=" + ACCESS_KEY + "," + secretKey,
-                        "--config=/dev/null",
-                        "--cache-dir=" + directory.resolve("cache")));
+                RCLONE.path(),
+                "serve",
+                "s3",
+                directory.resolve("buckets").toString(),
+                "--addr=127.0.0.1:0",
+                "--auth-key=" + ACCESS_KEY + "," + secretKey,
+                "--config=/dev/null",
+                "--cache-dir=" + directory.resolve("cache")));
         command.addAll(List.of(options));
         process = new ProcessBuilder(command)
                 .redirectErrorStream(true)

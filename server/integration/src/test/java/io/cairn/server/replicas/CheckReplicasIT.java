@@ -8,6 +8,7 @@ import static io.cairn.snapshot.peer.Await.field;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.gson.JsonObject;
@@ -159,12 +160,11 @@ class CheckReplicasIT {
     void raisesNoFalseAlarmUnderWrites(long seed) throws IOException {
         Member primary = start("--stream-idmp-duration", "1");
         primary.client.succeed("FUNCTION", "LOAD", LIBRARY);
+        primary.client.succeed("SETBIT", "sparse", 1 << 20, 1);
         Member executing = replicaOf(
                 primary,
                 "--engine",
                 "memory",
-                "--hll-sparse-max-bytes",
-                "0",
                 "--hash-max-listpack-entries",
                 "2",
                 "--zset-max-listpack-entries",
@@ -207,12 +207,27 @@ class CheckReplicasIT {
             if (i % 100 == 0) {
                 primary.client.succeed("SELECT", random.nextInt(16));
                 primary.client.succeed("SET", "brief:" + random.nextInt(1000), i, "PX", 1 + random.nextInt(200));
+                primary.client.succeed("SET", "long:" + i % 7, "v".repeat(random.nextInt(20_000)));
                 primary.client.succeed("HSETEX", "fields", "PX", 1 + random.nextInt(200), "FIELDS", 1, i, i);
                 primary.client.succeed("XADD", "sent", "IDMP", random.nextInt(3), random.nextInt(5), "*", "f", i);
             }
             primary.client.call(
                     (Object[]) generators.get(random.nextInt(generators.size())).next(random));
         }
+    }
+
+    /** The random test cannot vary this limit, because APPEND or SETBIT on a HyperLogLog would really diverge. */
+    @Test
+    void ignoresTheEncodingOfHyperLogLogs() throws IOException {
+        Member primary = start("--engine", "memory");
+        Member replica = replicaOf(primary, "--engine", "memory", "--hll-sparse-max-bytes", "0");
+        for (int i = 0; i < 300; i++) {
+            primary.client.succeed("PFADD", "visitors:" + i % 2, i);
+        }
+        primary.client.succeed("PFCOUNT", "visitors:0");
+        primary.client.succeed("PFMERGE", "all", "visitors:0", "visitors:1");
+        check(primary.port()).exited(0);
+        assertNotEquals(primary.client.call("STRLEN", "all"), replica.client.call("STRLEN", "all"));
     }
 
     @Test

@@ -66,7 +66,8 @@ final class BackupAccessIT {
         command.addAll(JavaCommand.of(allFlags, Cairn.class.getName(), words));
         Path out = directory.resolve("out");
         Path messages = directory.resolve("messages");
-        ProcessBuilder builder = new ProcessBuilder(command).redirectOutput(out.toFile()).redirectError(messages.toFile());
+        ProcessBuilder builder =
+                new ProcessBuilder(command).redirectOutput(out.toFile()).redirectError(messages.toFile());
         builder.environment().keySet().removeIf(name -> name.startsWith("AWS_"));
         builder.environment().put("AWS_EC2_METADATA_DISABLED", "true");
         builder.environment().put("AWS_CONFIG_FILE", empty.toString());
@@ -86,7 +87,8 @@ final class BackupAccessIT {
         Path store = directory.resolve("trusted.p12");
         try (InputStream ca = Files.newInputStream(directory.resolve("ca.crt"));
                 OutputStream out = Files.newOutputStream(store)) {
-            trusted.setCertificateEntry("ca", CertificateFactory.getInstance("X.509").generateCertificate(ca));
+            trusted.setCertificateEntry(
+                    "ca", CertificateFactory.getInstance("X.509").generateCertificate(ca));
             trusted.store(out, "password".toCharArray());
         }
         List<String> trust =
@@ -106,7 +108,9 @@ final class BackupAccessIT {
             variables.put("AWS_SECRET_ACCESS_KEY", S3Server.SECRET_KEY);
             assertEquals(
                     ToolRun.succeed("verify", s3.file("a")),
-                    child(List.of(), trust, variables, "verify", "s3://backups/a").exited(0).out());
+                    child(List.of(), trust, variables, "verify", "s3://backups/a")
+                            .exited(0)
+                            .out());
             CommandRun.of("backup", "verify", s3.url("a")).exited(1).assertOneLine("TLS connection", "trust store");
         }
     }
@@ -125,7 +129,8 @@ final class BackupAccessIT {
         Map<String, List<Object>> refusals = Map.of(
                 "wrong password", List.of("-p", port, "-a", "guess"),
                 "Give the password", List.of("-p", port, "-a", ""),
-                "give --cert and --key", List.of("-p", tlsPort, "-a", "", "--tls", "--cacert", directory.resolve("ca.crt")));
+                "give --cert and --key",
+                        List.of("-p", tlsPort, "-a", "", "--tls", "--cacert", directory.resolve("ca.crt")));
         List<List<Object>> commands = List.of(
                 List.of("backup", "flush"),
                 List.of("backup", "take", unused),
