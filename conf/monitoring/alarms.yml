@@ -79,11 +79,11 @@ groups:
           description: "These clients do not know whether their writes took effect. Check the disks and the network of the replicas."
 
       - alert: CairnReplicaDiffers
-        expr: cairn_replica_check_different_keys > 0
+        expr: cairn_replica_check_different_replicas > 0
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }}: {{ $value }} keys differ between a primary and its replicas"
-          description: "cairn check-replicas lists them. Rewrite them on the primary or resynchronize the replica, then run it again."
+          summary: "{{ $labels.instance }}: a replica differs from its primary"
+          description: "cairn check-replicas lists the keys. Rewrite them on the primary or resynchronize the replica, then run it again."
 
       - alert: CairnReplicaMayNotStayAway
         expr: cairn_replica_absence_seconds < 3600

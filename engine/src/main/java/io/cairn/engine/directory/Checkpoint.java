@@ -5,13 +5,18 @@ import io.cairn.engine.keyspace.AppliedState;
 import io.cairn.engine.keyspace.Keyspace;
 import io.cairn.engine.keyspace.SystemRows;
 import io.cairn.engine.rows.Family;
+import io.cairn.engine.rows.MetaKey;
+import io.cairn.engine.rows.ReadOptions;
+import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowView;
 import io.cairn.engine.rows.StorageException;
 import io.cairn.engine.types.Libraries;
+import io.cairn.engine.types.StoredValues;
 import io.cairn.wal.Pin;
 import io.cairn.wal.Wal;
 import java.io.Closeable;
 import java.io.IOException;
+import java.io.InterruptedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.BitSet;
@@ -34,8 +39,6 @@ import org.jspecify.annotations.Nullable;
 public final class Checkpoint implements Closeable {
     /** Files that are private to the process that has the row store open. */
     private static final Pattern PRIVATE_FILES = Pattern.compile("LOG.*|LOCK|BOOT|[0-9]+\\.log");
-
-    private static final int RANGE_BYTES = 64 << 10;
 
     private final Path path;
     private final RowView view;
@@ -163,23 +166,27 @@ public final class Checkpoint implements Closeable {
     }
 
     /**
-     * Sends keys to the sink in key order, starting at {@code first}, for as long as {@code continues} accepts them.
+     * Sends keys to the sink in key order, starting at {@code first}, for as long as {@code continues} accepts them. A
+     * value is read only after its key has been accepted, so the caller knows which key an error concerns.
      *
      * @param space a database, or a slot in cluster mode
      * @return the key that was not accepted, or null if there are no more keys
      */
     public byte @Nullable [] drain(int space, byte[] first, Predicate<byte[]> continues, EntrySink sink)
             throws IOException {
-        BitSet only = new BitSet();
-        only.set(space);
-        try (KeyScan scan = new KeyScan(view, state, only, space, first, () -> abandoned)) {
-            for (KeyRange range = scan.next(RANGE_BYTES); range != null; range = scan.next(RANGE_BYTES)) {
-                for (KeyRange.Key key : range.keys()) {
-                    if (!continues.test(key.name())) {
-                        return key.name();
-                    }
-                    range.drain(key, sink);
+        int db = state.hasSlots() ? 0 : space;
+        int namespace = state.namespace(space);
+        byte[] end = SystemRows.namespaceStart(namespace + 1);
+        try (RowCursor rows = view.cursor(Family.META, MetaKey.of(namespace, first), end, ReadOptions.DISK_ONCE)) {
+            for (rows.seekToFirst(); rows.valid(); rows.next()) {
+                if (abandoned) {
+                    throw new InterruptedIOException("checkpoint read was cancelled");
                 }
+                byte[] key = MetaKey.name(rows.key());
+                if (!continues.test(key)) {
+                    return key;
+                }
+                StoredValues.drain(db, key, rows.value(), view, sink);
             }
         }
         return null;

@@ -47,6 +47,7 @@ public abstract class KeyDigests implements EntrySink {
     private byte[] key = {};
     private long expireAtMillis;
     private ValueType type = ValueType.STRING;
+    private long declaredElements;
     private long elements;
     private long sumHigh;
     private long sumLow;
@@ -110,6 +111,7 @@ public abstract class KeyDigests implements EntrySink {
         this.key = key;
         this.expireAtMillis = expireAtMillis;
         this.type = type;
+        declaredElements = count;
         elements = 0;
         sumHigh = 0;
         sumLow = 0;
@@ -214,6 +216,10 @@ public abstract class KeyDigests implements EntrySink {
 
     @Override
     public final void end() {
+        if (declaredElements != UNKNOWN_COUNT && declaredElements != elements) {
+            keyHash.add(elements); // The stored count is wrong, and it is what SCARD or HLEN returns.
+            elements = declaredElements;
+        }
         keyHash.add(elements).add(sumHigh).add(sumLow).finish();
         key(db, key, new KeyDigest(type.typeName(), expireAtMillis, elements, keyHash.high(), keyHash.low()));
     }

@@ -188,6 +188,16 @@ class DigestTest {
     }
 
     @Test
+    void seesAWrongElementCount() throws IOException {
+        DumpDiff diff = new DumpDiff();
+        put(diff.left(), "k", ValueType.SET, -1, "a");
+        diff.right().begin(7, Dump.bytes("k"), -1, ValueType.SET, 2);
+        diff.right().element(Dump.bytes("a"));
+        diff.right().end();
+        assertEquals(List.of("db=7 key=k set elements left=1 right=2"), diff.differences(10));
+    }
+
+    @Test
     void seesFieldExpiryAndFunctionLibraries() throws IOException {
         DumpDiff diff = new DumpDiff();
         for (long expiry : new long[] {-1, 5}) {

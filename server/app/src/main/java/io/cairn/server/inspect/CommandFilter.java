@@ -87,9 +87,8 @@ final class CommandFilter {
     /** Whether a PING records a change of cluster slots or a replica check, and not just the committed offset. */
     private static boolean isRecord(LoggedCommand ping) throws IOException {
         ping.rewind();
-        return ping.nextArgument()
-                && ping.nextArgument()
-                && Arrays.equals(ping.read(RECORD_PREFIX.length), RECORD_PREFIX);
+        ping.nextArgument(); // the name
+        return ping.nextArgument() && Arrays.equals(ping.read(RECORD_PREFIX.length), RECORD_PREFIX);
     }
 
     private boolean hasMatchingKey(LoggedCommand command) throws IOException {

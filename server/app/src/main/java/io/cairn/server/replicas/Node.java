@@ -12,6 +12,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.NavigableMap;
 import java.util.TreeMap;
+import java.util.regex.Pattern;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -51,6 +52,7 @@ final class Node implements Closeable {
     }
 
     private static final Logger LOG = LoggerFactory.getLogger(Node.class);
+    private static final Pattern CONTROL = Pattern.compile("\\p{Cc}");
 
     private final ServerSession session;
     private final String address;
@@ -124,7 +126,7 @@ final class Node implements Closeable {
     }
 
     private String text(List<?> reply, int index) throws IOException {
-        return new String(bytes(reply, index), StandardCharsets.US_ASCII);
+        return printable(new String(bytes(reply, index), StandardCharsets.UTF_8));
     }
 
     private byte[] bytes(List<?> reply, int index) throws IOException {
@@ -140,10 +142,14 @@ final class Node implements Closeable {
 
     /** The cause of a failure, as part of a line. */
     static String reason(IOException e) {
-        String text = e instanceof RefusedException refused && refused.error().startsWith("ERR ")
-                ? refused.error().substring("ERR ".length())
-                : Main.reason(e);
-        return text.replaceAll("\\p{Cc}", "?");
+        return printable(
+                e instanceof RefusedException refused && refused.error().matches("(ERR|CORRUPT) .*")
+                        ? refused.error().split(" ", 2)[1]
+                        : Main.reason(e));
+    }
+
+    private static String printable(String text) {
+        return CONTROL.matcher(text).replaceAll("?");
     }
 
     @Override

@@ -1,6 +1,7 @@
 package io.cairn.server.replicas;
 
 import io.cairn.server.replicas.Report.Verdict;
+import io.cairn.server.tool.RefusedException;
 import io.cairn.snapshot.digest.Difference;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -23,7 +24,8 @@ final class Replica {
     private final List<Difference> differences = new ArrayList<>();
     private @Nullable Node node;
     private Verdict verdict = Verdict.EQUAL;
-    private @Nullable String reason;
+    private @Nullable String reason; // why it was excluded
+    private @Nullable String finding; // a difference that concerns no single key
     private long differentKeys;
 
     Replica(String address) {
@@ -50,6 +52,9 @@ final class Replica {
                 step.run(node);
             }
         } catch (IOException e) {
+            if (e instanceof RefusedException refused && refused.error().startsWith("CORRUPT ")) {
+                finding = "its keys cannot be read";
+            }
             exclude(Verdict.FAILED, Node.reason(e));
         }
     }
@@ -77,11 +82,22 @@ final class Replica {
         }
     }
 
+    long differentKeys() {
+        return differentKeys;
+    }
+
+    /** Notes the key count of its checkpoint, given that of the primary. */
+    void counted(long keys, long ofPrimary) {
+        finding = keys == ofPrimary ? null : "it counts " + keys + " keys, and the primary " + ofPrimary;
+    }
+
     Report.Replica report() {
+        boolean isDifferent = differentKeys > 0 || finding != null;
+        String incomplete = isDifferent && reason != null ? "the check was not completed: " + reason : reason;
         return new Report.Replica(
                 address,
-                differentKeys > 0 ? Verdict.DIFFERENT : verdict,
-                reason,
+                isDifferent ? Verdict.DIFFERENT : verdict,
+                finding == null ? incomplete : finding + (incomplete == null ? "" : "; " + incomplete),
                 differentKeys,
                 List.copyOf(differences));
     }

@@ -35,7 +35,7 @@ record Report(List<Shard> shards) {
     /**
      * The result for one replica.
      *
-     * @param reason why it was not checked, or not completely
+     * @param reason why it was not checked completely, or a difference that concerns no single key
      * @param differences the first of the different keys
      */
     record Replica(
@@ -85,8 +85,8 @@ record Report(List<Shard> shards) {
         return switch (replica.verdict()) {
             case EQUAL -> "equal";
             case DIFFERENT ->
-                "DIFFERENT in " + keys(replica.differentKeys())
-                        + (replica.reason() == null ? "" : ", and the rest was not checked: " + replica.reason());
+                "DIFFERENT" + (replica.differentKeys() == 0 ? "" : " in " + keys(replica.differentKeys()))
+                        + (replica.reason() == null ? "" : ": " + replica.reason());
             case UNSUPPORTED, FAILED -> "not checked: " + replica.reason();
         };
     }

@@ -141,7 +141,9 @@ final class ShardCheck {
         }
         if (!own.format().equals(reference.format())) {
             replica.exclude(Verdict.UNSUPPORTED, "it differs from the primary in cluster-enabled or digest version");
+            return;
         }
+        replica.counted(own.keys(), reference.keys());
         // What has expired by the latest of the clocks may already be deleted on some node.
         nowMillis = Math.max(nowMillis, own.nowMillis());
     }
@@ -175,9 +177,14 @@ final class ShardCheck {
             }
         }));
         for (Replica replica : different) {
+            long known = replica.differentKeys();
             byte[] at = from;
             while (replica.isActive() && !Arrays.equals(at, range.end())) {
                 at = comparePage(primary, replica, at, range.end());
+            }
+            if (replica.differentKeys() == known) {
+                replica.exclude(
+                        Verdict.FAILED, "a range differed only when first read; check both nodes' memory and disks");
             }
         }
         comparedKeys.addAndGet(range.keys());

@@ -8,14 +8,18 @@ import static io.cairn.snapshot.peer.Await.field;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertLinesMatch;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.gson.JsonObject;
 import io.cairn.engine.keyspace.KeyHash;
 import io.cairn.engine.keyspace.Keyspace;
+import io.cairn.engine.keyspace.MetaRow;
+import io.cairn.engine.keyspace.SystemRows;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.ReadOptions;
+import io.cairn.engine.rows.RowCursor;
 import io.cairn.server.differential.CommandGenerator;
 import io.cairn.server.differential.Families;
 import io.cairn.server.differential.NewerGenerator;
@@ -288,6 +292,60 @@ class CheckReplicasIT {
         assertEquals("0", primary.info("replica_check_different_keys"));
     }
 
+    /** Deletes the first row of a column family from the given prefix on, bypassing the WAL. */
+    private static void loseRow(Member node, Family family, byte[] from) {
+        Keyspace keyspace = node.server.context().keyspace();
+        byte[] key;
+        try (RowCursor rows = keyspace.store().cursor(family, from, null, ReadOptions.DISK)) {
+            rows.seekToFirst();
+            key = rows.key();
+        }
+        keyspace.maintain(rows -> rows.delete(family, key));
+    }
+
+    @Test
+    void namesValuesThatHaveLostARowAndContinues() throws IOException {
+        Member primary = start("--engine", "memory");
+        Member replica = replicaOf(primary, "--engine", "memory");
+        for (int i = 0; i < 600; i++) {
+            primary.client.succeed("SADD", "set", "member " + i);
+        }
+        primary.client.succeed("XADD", "log", "1-1", "f", "v");
+        primary.client.succeed("SET", "z", 1);
+        awaitInStep(primary.client, replica.client);
+        Keyspace keyspace = replica.server.context().keyspace();
+        int namespace = keyspace.state().namespace(0);
+        for (String key : List.of("log", "set")) {
+            byte[] name = key.getBytes(UTF_8);
+            byte[] row = keyspace.store().meta(KeyHash.of(namespace, name), namespace, name, ReadOptions.DISK);
+            loseRow(replica, Family.ROWS, SystemRows.versionStart(MetaRow.version(Objects.requireNonNull(row))));
+        }
+        corrupt(replica, 0, "z", "missing");
+
+        List<String> lines = linesOf(replica.port(), check(primary.port()).exited(3));
+        assertLinesMatch(
+                List.of(
+                        "DIFFERENT in 3 keys",
+                        "db=0 key=log type primary=stream replica=unreadable \\(.* has 0 entries .*\\)",
+                        "db=0 key=set set value differs elements=600",
+                        "db=0 key=z only on the primary"),
+                lines);
+        assertEquals("1", replica.info("replica_check_different_replicas"));
+    }
+
+    @Test
+    void reportsAWrongKeyCount() throws IOException {
+        Member primary = start("--engine", "memory");
+        Member replica = replicaOf(primary, "--engine", "memory");
+        primary.client.succeed("MSET", "a", 1, "b", 1);
+        awaitInStep(primary.client, replica.client);
+        corrupt(replica, 0, "a", "missing");
+        primary.client.succeed("SET", "a", 2); // The replica counts the key a second time.
+        assertEquals(
+                List.of("DIFFERENT: it counts 3 keys, and the primary 2"),
+                linesOf(replica.port(), check(primary.port()).exited(3)));
+    }
+
     @Test
     void checksAllShardsOfACluster() throws IOException {
         List<Member> nodes = new ArrayList<>();
@@ -419,7 +477,7 @@ class CheckReplicasIT {
         try (RespClient tool = new RespClient(primary.port())) {
             tool.succeed("REPLCHECK", "START", "first", 1000, 100_000);
             await("it has a checkpoint", () -> !tool.list("REPLCHECK", "POLL").isEmpty());
-            assertEquals(1, checkpoints(primary));
+            assertTrue(checkpoints(primary) > 0);
             assertRefused("no check is in progress on this connection", primary.client.call("REPLCHECK", "POLL"));
             assertRefused("invalid position", tool.call("REPLCHECK", "KEYS", 0, "x", ""));
         }

@@ -90,9 +90,9 @@ tests:
           - {labels: '{alertname="CairnWritesInDoubt", instance="a"}', value: 1}
   - interval: 1m
     input_series:
-      - {series: 'cairn_replica_check_different_keys{instance="a"}', values: '0x15 3x15'}
+      - {series: 'cairn_replica_check_different_replicas{instance="a"}', values: '0x15 3x15'}
       - {series: 'cairn_problem{instance="a", problem="replica_differs", severity="critical"}', values: '1x30'}
-      - {series: 'cairn_replica_check_different_keys{instance="b"}', values: '3x15 0x15'}
+      - {series: 'cairn_replica_check_different_replicas{instance="b"}', values: '3x15 0x15'}
     promql_expr_test:
       - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
         eval_time: 20m

@@ -232,12 +232,11 @@ record Health(List<Problem> problems) {
 
     private static void replicaCheck(InfoValues snapshot, List<Problem> found) {
         if (snapshot.number("replica_check_different_replicas") > 0) {
-            long keys = snapshot.number("replica_check_different_keys");
             critical(
                     found,
                     "replica_differs",
-                    "The last replica check found " + keys + (keys == 1 ? " key that differs" : " keys that differ")
-                            + " between a primary and a replica.",
+                    "The last replica check found that a replica differs from its primary (different keys: "
+                            + snapshot.number("replica_check_different_keys") + ").",
                     "Run cairn check-replicas to list the keys. Rewrite them on the primary or resynchronize the replica,"
                             + " then run it again.");
         }

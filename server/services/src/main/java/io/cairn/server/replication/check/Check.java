@@ -1,6 +1,7 @@
 package io.cairn.server.replication.check;
 
 import io.cairn.engine.directory.Checkpoint;
+import io.cairn.engine.rows.CorruptStoreException;
 import io.cairn.server.command.CommandException;
 import io.cairn.server.command.Reply;
 import io.cairn.snapshot.digest.KeyDigests;
@@ -49,6 +50,7 @@ final class Check {
     private @Nullable Request request;
     private @Nullable Reply result;
     private @Nullable String endReason;
+    private boolean isCorrupt; // the check ended because the keys could not be read
     private long heardNanos = System.nanoTime();
     private long offset;
 
@@ -99,7 +101,7 @@ final class Check {
     /** Notes that the client is alive, and fails if the check has ended. */
     synchronized void heard() {
         if (hasEnded()) {
-            throw new CommandException("ERR the check was aborted: " + endReason);
+            throw new CommandException((isCorrupt ? "CORRUPT " : "ERR the check was aborted: ") + endReason);
         }
         heardNanos = System.nanoTime();
     }
@@ -159,15 +161,20 @@ final class Check {
                         .read(next.from, next.to));
             }
         } catch (IOException | RuntimeException | OutOfMemoryError e) {
-            if (!hasEnded()) {
-                LOG.warn("replica check failed id={}", id, e);
-            }
-            end(e.getMessage() == null ? e.toString() : e.getMessage());
+            failed(e);
         } finally {
             end("an internal error occurred");
             synchronized (this) {
                 LOG.info("replica check ended id={} offset={} reason=\"{}\"", id, offset, endReason);
             }
+        }
+    }
+
+    private synchronized void failed(Throwable e) {
+        if (!hasEnded()) {
+            LOG.warn("replica check failed id={}", id, e);
+            isCorrupt = e instanceof CorruptStoreException;
+            end(e.getMessage() == null ? e.toString() : e.getMessage());
         }
     }
 
@@ -179,7 +186,7 @@ final class Check {
         completed(Reply.array(List.of(
                 Reply.bulk(format),
                 Reply.integer(offset),
-                Reply.integer(checkpoint.keys()),
+                Reply.integer(RangeDigest.countedKeys(checkpoint.state())),
                 Reply.integer(System.currentTimeMillis()))));
     }
 

@@ -3,6 +3,8 @@ package io.cairn.server.replication.check;
 import io.cairn.engine.directory.Checkpoint;
 import io.cairn.engine.entry.SlotRanges;
 import io.cairn.engine.keyspace.AppliedState;
+import io.cairn.engine.rows.CorruptStoreException;
+import io.cairn.engine.rows.StorageException;
 import io.cairn.server.command.Reply;
 import io.cairn.snapshot.digest.KeyDigest;
 import io.cairn.snapshot.digest.KeyDigests;
@@ -11,6 +13,9 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Digests the keys of a checkpoint between two positions. Positions are ordered as unsigned bytes, and mean the same on
@@ -55,6 +60,7 @@ final class RangeDigest extends KeyDigests {
     private final Throttle throttle;
     private final List<Reply> page = new ArrayList<>();
     private int space;
+    private byte @Nullable [] current; // the key whose value is being read
     private long keys;
     private long bytes;
     private long nameBytes;
@@ -94,23 +100,66 @@ final class RangeDigest extends KeyDigests {
             checkpoint.drainLibraries(this);
         }
         AppliedState state = checkpoint.state();
-        int last = Math.min(space(to), (state.hasSlots() ? SlotRanges.SLOTS : state.databases()) - 1);
-        byte[] toName = name(to);
+        int last = Math.min(space(to), spaces(state) - 1);
         for (space = Math.max(0, space(from)); space <= last; space++) {
-            if (state.hasSlots() && state.imports().lost().get(space)) {
-                continue; // These keys await deletion, and a full resync does not transfer them.
+            if (isLost(state, space)) {
+                continue;
             }
-            boolean endsHere = space == space(to);
-            byte[] stop = checkpoint.drain(
-                    space,
-                    space == space(from) ? name(from) : new byte[0],
-                    key -> !isFull() && (!endsHere || Arrays.compareUnsigned(key, toName) < 0),
-                    this);
+            byte[] stop = drain(space == space(from) ? name(from) : new byte[0], space == space(to) ? name(to) : null);
             if (stop != null) {
                 return position(space, stop);
             }
         }
         return END;
+    }
+
+    /** The keys of a lost slot await deletion, and a full resync does not transfer them. */
+    private static boolean isLost(AppliedState state, int slot) {
+        return state.hasSlots() && state.imports().lost().get(slot);
+    }
+
+    /** The number of keys that all ranges together should have, according to the node's counters. */
+    static long countedKeys(AppliedState state) {
+        return IntStream.range(0, spaces(state))
+                .filter(each -> !isLost(state, each))
+                .mapToLong(state::keysOf)
+                .sum();
+    }
+
+    private static int spaces(AppliedState state) {
+        return state.hasSlots() ? SlotRanges.SLOTS : state.databases();
+    }
+
+    /** Digests keys of the current space, and returns the first one that it has left out, if there is one. */
+    private byte @Nullable [] drain(byte[] from, byte @Nullable [] to) throws IOException {
+        byte[] first = from;
+        while (true) {
+            try {
+                return checkpoint.drain(space, first, key -> accepts(key, to), this);
+            } catch (RuntimeException e) {
+                byte[] key = current;
+                if (key == null) {
+                    throw e; // The keys themselves cannot be read.
+                }
+                unreadable(key, e);
+                first = Arrays.copyOf(key, key.length + 1);
+            }
+        }
+    }
+
+    private boolean accepts(byte[] key, byte @Nullable [] to) {
+        boolean isAccepted = !isFull() && (to == null || Arrays.compareUnsigned(key, to) < 0);
+        current = isAccepted ? key : null;
+        return isAccepted;
+    }
+
+    /** Gives a key whose value cannot be read a digest that matches no other, not even that of the same failure. */
+    private void unreadable(byte[] key, RuntimeException e) throws IOException {
+        String cause = e instanceof StorageException ? String.valueOf(e.getMessage()) : e.toString();
+        String type = "unreadable (" + cause.replace(CorruptStoreException.ADVICE, "") + ")";
+        long random = ThreadLocalRandom.current().nextLong();
+        key(checkpoint.state().hasSlots() ? 0 : space, key, new KeyDigest(type, -1, 0, random, 0));
+        consumed(key.length);
     }
 
     private boolean isFull() {
@@ -141,6 +190,7 @@ final class RangeDigest extends KeyDigests {
 
     @Override
     protected void key(int db, byte[] key, KeyDigest digest) {
+        current = null;
         high += digest.high();
         low += digest.low();
         if (db != LIBRARIES) {
