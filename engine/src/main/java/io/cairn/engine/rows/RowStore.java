@@ -28,6 +28,11 @@ public interface RowStore extends RowView, RowSink {
         return meta(hash, namespace, key, mode);
     }
 
+    /** Reads a key's complete row into the caches, because another thread is about to need it. */
+    default void prefetch(int hash, int namespace, byte[] key) {
+        meta(hash, namespace, key, ReadOptions.DISK);
+    }
+
     /** Applies the batch atomically. */
     @Override
     void write(RowBatch batch);
@@ -154,7 +159,7 @@ public interface RowStore extends RowView, RowSink {
         return false;
     }
 
-    /** Registers a task that runs before each flush, once the set of rows to flush is fixed. */
+    /** Registers a task for each flush. It starts once the rows are fixed, and ends before they become durable. */
     default void beforeFlush(Runnable work) {}
 
     /**

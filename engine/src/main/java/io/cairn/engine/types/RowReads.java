@@ -37,7 +37,7 @@ public final class RowReads {
         int hash = KeyHash.of(namespace, key);
         byte[] cached = store.peekPrefix(hash, namespace, key, SplitRow.HEAD_MAX_BYTES);
         if (withValue && (cached == null || SplitRow.isHead(cached))) {
-            reads.add(() -> store.meta(hash, namespace, key, ReadOptions.DISK));
+            reads.add(() -> store.prefetch(hash, namespace, key));
         } else if (cached == null) {
             reads.add(() -> store.head(hash, namespace, key, ReadOptions.DISK));
         }

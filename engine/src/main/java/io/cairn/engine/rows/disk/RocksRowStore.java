@@ -43,6 +43,8 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 import java.util.function.DoubleConsumer;
@@ -164,8 +166,16 @@ public final class RocksRowStore implements RowStore {
         @Override
         public void flush(Memtable memtable, DoubleConsumer progress) {
             awaitListeners();
-            beforeFlush.run();
-            files.flush(memtable, progress);
+            // The task syncs the WAL, which takes about half as long as building the files.
+            FutureTask<?> task = new FutureTask<>(beforeFlush, null);
+            Thread thread = new Thread(task, "rows-flush-sync");
+            thread.setDaemon(true);
+            thread.start();
+            try {
+                files.flush(memtable, progress, () -> awaitSuccess(thread, task));
+            } finally {
+                ThreadEnd.await(thread);
+            }
             for (Family family : Family.values()) {
                 splitGaps(memtable.table(family));
             }
@@ -174,6 +184,21 @@ public final class RocksRowStore implements RowStore {
         @Override
         public long bytesPerSecond() {
             return files.bytesPerSecond();
+        }
+    }
+
+    /** Waits for the thread that runs a task, and throws what the task has thrown. */
+    private static void awaitSuccess(Thread thread, FutureTask<?> task) {
+        ThreadEnd.await(thread);
+        try {
+            task.get();
+        } catch (InterruptedException e) {
+            throw new IllegalStateException("the task has already ended", e);
+        } catch (ExecutionException e) {
+            if (e.getCause() instanceof Error error) {
+                throw error;
+            }
+            throw (RuntimeException) Objects.requireNonNull(e.getCause());
         }
     }
 
@@ -245,11 +270,21 @@ public final class RocksRowStore implements RowStore {
 
     @Override
     public byte @Nullable [] meta(int hash, int namespace, byte[] key, ReadOptions mode) {
+        return meta(hash, namespace, key, mode, false);
+    }
+
+    /** Always caches the value's block, because the row cache may not admit the row. */
+    @Override
+    public void prefetch(int hash, int namespace, byte[] key) {
+        meta(hash, namespace, key, ReadOptions.DISK, true);
+    }
+
+    private byte @Nullable [] meta(int hash, int namespace, byte[] key, ReadOptions mode, boolean keepsBlock) {
         byte[] cached = metas == null ? RowCache.MISS : metas.find(hash, namespace, key);
         if (cached != RowCache.MISS && !SplitRow.isHead(cached)) {
             return fromCache(cached);
         }
-        return metas != null && keys.provesAbsent(hash) ? null : readComplete(hash, namespace, key, mode);
+        return metas != null && keys.provesAbsent(hash) ? null : readComplete(hash, namespace, key, mode, keepsBlock);
     }
 
     @Override
@@ -262,7 +297,7 @@ public final class RocksRowStore implements RowStore {
      * read before it unless it has been written since. Such a write is still in the write buffer, or a flush has ended.
      */
     @SuppressWarnings("ThreadPriorityCheck") // the writer needs only a moment of CPU time to finish
-    private byte @Nullable [] readComplete(int hash, int namespace, byte[] key, ReadOptions mode) {
+    private byte @Nullable [] readComplete(int hash, int namespace, byte[] key, ReadOptions mode, boolean keepsBlock) {
         while (true) {
             long flushed = buffer.flushedFrame();
             int stamp = metas == null ? 0 : metas.stamp(hash);
@@ -276,7 +311,8 @@ public final class RocksRowStore implements RowStore {
                 }
                 return row;
             }
-            byte[] value = database.get(Family.VALUES, MetaKey.of(namespace, key), mode);
+            byte[] full = MetaKey.of(namespace, key);
+            byte[] value = keepsBlock ? database.get(Family.VALUES, full, mode) : database.value(full, mode);
             byte[] newer = buffer.find(Family.VALUES, hash, namespace, key);
             if (newer == null && buffer.flushedFrame() == flushed) {
                 byte[] joined = SplitRow.join(row, value);

@@ -18,6 +18,7 @@ import org.rocksdb.ColumnFamilyOptions;
 import org.rocksdb.CompressionType;
 import org.rocksdb.ConfigOptions;
 import org.rocksdb.DBOptions;
+import org.rocksdb.DataBlockIndexType;
 import org.rocksdb.HistogramType;
 import org.rocksdb.HyperClockCache;
 import org.rocksdb.Options;
@@ -259,6 +260,10 @@ public final class RocksTuning implements AutoCloseable {
             // A read needs one row of a block. The index is delta-encoded, so that it does not grow with the blocks.
             table.setBlockSize(options.blockBytes() / VALUE_BLOCKS)
                     .setIndexBlockRestartInterval(INDEX_RESTART_INTERVAL);
+        }
+        if (family == Family.META) {
+            // A block has hundreds of heads, and a binary search among them is a fifth of a lookup.
+            table.setDataBlockIndexType(DataBlockIndexType.kDataBlockBinaryAndHash);
         }
         if (hasPointReads(family)) {
             table.setFilterPolicy(own(new BloomFilter(BLOOM_BITS))).setOptimizeFiltersForMemory(true);

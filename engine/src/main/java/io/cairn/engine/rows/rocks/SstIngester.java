@@ -70,6 +70,9 @@ public final class SstIngester {
      */
     private static final int FILE_SHARE = 16;
 
+    /** This many keys get a file even if their rows are only heads, because RocksDB's memtable costs more per row. */
+    private static final int FILE_KEYS = 1 << 15;
+
     private static final int PROGRESS_STEPS = 64;
 
     /** The rate limit is applied after each part of a file with about this size. */
@@ -149,8 +152,12 @@ public final class SstIngester {
 
     // ---- memtable flushes
 
-    /** See {@link WriteBuffer.Target#flush}. */
-    public void flush(Memtable memtable, DoubleConsumer progress) {
+    /**
+     * See {@link WriteBuffer.Target#flush}.
+     *
+     * @param beforeDurable runs after the files are written, and before RocksDB receives any row
+     */
+    public void flush(Memtable memtable, DoubleConsumer progress, Runnable beforeDurable) {
         long bytes = 0;
         for (Family family : Family.values()) {
             bytes += completeFiles.contains(family) ? 0 : memtable.table(family).bytes();
@@ -178,6 +185,7 @@ public final class SstIngester {
                     completeFiles.forEach(family -> intent.put((byte) family.id()));
                     batch.put(system, INTENT, intent.array());
                 }
+                beforeDurable.run();
                 writer.write(batch);
             }
             writer.flush();
@@ -192,7 +200,8 @@ public final class SstIngester {
         double bytes = (double) table.bytes()
                 * rows.size()
                 / Math.max(1, table.sorted(List.of()).size());
-        if (bytes * FILE_SHARE < database.tuning().options().writeBufferBytes()) {
+        boolean hasManyKeys = family == Family.META && rows.size() >= FILE_KEYS;
+        if (!hasManyKeys && bytes * FILE_SHARE < database.tuning().options().writeBufferBytes()) {
             put(family, rows, 0, batch);
         } else if (completeFiles.contains(family)) {
             put(family, rows, database.tuning().longRowBytes(family), batch);
