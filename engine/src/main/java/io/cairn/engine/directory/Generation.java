@@ -260,7 +260,16 @@ public final class Generation implements Closeable {
             AppliedState state = Keyspace.readState(rows, options.databases());
             if (state != null) {
                 requireFit(data, options, name, data.store(name), state);
+                requireMode(data, options, state);
             }
+        }
+    }
+
+    /** Refuses the data of a cluster node unless cluster mode is enabled. */
+    public static void requireMode(DataDirectory data, EngineOptions options, AppliedState state) throws IOException {
+        if (state.hasSlots() && !options.slots()) {
+            throw new IOException(
+                    "data directory " + data.root() + " belongs to a cluster node: start it with cluster-enabled yes");
         }
     }
 
@@ -268,12 +277,13 @@ public final class Generation implements Closeable {
     public static void takeRowsIntoMemory(DataDirectory data, EngineOptions options, String name) throws IOException {
         requirePart(data, data.wal(name));
         examine(data, options, name);
-        try (RowView rows = RocksRowStore.open(
+        try (RowStore rows = RocksRowStore.open(
                 data.store(name), options.rocks(), options.wal().bootId().get())) {
             AppliedState state = Keyspace.readState(rows, options.databases());
             if (state == null) {
                 throw noState(data, name);
             }
+            rows.flush(); // a range deletion from the journal must not take effect between a head and its value row
             firstImage(data, options, name, rows, state.offset());
         }
     }

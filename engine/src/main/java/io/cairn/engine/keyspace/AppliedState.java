@@ -128,12 +128,12 @@ public final class AppliedState {
     }
 
     /**
-     * Raises the layout format if the store splits long rows. The next write to the store includes it, so that no
-     * earlier release finds such a row under a format that it accepts.
+     * Sets the layout format according to whether the store splits long rows. The next write to the store includes it,
+     * so that no earlier release finds such a row under a format that it accepts.
      */
     public void storedIn(RowSink store) {
-        if (store.splitsRows() && !hasSplitRows) {
-            hasSplitRows = true;
+        if (store.splitsRows() != hasSplitRows) {
+            hasSplitRows = store.splitsRows();
             layoutChanged = true;
         }
     }

@@ -76,7 +76,9 @@ final class MetaOverlay {
 
         /** Writes the change to the meta row and the expiry index. {@code left} is the key's final row, or null. */
         void writeTo(RowBatch into, byte @Nullable [] left) {
-            if (left != null && original != null) {
+            if (left != null && original != null && SplitRow.hasSameHead(left, original)) {
+                into.replaceValue(hash, namespace, key, left);
+            } else if (left != null && original != null) {
                 into.replaceMeta(hash, namespace, key, left);
             } else if (left != null) {
                 into.putNewMeta(hash, namespace, key, left);

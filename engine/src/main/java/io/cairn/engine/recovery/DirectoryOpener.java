@@ -88,7 +88,7 @@ public final class DirectoryOpener {
         }
         context.keyspace(generation.keyspace());
         try {
-            requireMode(generation.keyspace().state());
+            Generation.requireMode(data, options, generation.keyspace().state());
             SlotConversion.deleteCopies(generation.keyspace());
             long replayed = replay(generation.keyspace(), current != null && current.replica());
             generation = inSlots(generation);
@@ -106,13 +106,6 @@ public final class DirectoryOpener {
         } catch (IOException | RuntimeException e) {
             generation.close();
             throw e;
-        }
-    }
-
-    private void requireMode(AppliedState state) throws IOException {
-        if (state.hasSlots() && !options.slots()) {
-            throw new IOException(
-                    "data directory " + data.root() + " belongs to a cluster node: start it with cluster-enabled yes");
         }
     }
 

@@ -24,6 +24,11 @@ public interface CommandExecutor {
     /** Returns whether the command must run while no other batch is in progress. */
     boolean isExclusive(byte[][] args);
 
+    /** Returns whether the command usually needs only the heads of its keys, and not their long values. */
+    default boolean skipsValues(byte[][] args) {
+        return false;
+    }
+
     /** Passes each key of the command and its database to {@code each}. {@code db} is the selected database. */
     void keys(int db, byte[][] args, ObjIntConsumer<byte[]> each);
 }

@@ -62,7 +62,7 @@ public final class ReplayPrefetcher implements Closeable {
                 for (byte[][] args = commands.next(); args != null && !closed; args = commands.next()) {
                     switch (ControlCommand.of(args)) {
                         case SELECT -> db = ControlCommand.database(args);
-                        case OTHER -> executor.keys(db, args, this::read);
+                        case OTHER -> executor.keys(db, args, executor.skipsValues(args) ? this::readHead : this::read);
                         default -> {}
                     }
                 }
@@ -73,6 +73,11 @@ public final class ReplayPrefetcher implements Closeable {
     }
 
     private void read(byte[] key, int db) {
+        int namespace = keyspace.state().namespace(db, key);
+        keyspace.store().prefetch(KeyHash.of(namespace, key), namespace, key);
+    }
+
+    private void readHead(byte[] key, int db) {
         int namespace = keyspace.state().namespace(db, key);
         keyspace.store().head(KeyHash.of(namespace, key), namespace, key, ReadOptions.DISK);
     }

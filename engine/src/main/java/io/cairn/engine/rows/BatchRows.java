@@ -68,6 +68,12 @@ public final class BatchRows implements RowBatch {
     }
 
     @Override
+    public void replaceValue(int hash, int namespace, byte[] key, byte[] row) {
+        putMeta(hash, namespace, key, row);
+        of(Family.META).lastKeepsHead();
+    }
+
+    @Override
     public void deleteMeta(int hash, int namespace, byte[] key) {
         add(Family.META, hash, namespace, key, RowChanges.DELETED);
     }

@@ -34,14 +34,8 @@ public final class JoinedCursor implements RowCursor {
         return SplitRow.isHead(row) ? SplitRow.join(row, valueRow()) : row;
     }
 
-    /** Like {@link #value}, but returns the head if it has no matching value row, as during a concurrent write. */
-    public byte[] valueOrHead() {
-        byte[] row = metas.value();
-        byte[] value = SplitRow.isHead(row) ? valueRow() : null;
-        return value != null && SplitRow.matches(row, value) ? SplitRow.join(row, value) : row;
-    }
-
-    private byte @Nullable [] valueRow() {
+    /** Returns the value row of the current key, or null if it has none. */
+    public byte @Nullable [] valueRow() {
         byte[] key = metas.key();
         RowCursor rows = values;
         if (rows == null) {

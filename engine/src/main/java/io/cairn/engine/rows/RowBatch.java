@@ -22,6 +22,11 @@ public interface RowBatch {
         putMeta(hash, namespace, key, row);
     }
 
+    /** Like {@link #replaceMeta}, for a row with the {@linkplain SplitRow#hasSameHead same head} as the previous one. */
+    default void replaceValue(int hash, int namespace, byte[] key, byte[] row) {
+        replaceMeta(hash, namespace, key, row);
+    }
+
     /** Deletes the row of a key in {@link Family#META}. */
     void deleteMeta(int hash, int namespace, byte[] key);
 

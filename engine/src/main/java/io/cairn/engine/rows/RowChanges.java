@@ -36,7 +36,8 @@ public final class RowChanges {
     private enum Before {
         UNKNOWN,
         NO_ROW,
-        A_ROW
+        A_ROW,
+        SAME_HEAD
     }
 
     private int[] hashes;
@@ -79,6 +80,16 @@ public final class RowChanges {
     /** Marks the last change as replacing an existing row. */
     public void lastReplaces() {
         before[size - 1] = Before.A_ROW;
+    }
+
+    /** Marks the last change as replacing a long meta row with one that has the same head. */
+    public void lastKeepsHead() {
+        before[size - 1] = Before.SAME_HEAD;
+    }
+
+    /** Whether a change replaces a long meta row with one that has the same head. */
+    public boolean keepsHead(int change) {
+        return before[change] == Before.SAME_HEAD;
     }
 
     /** Replaces the row of a change. */
@@ -131,7 +142,7 @@ public final class RowChanges {
             }
             switch (before[i]) {
                 case UNKNOWN, NO_ROW -> visitor.put(hashes[i], namespaces[i], keys[i], rows[i]);
-                case A_ROW -> visitor.replace(hashes[i], namespaces[i], keys[i], rows[i]);
+                case A_ROW, SAME_HEAD -> visitor.replace(hashes[i], namespaces[i], keys[i], rows[i]);
             }
         }
     }

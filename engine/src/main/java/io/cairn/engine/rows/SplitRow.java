@@ -5,7 +5,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The two rows in which the disk store keeps a meta row with a long payload. Commands that need only a key's type or
- * expiry time then neither read nor rewrite its value, and {@link Family#META} stays small enough to be cached.
+ * expiry time then do not read its value from disk, and {@link Family#META} stays small enough to be cached.
  *
  * <pre>
  *   META     head:       the header of the meta row with bit 4 of its second byte set, payload length(3)
@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * </pre>
  *
  * <ul>
- *   <li>Both rows have the same key, so a scan reads both column families in order, and an overwrite replaces both.
+ *   <li>Both rows have the same key, so a scan reads both column families in order, and an overwrite is a plain put.
  *   <li>The header in the head is the current one. A change of the expiry time may write only the head.
  *   <li>A value row exists if and only if its key's row is a head. A long row that an earlier release wrote stays in
  *       META until its key is written.
@@ -86,6 +86,13 @@ public final class SplitRow {
         head[at + 1] = (byte) (length >>> 8);
         head[at + 2] = (byte) length;
         return head;
+    }
+
+    /** Whether a long row has the same head as the previous row of its key, which is a head or complete. */
+    public static boolean hasSameHead(byte[] row, byte[] previous) {
+        return isLong(row)
+                && hasValueRow(previous)
+                && Arrays.equals(head(row), isHead(previous) ? previous : head(previous));
     }
 
     /** Whether a value row has the type and the length that a head announces. */

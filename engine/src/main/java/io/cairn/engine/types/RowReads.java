@@ -51,6 +51,9 @@ public final class RowReads {
         RowStore store = keyspace.store();
         int namespace = keyspace.state().namespace(db, key);
         byte[] meta = store.head(KeyHash.of(namespace, key), namespace, key, ReadOptions.DISK);
+        if (meta != null && SplitRow.isHead(meta)) {
+            key(db, key, true);
+        }
         if (meta == null || !MetaRow.inRows(meta)) {
             return;
         }

@@ -53,12 +53,12 @@ public final class Memtable {
         return lastFrame;
     }
 
-    void add(BatchRows batch) {
+    void add(BatchRows batch, Table.LongRows inMeta) {
         // Value rows come first, so that a reader never finds a new head together with an old value.
-        table(Family.VALUES).put(batch.of(Family.VALUES), false);
+        table(Family.VALUES).put(batch.of(Family.VALUES), Table.LongRows.COMPLETE);
         for (Table table : tables) {
             if (table.family() != Family.VALUES) {
-                table.put(batch.of(table.family()), table.family() == Family.META && batch.splitsRows());
+                table.put(batch.of(table.family()), table.family() == Family.META ? inMeta : Table.LongRows.COMPLETE);
             }
         }
     }

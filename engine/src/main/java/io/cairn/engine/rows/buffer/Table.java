@@ -123,8 +123,15 @@ public final class Table {
         size = count;
     }
 
-    /** Puts the changes of a batch. With {@code asHeads}, it puts only the head of a long meta row. */
-    void put(RowChanges changes, boolean asHeads) {
+    /** What is put for a long meta row. */
+    enum LongRows {
+        COMPLETE,
+        HEADS,
+        CHANGED_HEADS
+    }
+
+    /** Puts the changes of a batch. */
+    void put(RowChanges changes, LongRows longRows) {
         int[] table = slots;
         for (int i = 0; i < changes.size() && table.length > 0; i++) {
             unused += table[changes.hash(i) & table.length - 1]; // prefetch, so that the cache misses overlap
@@ -137,8 +144,13 @@ public final class Table {
         }
         for (int i = 0; i < changes.size(); i++) {
             byte[] row = changes.row(i);
-            byte[] stored = asHeads && SplitRow.isLong(row) ? SplitRow.head(row) : row;
-            put(changes.hash(i), changes.namespace(i), changes.key(i), stored, changes.isNew(i));
+            if (longRows != LongRows.COMPLETE && SplitRow.isLong(row)) {
+                if (longRows == LongRows.CHANGED_HEADS && changes.keepsHead(i)) {
+                    continue;
+                }
+                row = SplitRow.head(row);
+            }
+            put(changes.hash(i), changes.namespace(i), changes.key(i), row, changes.isNew(i));
         }
         publish();
     }

@@ -86,6 +86,7 @@ public final class WriteBuffer {
     private volatile Memtables memtables;
     private volatile boolean isFlushDue; // the active memtable should be flushed
     private volatile boolean isUnsealed;
+    private volatile boolean hasUnsplitRows;
     private volatile long excessBytes;
     private volatile long addedBytes;
     private volatile long flushedFrame;
@@ -132,23 +133,39 @@ public final class WriteBuffer {
     /**
      * Returns the key's row or {@link RowChanges#DELETED}, or null if the caller must look in RocksDB.
      *
-     * <p>For META it returns the value row in place of a head if that is buffered too. No writer therefore obtains and
-     * changes a head before its value row is flushed, and the header of a buffered value row is always current.
+     * <p>For META it returns a buffered value row rather than a head, which need not even be buffered. No writer
+     * therefore obtains and changes a head before its value row is flushed, and the header of a buffered value row is
+     * always current.
      */
     public byte @Nullable [] find(Family family, int hash, int namespace, byte[] key) {
-        byte[] row = findStored(family, hash, namespace, key);
-        if (row == null || family != Family.META || !SplitRow.isHead(row)) {
+        Memtables now = memtables;
+        Memtable frozen = now.frozen;
+        byte[] row = find(now.active, family, hash, namespace, key);
+        return row != null || frozen == null ? row : find(frozen, family, hash, namespace, key);
+    }
+
+    private byte @Nullable [] find(Memtable memtable, Family family, int hash, int namespace, byte[] key) {
+        byte[] row = memtable.table(family).find(hash, namespace, key);
+        if (family != Family.META) {
             return row;
         }
-        byte[] value = findStored(Family.VALUES, hash, namespace, key);
+        if (row != null && !SplitRow.isHead(row)) {
+            foundInMeta(row);
+            return row;
+        }
+        byte[] value = memtable.table(Family.VALUES).find(hash, namespace, key);
         return value == null || value == RowChanges.DELETED ? row : value;
     }
 
-    private byte @Nullable [] findStored(Family family, int hash, int namespace, byte[] key) {
-        Memtables now = memtables;
-        Memtable frozen = now.frozen;
-        byte[] row = now.active.table(family).find(hash, namespace, key);
-        return row != null || frozen == null ? row : frozen.table(family).find(hash, namespace, key);
+    /**
+     * Must see every row that is read from META, before it is cached or returned. A long one is from an earlier
+     * release, and a writer cannot tell it from a joined row. From then on, heads are written even if they seem
+     * unchanged, because they may have to replace such a row.
+     */
+    public void foundInMeta(byte @Nullable [] row) {
+        if (row != null && SplitRow.isLong(row) && !hasUnsplitRows) {
+            hasUnsplitRows = true;
+        }
     }
 
     /**
@@ -210,7 +227,13 @@ public final class WriteBuffer {
 
     /** Adds a batch, which is visible when the call returns. */
     public void add(BatchRows batch) {
-        change(memtable -> memtable.add(batch), batch.bytes());
+        if (!batch.splitsRows()) {
+            hasUnsplitRows = true;
+        }
+        Table.LongRows inMeta = !batch.splitsRows()
+                ? Table.LongRows.COMPLETE
+                : hasUnsplitRows ? Table.LongRows.HEADS : Table.LongRows.CHANGED_HEADS;
+        change(memtable -> memtable.add(batch, inMeta), batch.bytes());
     }
 
     /** Schedules ranges for deletion when the active memtable is flushed. */

@@ -336,7 +336,11 @@ public final class RowCache implements CommitListener {
      * cached. The stamp covers this case too: after a write of the value, a head is cached again only after an eviction.
      */
     public void fillJoined(int hash, int namespace, byte[] key, byte[] head, byte[] row, int stamp) {
-        if (RowLog.recordBytes(key, row) > kind.recordMax || !writeLock.tryLock()) {
+        if (RowLog.recordBytes(key, row) > kind.recordMax) {
+            fill(hash, namespace, key, head, stamp);
+            return;
+        }
+        if (!writeLock.tryLock()) {
             return;
         }
         try {

@@ -6,6 +6,7 @@ import io.cairn.engine.rows.MetaKey;
 import io.cairn.engine.rows.RowChanges;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowHash;
+import io.cairn.engine.rows.SplitRow;
 import io.cairn.engine.rows.buffer.WriteBuffer;
 import io.cairn.engine.rows.cache.KeyFilter;
 import io.cairn.engine.rows.cache.RowCache;
@@ -105,10 +106,12 @@ final class CacheWarmer {
         List<RowCache.Row> rows = new ArrayList<>(BATCH_ROWS);
         for (byte[] next = from; next != null; ) {
             long flushed = buffer.flushedFrame();
-            try (RowCursor stored = withValues ? joined(next, to) : store.cursor(family, next, to)) {
+            byte[] first = next;
+            RowCursor stored = store.cursor(family, first, to);
+            try (JoinedCursor joined = new JoinedCursor(stored, () -> store.cursor(Family.VALUES, first, to))) {
                 stored.seekToFirst();
                 while (next != null) {
-                    read(family, stored, rows);
+                    read(family, stored, withValues ? joined : null, rows);
                     writing.lock();
                     try {
                         rows.replaceAll(row -> newest(family, row));
@@ -131,20 +134,21 @@ final class CacheWarmer {
         return true;
     }
 
-    /** A key that is written meanwhile may get the wrong value here, but {@link #newest} replaces its row. */
-    private RowCursor joined(byte[] from, byte @Nullable [] to) {
-        return new JoinedCursor(store.cursor(Family.META, from, to), () -> store.cursor(Family.VALUES, from, to));
-    }
-
-    /** Reads the next batch of rows. */
-    private static void read(Family family, RowCursor rows, List<RowCache.Row> into) {
+    /** Reads the next batch of rows. {@code joined} follows the same cursor, or is null if no value rows are wanted. */
+    private void read(Family family, RowCursor rows, @Nullable JoinedCursor joined, List<RowCache.Row> into) {
         for (into.clear(); rows.valid() && into.size() < BATCH_ROWS; rows.next()) {
             byte[] full = rows.key();
             int namespace = family == Family.META ? MetaKey.namespace(full) : 0;
             byte[] key = family == Family.META ? MetaKey.name(full) : full;
-            byte[] row = rows instanceof JoinedCursor joined
-                    ? cacheable(joined.valueOrHead())
-                    : rows.valueBytes() < TOO_LONG.length ? rows.value() : TOO_LONG;
+            byte[] row = rows.valueBytes() < TOO_LONG.length ? rows.value() : TOO_LONG;
+            if (family == Family.META) {
+                buffer.foundInMeta(row);
+            }
+            if (joined != null && SplitRow.isHead(row) && SplitRow.payloadBytes(row) < TOO_LONG.length) {
+                // A key that is written meanwhile may get the wrong value or none, but newest() replaces its row.
+                byte[] value = joined.valueRow();
+                row = value != null && SplitRow.matches(row, value) ? SplitRow.join(row, value) : row;
+            }
             into.add(new RowCache.Row(RowHash.of(namespace, key), namespace, key, row));
         }
     }

@@ -370,7 +370,14 @@ public final class RocksRowStore implements RowStore {
 
     private byte @Nullable [] readUncached(Family family, int hash, int namespace, byte[] key, ReadOptions mode) {
         byte[] row = buffer.find(family, hash, namespace, key);
-        return row == null ? database.get(family, family.fullKey(namespace, key), mode) : orNull(row);
+        if (row != null) {
+            return orNull(row);
+        }
+        byte[] flushed = database.get(family, family.fullKey(namespace, key), mode);
+        if (family == Family.META) {
+            buffer.foundInMeta(flushed);
+        }
+        return flushed;
     }
 
     private byte @Nullable [] fromCache(byte[] row) {

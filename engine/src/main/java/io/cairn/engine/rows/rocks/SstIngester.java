@@ -207,7 +207,9 @@ public final class SstIngester {
             put(family, rows, database.tuning().longRowBytes(family), batch);
         } else if (write(family, rows, flushFile(family), batch, done)) {
             completeFiles.add(family);
-            cache(flushFile(family));
+            if (family != Family.VALUES) { // recently written values are read from the row cache
+                cache(flushFile(family));
+            }
         }
     }
 

@@ -29,6 +29,7 @@ import io.cairn.engine.rows.memory.MemoryRowStore;
 import io.cairn.engine.rows.rocks.RocksOptions;
 import io.cairn.engine.types.Workbench;
 import io.cairn.wal.simulation.Seeded;
+import java.io.File;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -39,12 +40,17 @@ import java.util.Objects;
 import java.util.Random;
 import java.util.TreeMap;
 import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLongArray;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Long meta rows, which the disk store keeps as a head and a value row. */
 final class SplitRowsTest {
@@ -148,7 +154,11 @@ final class SplitRowsTest {
         byte[] before = model.get(name);
         int kind = before == null ? 0 : random.nextInt(6);
         if (kind < 2) {
-            model.put(name, string(LENGTHS[random.nextInt(LENGTHS.length)], random.nextInt(), due));
+            model.put(
+                    name,
+                    before != null && random.nextBoolean() // the same head
+                            ? string(SplitRow.payloadBytes(before), random.nextInt(), MetaRow.expireAtMillis(before))
+                            : string(LENGTHS[random.nextInt(LENGTHS.length)], random.nextInt(), due));
             set(bytes(name), model.get(name));
         } else if (kind < 5) {
             model.put(name, MetaRow.withExpiry(Objects.requireNonNull(before), due));
@@ -187,6 +197,70 @@ final class SplitRowsTest {
         bench.commit();
         assertEquals(systemRows, rows(bench.store, Family.SYSTEM).size());
         assertEquals(1, rows(bench.store, Family.VALUES).size());
+    }
+
+    @Test
+    void overwriteWithTheSameLengthAndExpiryWritesOnlyTheValueRow() {
+        reopen();
+        set(KEY, string(1000, 1, LATER));
+        reopen(0);
+        long before = bufferedRows();
+        set(KEY, string(1000, 2, LATER));
+        bench.commit();
+        long withoutHead = bufferedRows() - before;
+        assertArrayEquals(string(1000, 2, LATER), bench.batch.read(0, KEY));
+        set(KEY, string(1001, 3, LATER));
+        bench.commit();
+        assertEquals(withoutHead + 1, bufferedRows() - before);
+        reopen(0);
+        set(KEY, string(1001, 4, LATER));
+        bench.commit();
+        expire(KEY, LATER + 1);
+        bench.commit();
+        assertArrayEquals(string(1001, 4, LATER + 1), bench.batch.read(0, KEY));
+    }
+
+    private long bufferedRows() {
+        return Objects.requireNonNull(bench.store.stats().get("pending_rows"));
+    }
+
+    /** Such a row looks like a joined one, but META has no head yet. It may come from any layer of the store. */
+    @ParameterizedTest
+    @ValueSource(strings = {"buffer", "journal", "file", "warmed cache"})
+    void overwriteWithTheSameLengthReplacesARowOfAnEarlierRelease(String source) {
+        reopen();
+        RowBatch former = new BatchRows();
+        former.putMeta(KeyHash.of(0, KEY), 0, KEY, string(1000, 1, LATER));
+        bench.store.write(former);
+        if (source.equals("journal")) {
+            await("the journal has the row", this::hasJournal);
+            bench.close();
+            bench = new Workbench(RocksRowStore.open(directory.resolve("rows"), RocksOptions.small()), Limits.DEFAULT);
+        } else if (!source.equals("buffer")) {
+            reopen();
+        }
+        if (source.equals("warmed cache")) {
+            bench.store.refillCaches(MetaRow::versionOfElements);
+            await("the row is cached", () -> bench.store.peekPrefix(KeyHash.of(0, KEY), 0, KEY, 1) != null);
+        }
+        assertArrayEquals(string(1000, 1, LATER), bench.row(KEY));
+        set(KEY, string(1000, 2, LATER));
+        reopen();
+        assertArrayEquals(string(1000, 2, LATER), bench.batch.read(0, KEY));
+    }
+
+    private static void await(String what, BooleanSupplier condition) {
+        long deadline = System.nanoTime() + TimeUnit.MINUTES.toNanos(2);
+        while (!condition.getAsBoolean()) {
+            assertTrue(System.nanoTime() - deadline < 0, "timed out waiting until " + what);
+            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(5));
+        }
+    }
+
+    private boolean hasJournal() {
+        File[] files = directory.resolve("rows").toFile().listFiles();
+        return Arrays.stream(Objects.requireNonNull(files))
+                .anyMatch(file -> file.getName().startsWith("buffer-") && file.length() > 1000);
     }
 
     @Test

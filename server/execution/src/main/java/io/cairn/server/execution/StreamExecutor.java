@@ -125,6 +125,12 @@ public final class StreamExecutor implements CommandExecutor {
     }
 
     @Override
+    public boolean skipsValues(byte[][] args) {
+        CommandTable.Entry entry = find(args);
+        return entry != null && entry.is(Flag.SKIPS_VALUE);
+    }
+
+    @Override
     public void keys(int db, byte[][] args, ObjIntConsumer<byte[]> each) {
         CommandTable.Entry entry = find(args);
         if (entry != null && entry.onlyKey() > 0) {

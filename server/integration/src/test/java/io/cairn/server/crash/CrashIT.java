@@ -64,7 +64,10 @@ class CrashIT {
             @Nullable Step step = random.nextInt(3) == 0 ? null : STEPS.get(random.nextInt(STEPS.size()));
             long passage = step == null ? 0 : passage(random, step);
             long pauseMillis = random.nextInt(random.nextInt(4) == 0 ? 1500 : 400);
-            try (ServerChild child = ServerChild.start(data, log, step, passage, directives)) {
+            // A row cache that is too small to be warmed makes PEXPIREAT and PERSIST write only the heads of long rows.
+            List<String> ofLife = new ArrayList<>(directives);
+            ofLife.addAll(life % 2 == 0 ? List.of() : List.of("--rocksdb-row-cache-bytes", "1"));
+            try (ServerChild child = ServerChild.start(data, log, step, passage, ofLife)) {
                 if (child.listened()) {
                     loadAndKill(child, writers, step == null ? pauseMillis : 1000);
                 }

@@ -2,6 +2,7 @@ package io.cairn.server.crash;
 
 import static io.cairn.snapshot.peer.Await.awaitText;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.engine.inspect.CheckReport;
@@ -120,6 +121,16 @@ class FormerVersionIT {
             Files.delete(data.resolve("dump.rdb"));
         }
         requireSound(data);
+    }
+
+    @Test
+    void refusedStartLeavesTheDirectoryToTheEarlierVersion() throws IOException {
+        unpack("former/04c4528-cluster-killed.zip", directory);
+        Path data = directory.resolve("data");
+        Map<String, String> before = Directories.snapshot(data.resolve("gen-000001"));
+        IOException refusal = assertThrows(IOException.class, () -> RunningServer.start("--dir", data.toString()));
+        assertTrue(refusal.getMessage().contains("belongs to a cluster node"), refusal.getMessage());
+        assertEquals(before, Directories.snapshot(data.resolve("gen-000001")));
     }
 
     @Test
