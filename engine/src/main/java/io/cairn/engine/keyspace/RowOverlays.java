@@ -21,7 +21,7 @@ final class RowOverlays {
     private final RowOverlay system = new RowOverlay(Family.SYSTEM);
     private final BatchRowCache kept = new BatchRowCache();
     private final RandomRowBuffer drawn = new RandomRowBuffer();
-    private final Map<Long, Object> ahead = new HashMap<>(0);
+    private Map<Long, Object> ahead = new HashMap<>(0);
     private final Map<Family, Gaps> gaps = new HashMap<>(0);
 
     RowOverlay of(Family family) {
@@ -70,7 +70,9 @@ final class RowOverlays {
 
     /** Discards what reads have learned, which a rollback or a commit makes invalid. */
     void forgetReads() {
-        ahead.clear();
+        if (!ahead.isEmpty()) {
+            ahead = new HashMap<>(); // clearing would keep a large table, and fill it again after every batch
+        }
         gaps.clear();
     }
 

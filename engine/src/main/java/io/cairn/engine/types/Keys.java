@@ -7,6 +7,7 @@ import io.cairn.engine.keyspace.NewRows;
 import io.cairn.engine.keyspace.SystemRows;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.RowCursor;
+import io.cairn.engine.rows.ScoreKeys;
 import io.cairn.engine.types.string.Strings;
 import java.nio.ByteBuffer;
 
@@ -65,7 +66,9 @@ public final class Keys {
                 batch.wants().expectRows(++copies);
                 byte[] copied = cursor.key().clone();
                 ByteBuffer.wrap(copied).putLong(0, to);
-                rows.put(family, copied, cursor.value());
+                // A batch edits the index nodes that it has put in place, so two sets must not share an array.
+                boolean isEdited = family == Family.SCORES && ScoreKeys.isIndexNode(copied);
+                rows.put(family, copied, isEdited ? cursor.value().clone() : cursor.value());
             }
         }
     }

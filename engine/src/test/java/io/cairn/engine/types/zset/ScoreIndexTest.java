@@ -16,6 +16,7 @@ import io.cairn.engine.rows.RowBatch;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowStore;
 import io.cairn.engine.rows.memory.MemoryRowStore;
+import io.cairn.engine.types.Keys;
 import io.cairn.engine.types.Workbench;
 import io.cairn.engine.types.element.CollectionLoader;
 import io.cairn.engine.types.element.ElementRows;
@@ -322,6 +323,31 @@ public class ScoreIndexTest {
             }
             bench.commit();
             checkIndex(bench, read(bench));
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aCopyHasItsOwnIndexWithinTheBatch(boolean changesSource) {
+        byte[] other = bytes("copy");
+        try (Workbench bench = new Workbench(openStore(), Limits.DEFAULT)) {
+            SortedSetEdit first = edit(bench);
+            for (int i = 0; i < 1000; i++) {
+                put(first, "m" + i, i);
+            }
+            first.finish();
+            if (!changesSource) {
+                bench.commit();
+            }
+            assertNull(bench.row(other));
+            bench.batch.set(0, other, Keys.copy(bench.batch, read(bench)));
+            byte[] changed = changesSource ? KEY : other;
+            SortedSetEdit edit = new SortedSetEdit(bench.batch, 0, changed, bench.row(changed));
+            edit.add(bytes("one more"), 0.5);
+            edit.finish();
+            bench.commit();
+            checkIndex(bench, bench.row(changesSource ? other : KEY));
+            assertEquals(1000, SortedSets.rank(bench.batch, bench.row(changed), bytes("m999")));
         }
     }
 
