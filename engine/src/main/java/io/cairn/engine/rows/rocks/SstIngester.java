@@ -81,6 +81,8 @@ public final class SstIngester {
     /** Flushed files are read into the page cache while the store is smaller than this fraction of the memory. */
     private static final int CACHED_SHARE = 4;
 
+    private static final long VALUE_FILE_NANOS = 10_000_000_000L;
+
     /** The fraction of a flush's time that is spent writing files; the rest is spent syncing. */
     private static final double WRITING_PART = 0.8;
 
@@ -88,6 +90,7 @@ public final class SstIngester {
     private final RocksWriter writer;
     private final Path directory;
     private final FlushPacer pacer;
+    private long nextValueFileNanos = System.nanoTime(); // used by one flush at a time
     private final AtomicLong numbers = new AtomicLong();
     private final AtomicLong writtenBytes = new AtomicLong();
 
@@ -207,10 +210,23 @@ public final class SstIngester {
             put(family, rows, database.tuning().longRowBytes(family), batch);
         } else if (write(family, rows, flushFile(family), batch, done)) {
             completeFiles.add(family);
-            if (family != Family.VALUES) { // recently written values are read from the row cache
+            if (family != Family.VALUES || isValueFileDue()) {
                 cache(flushFile(family));
             }
         }
+    }
+
+    /**
+     * Under sustained writes of long values, reading back every file costs half a microsecond per KB. Those values are
+     * in the row cache and their files are soon compacted, so only one file is read per interval.
+     */
+    private boolean isValueFileDue() {
+        long now = System.nanoTime();
+        if (now - nextValueFileNanos < 0) {
+            return false;
+        }
+        nextValueFileNanos = now + VALUE_FILE_NANOS;
+        return true;
     }
 
     /**
