@@ -306,6 +306,13 @@ public final class DataDirectory implements Closeable {
         current(name(1), Stage.MAKING);
     }
 
+    /** Undoes {@link #announceFirst} if the directory has no generation, so that it counts as empty again. */
+    public void withdrawFirst() throws IOException {
+        if (generations().isEmpty()) {
+            deleteDurably(CURRENT);
+        }
+    }
+
     private static String name(long number) {
         return String.format(Locale.ROOT, "%s%06d", GENERATION, number);
     }

@@ -58,7 +58,6 @@ public final class DirectoryLoad implements LoadSteps, Closeable {
     }
 
     private final DataDirectory data;
-
     private final Staging staging;
     private final long keepNanos;
     private final EngineContext context = new EngineContext();
@@ -76,7 +75,6 @@ public final class DirectoryLoad implements LoadSteps, Closeable {
     private DirectoryLoad(DataDirectory data, EngineOptions options, long keepMillis, Staging staging)
             throws IOException {
         this.data = data;
-
         this.staging = staging;
         this.keepNanos = TimeUnit.MILLISECONDS.toNanos(keepMillis);
         Progress recorded = Progress.parse(data, staging.note().progress());
@@ -295,6 +293,7 @@ public final class DirectoryLoad implements LoadSteps, Closeable {
         try {
             if (discardOnClose) {
                 staging.close();
+                data.withdrawFirst();
             } else {
                 staging.suspend();
             }

@@ -26,6 +26,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -213,6 +214,9 @@ final class LoadIT {
         };
         for (String[] each : wrong) {
             assertRefused(each[1], write(each[0], ISO_8859_1));
+        }
+        try (Stream<Path> left = Files.list(directory.resolve("data"))) {
+            assertEquals(List.of(directory.resolve("data/LOCK")), left.toList());
         }
         assertRefused("does not exist", directory.resolve("missing"));
         Path snapshot = Files.writeString(directory.resolve("snapshot"), "REDIS0011");
