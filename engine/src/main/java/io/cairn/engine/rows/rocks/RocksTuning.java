@@ -262,7 +262,7 @@ public final class RocksTuning implements AutoCloseable {
                     .setIndexBlockRestartInterval(INDEX_RESTART_INTERVAL);
         }
         if (family == Family.META) {
-            // A block has hundreds of heads, and a binary search among them is a fifth of a lookup.
+            // A block has hundreds of heads, and a binary search among them takes a fifth of a lookup.
             table.setDataBlockIndexType(DataBlockIndexType.kDataBlockBinaryAndHash);
         }
         if (hasPointReads(family)) {

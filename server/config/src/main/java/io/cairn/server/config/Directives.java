@@ -225,7 +225,7 @@ public final class Directives {
     public static final Directive ROCKS_BLOCK = ROCKSDB.directive(Kind.MEMORY, "rocksdb-block-bytes", "16384")
             .range(1024, 1 << 20)
             .fixed()
-            .doc("Size of an SST data block before compression.");
+            .doc("Size of an SST data block before compression. Long values use blocks of a quarter of this size.");
     public static final Directive ROCKS_COMPRESSION = ROCKSDB.directive(Kind.CHOICE, "rocksdb-compression", "lz4")
             .choices("none", "lz4", "zstd")
             .fixed()
