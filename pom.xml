@@ -358,6 +358,8 @@
   <build>
     <outputDirectory>${project.build.directory}/${cairn.classes}</outputDirectory>
     <testOutputDirectory>${project.build.directory}/test-${cairn.classes}</testOutputDirectory>
+    <!-- Each class directory has its own jars, because a jar built from the other one would look up to date. -->
+    <finalName>${project.artifactId}-${cairn.classes}</finalName>
     <pluginManagement>
       <plugins>
         <plugin>
