@@ -141,7 +141,18 @@ public final class WriteBuffer {
         Memtables now = memtables;
         Memtable frozen = now.frozen;
         byte[] row = find(now.active, family, hash, namespace, key);
-        return row != null || frozen == null ? row : find(frozen, family, hash, namespace, key);
+        if (row != null || frozen == null) {
+            return row;
+        }
+        row = find(frozen, family, hash, namespace, key);
+        // A commit in progress may just have deleted a newer value row that had no head of its own. With the head, the
+        // reader waits for that commit instead of returning the outdated value.
+        return family == Family.META
+                        && row != null
+                        && SplitRow.isLong(row)
+                        && now.active.table(Family.VALUES).find(hash, namespace, key) != null
+                ? SplitRow.head(row)
+                : row;
     }
 
     private byte @Nullable [] find(Memtable memtable, Family family, int hash, int namespace, byte[] key) {

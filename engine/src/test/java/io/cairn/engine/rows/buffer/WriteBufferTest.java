@@ -8,10 +8,14 @@ import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.cairn.engine.entry.ValueType;
+import io.cairn.engine.keyspace.Encoding;
+import io.cairn.engine.keyspace.MetaRow;
 import io.cairn.engine.rows.BatchRows;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.NewerRows;
 import io.cairn.engine.rows.RowChanges;
+import io.cairn.engine.rows.SplitRow;
 import io.cairn.engine.rows.StorageException;
 import io.cairn.engine.rows.StoreFullException;
 import java.nio.ByteBuffer;
@@ -65,6 +69,26 @@ class WriteBufferTest {
         rows.flush();
         assertNull(find("k"));
         assertFalse(rows.hasRows(Family.SCORES));
+    }
+
+    @Test
+    void returnsNoOutdatedValueWhileACommitDeletesANewerOne() {
+        open(memtable -> await(blocked));
+        byte[] older = MetaRow.of(ValueType.STRING, Encoding.RAW, false, 1, new byte[2 * (int) WINDOW_BYTES]);
+        byte[] newer = older.clone();
+        newer[newer.length - 1] = 1;
+        BatchRows batch = new BatchRows(Long.MAX_VALUE, true);
+        batch.putMeta(7, 1, bytes("k"), older);
+        rows.add(batch); // fills the memtable, whose flush is blocked
+        batch = new BatchRows(Long.MAX_VALUE, true);
+        batch.replaceValue(7, 1, bytes("k"), newer);
+        rows.add(batch);
+        assertArrayEquals(newer, find("k"));
+
+        batch = new BatchRows(Long.MAX_VALUE, true);
+        batch.deleteValue(7, 1, bytes("k")); // the first half of a DEL
+        rows.add(batch);
+        assertArrayEquals(SplitRow.head(newer), find("k"));
     }
 
     /** A key's row is always the newest that was added before the look, wherever it is just then, and though cursors keep old windows. */
