@@ -21,7 +21,11 @@ final class FlushPacer {
     /** Time that a flush has spent on other work counts towards its next bytes, up to this much. */
     private static final long CREDIT_NANOS = 100_000_000;
 
-    private static final long UNLIMITED = 1L << 40;
+    /**
+     * RocksDB's rate during a suspension. Its limiter keeps the bytes that it was granted for a tenth of a second until
+     * they are used, so an unlimited rate would lift the limit long after the suspension.
+     */
+    static final long SUSPENDED_BYTES_PER_SECOND = 512 << 20;
 
     private final @Nullable RateLimiter limiter;
     private final long bytesPerSecond;
@@ -78,7 +82,7 @@ final class FlushPacer {
         updateLimiter();
     }
 
-    /** Lifts the limit until {@link #resume}, also for RocksDB, which flushes the long rows itself. */
+    /** Lifts the limit until {@link #resume}, and raises it for RocksDB, which flushes the long rows itself. */
     @SuppressWarnings("NonAtomicVolatileUpdate") // written only under the lock
     synchronized void suspend() {
         suspensions++;
@@ -94,7 +98,7 @@ final class FlushPacer {
     private void updateLimiter() {
         if (limiter != null) {
             long share = isWriting ? Math.max(1, bytesPerSecond / 2) : bytesPerSecond;
-            limiter.setBytesPerSecond(suspensions > 0 ? UNLIMITED : share);
+            limiter.setBytesPerSecond(suspensions > 0 ? Math.max(bytesPerSecond, SUSPENDED_BYTES_PER_SECOND) : share);
         }
     }
 }

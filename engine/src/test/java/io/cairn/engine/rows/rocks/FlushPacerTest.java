@@ -1,7 +1,6 @@
 package io.cairn.engine.rows.rocks;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -68,7 +67,7 @@ class FlushPacerTest {
         pacer.begin();
         pacer.written(RATE);
         assertEquals(0, millis());
-        assertTrue(limiter.getBytesPerSecond() > 1000 * RATE);
+        assertEquals(FlushPacer.SUSPENDED_BYTES_PER_SECOND, limiter.getBytesPerSecond());
         pacer.resume();
         assertEquals(RATE / 2, limiter.getBytesPerSecond());
         pacer.written(2 * RATE);
