@@ -1,8 +1,8 @@
 package io.cairn.engine.rows.rocks;
 
 import io.cairn.engine.rows.Family;
-import java.util.EnumSet;
-import java.util.Set;
+import java.util.EnumMap;
+import java.util.Map;
 import org.rocksdb.MutableColumnFamilyOptions;
 
 /**
@@ -21,7 +21,7 @@ final class BlobCollection {
     private static final double START_SHARE = 1.0 / 3;
 
     private final RocksDatabase database;
-    private final Set<Family> collecting = EnumSet.noneOf(Family.class); // guarded by this
+    private final Map<Family, Double> cutoffs = new EnumMap<>(Family.class); // guarded by this
     private int forced; // guarded by this
 
     BlobCollection(RocksDatabase database) {
@@ -33,22 +33,23 @@ final class BlobCollection {
         forced += begins ? 1 : -1;
     }
 
-    /** Enables or disables collection according to the current garbage. A change writes an options file. */
-    synchronized void adjust() {
+    /** Enables or disables collection according to the garbage and the free space. A change writes an options file. */
+    synchronized void adjust(long usableBytes) {
         for (Family family : Family.values()) {
             if (database.tuning().collectsBlobsOnDemand(family)) {
-                adjust(family);
+                adjust(family, usableBytes);
             }
         }
     }
 
-    private void adjust(Family family) {
-        boolean isCollecting = collecting.contains(family);
-        double share = isCollecting ? RocksTuning.BLOB_GARBAGE_MAX : START_SHARE;
+    private void adjust(Family family, long usableBytes) {
+        double before = cutoffs.getOrDefault(family, 0.0);
+        double share = before > 0 ? RocksTuning.BLOB_GARBAGE_MAX : START_SHARE;
         long bytes = database.property(family, "rocksdb.live-blob-file-size");
         long garbage = database.property(family, "rocksdb.live-blob-file-garbage-size");
         boolean isWanted = bytes > 0 && (forced > 0 || garbage >= share * bytes);
-        if (isWanted == isCollecting) {
+        double cutoff = isWanted ? cutoff(bytes - garbage, usableBytes) : 0;
+        if (cutoff == before) {
             return;
         }
         database.work(
@@ -56,12 +57,17 @@ final class BlobCollection {
                 db -> db.setOptions(
                         database.handle(family),
                         MutableColumnFamilyOptions.builder()
-                                .setBlobGarbageCollectionAgeCutoff(isWanted ? 1 : 0)
+                                .setBlobGarbageCollectionAgeCutoff(cutoff)
                                 .build()));
-        if (isWanted) {
-            collecting.add(family);
-        } else {
-            collecting.remove(family);
-        }
+        cutoffs.put(family, cutoff);
+    }
+
+    /**
+     * The share of the blob files, oldest first, that a compaction may rewrite. It frees nothing before it ends, so their
+     * live values must fit into half of the free space. The share is a power of two, so that it rarely changes.
+     */
+    static double cutoff(long liveBytes, long usableBytes) {
+        double fitting = usableBytes / 2.0 / Math.max(1, liveBytes);
+        return Math.scalb(1.0, Math.min(0, Math.getExponent(fitting)));
     }
 }

@@ -236,8 +236,9 @@ public final class RocksWriter implements AutoCloseable {
 
     /** Starts or ends the garbage collection of blob files; see {@link BlobCollection}. */
     public void adjustBlobCollection() {
-        if (usableBytes() >= OPTIONS_BYTES) {
-            blobs.adjust();
+        long usable = usableBytes();
+        if (usable >= OPTIONS_BYTES) {
+            blobs.adjust(usable);
         }
     }
 
