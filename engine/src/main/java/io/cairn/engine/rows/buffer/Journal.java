@@ -45,8 +45,12 @@ public final class Journal {
     /** Recovery reads each frame into the heap in one piece. */
     static final long FRAME_BYTES_MAX = 2 * Records.HEAP_BYTES_MAX;
 
-    /** The output of one {@link Records#seal} call on a memtable's records. */
-    record Frame(long number, Records of, List<ByteBuffer> parts) {
+    /**
+     * The output of one {@link Records#seal} call on a memtable's records.
+     *
+     * @param dueNanos the earliest time at which it is written
+     */
+    record Frame(long number, Records of, List<ByteBuffer> parts, long dueNanos) {
         long bytes() {
             return parts.stream().mapToLong(ByteBuffer::remaining).sum();
         }

@@ -53,6 +53,12 @@ public final class WriteBuffer {
     /** The size of a journal frame. A row that is rewritten within one frame takes space only once. */
     private static final long FRAME_BYTES = Journal.FRAME_BYTES_MAX / 8;
 
+    /**
+     * A full frame whose rows have at least this average length waits before it is journaled. Under sustained writes
+     * its memtable is flushed meanwhile, and so few commands are quickly replayed from the WAL.
+     */
+    private static final int LONG_ROW_BYTES = 256;
+
     /** The destination of flushes. */
     @FunctionalInterface
     public interface Target {
@@ -94,6 +100,7 @@ public final class WriteBuffer {
     private volatile @Nullable StoreFullException fullDisk; // why the frozen memtable cannot be flushed
     private volatile boolean closed;
     private long lastFrame; // guarded by adding
+    private long unsealedChanges; // guarded by adding
     private int outOfMemoryFailures; // consecutive out-of-memory failures, which may be temporary; guarded by flushing
 
     /**
@@ -244,16 +251,16 @@ public final class WriteBuffer {
         Table.LongRows inMeta = !batch.splitsRows()
                 ? Table.LongRows.COMPLETE
                 : hasUnsplitRows ? Table.LongRows.HEADS : Table.LongRows.CHANGED_HEADS;
-        change(memtable -> memtable.add(batch, inMeta), batch.bytes());
+        change(memtable -> memtable.add(batch, inMeta), batch.size(), batch.bytes());
     }
 
     /** Schedules ranges for deletion when the active memtable is flushed. */
     public void drop(List<RowRange> ranges) {
-        change(memtable -> ranges.forEach(memtable::drop), 0);
+        change(memtable -> ranges.forEach(memtable::drop), ranges.size(), 0);
     }
 
     @SuppressWarnings("NonAtomicVolatileUpdate") // written only under the lock
-    private void change(Consumer<Memtable> change, long bytes) {
+    private void change(Consumer<Memtable> change, int changes, long bytes) {
         adding.lock();
         try {
             requireUsable();
@@ -263,6 +270,7 @@ public final class WriteBuffer {
             } catch (RuntimeException | Error e) {
                 throw failed(e); // a partial batch must never become durable
             }
+            unsealedChanges += changes;
             if (active.records.unsealedBytes() >= frameBytes) {
                 seal();
             } else if (!isUnsealed) {
@@ -340,7 +348,9 @@ public final class WriteBuffer {
     private void seal() {
         Records records = memtables.active.records;
         if (records.unsealedBytes() > 0) {
-            Journal.Frame frame = new Journal.Frame(++lastFrame, records, records.seal());
+            boolean waits = records.unsealedBytes() >= Math.max(frameBytes, unsealedChanges * LONG_ROW_BYTES);
+            long dueNanos = System.nanoTime() + (waits ? POLL_NANOS : 0);
+            Journal.Frame frame = new Journal.Frame(++lastFrame, records, records.seal(), dueNanos);
             frames.add(frame);
             if (frame.bytes() > Journal.FRAME_BYTES_MAX) {
                 requestFlush(); // the journal omits this frame, so it has a gap until the flush
@@ -348,16 +358,22 @@ public final class WriteBuffer {
             LockSupport.unpark(journalWriter);
         }
         isUnsealed = false;
+        unsealedChanges = 0;
     }
 
     private void runJournalWriter() {
         long sealNanos = System.nanoTime() + POLL_NANOS;
         while (!closed) {
             journal.flushed(flushedFrame);
-            Journal.Frame frame = frames.poll();
+            Journal.Frame frame = frames.peek();
             if (frame != null) {
                 Chunks.prepare((int) (frame.bytes() >= frameBytes ? frameBytes / Chunks.BYTES : 0));
-                journal.append(frame);
+                long waitNanos = frame.dueNanos() - System.nanoTime();
+                if (waitNanos > 0 && frame.number() > flushedFrame) {
+                    LockSupport.parkNanos(this, waitNanos);
+                    continue;
+                }
+                journal.append(frames.remove());
             } else if (!isUnsealed || failure != null) {
                 LockSupport.park(this);
             } else if (System.nanoTime() - sealNanos < 0) {

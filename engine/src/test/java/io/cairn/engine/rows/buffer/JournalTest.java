@@ -24,6 +24,8 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.rocksdb.WriteOptions;
 
 /** Tests which unflushed rows survive a process kill, and which survive a power loss. */
@@ -98,11 +100,17 @@ class JournalTest {
         assertEquals(ROWS, found("next boot"));
     }
 
-    @Test
-    void hasASmallRowAfterAWhile() throws IOException {
+    /** A short row waits for its frame to be sealed, and a long one for a flush that does not come. */
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void hasARowAfterAWhile(boolean isLong) throws IOException {
         try (RocksRowStore store = open("boot")) {
-            put(store, key(9), 1);
-            while (files().size() < 2) {
+            store.flush();
+            while (!files().isEmpty()) {
+                LockSupport.parkNanos(1_000_000);
+            }
+            put(store, key(9), isLong ? FRAME_BYTES : 1);
+            while (files().isEmpty()) {
                 LockSupport.parkNanos(1_000_000);
             }
         }
