@@ -12,9 +12,9 @@ import java.util.concurrent.atomic.AtomicLongArray;
  *
  * <p>All bits of a key are in one word. When a layer reaches its capacity, a larger layer takes further keys. A deleted
  * key keeps its bits, which costs one lookup if it is created again. When the memory limit is reached, the filter is
- * disabled.
+ * disabled. A filter that is mostly filled with deleted keys is {@linkplain #isOutdated outdated}, and is built again.
  *
- * <p>One thread adds keys at a time. A reader sees every key that was added before the read began.
+ * <p>Only {@link #provesAbsent} may be called without the lock that commits hold. A reader sees every key that was added before the read began.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -26,38 +26,77 @@ public final class KeyFilter implements CommitListener, RowChanges.Visitor {
     private static final AtomicLongArray[] DISABLED = {};
 
     private final long bytesMax;
-    private volatile AtomicLongArray[] layers; // newest and largest first
-    private volatile boolean isComplete;
+    private AtomicLongArray[] layers = DISABLED; // newest and largest first
+    private volatile AtomicLongArray[] published = DISABLED; // the layers, once they have all keys
+    private boolean isComplete;
     private long remainingCapacity; // number of keys that the newest layer can still take
     private long bytes;
+    private long addedKeys;
+    private long deletedKeys;
+    private long keysWhenCompleted;
 
     /** Creates a filter with a memory limit. {@code isComplete} means that the store has no keys yet. */
     public KeyFilter(long bytesMax, boolean isComplete) {
         this.bytesMax = bytesMax;
         this.isComplete = isComplete;
-        layers = DISABLED;
         grow(FIRST_WORDS);
+    }
+
+    /**
+     * Whether the filter has outgrown its first layer and half of its keys have been deleted. It must also have doubled
+     * since it was completed, so that building it again costs a constant amount per added key.
+     */
+    public boolean isOutdated() {
+        return isComplete
+                && addedKeys > Math.max(FIRST_WORDS * KEYS_PER_WORD, 2 * keysWhenCompleted)
+                && deletedKeys >= addedKeys / 2;
+    }
+
+    /** Forgets all keys. The filter proves nothing until it is {@linkplain #complete complete} again. */
+    public void clear() {
+        isComplete = false;
+        addedKeys = 0;
+        deletedKeys = 0;
+        disable();
+        grow(FIRST_WORDS);
+    }
+
+    /** Signals that a whole namespace, with an unknown number of keys, was deleted. */
+    public void namespaceDropped() {
+        deletedKeys = addedKeys;
+    }
+
+    /** Whether the filter has exceeded its memory limit or was abandoned. */
+    public boolean isDisabled() {
+        return layers.length == 0;
     }
 
     /** Signals that all of the store's existing keys were {@linkplain #add added}. */
     public void complete() {
         isComplete = true;
+        keysWhenCompleted = addedKeys;
+        published = layers;
     }
 
     /** Signals that no more existing keys will be added. Disables the filter unless it is complete. */
     public void abandon() {
         if (!isComplete) {
-            layers = DISABLED;
+            disable();
         }
     }
 
-    /** Whether the filter proves that no key with this hash was ever written. */
-    public boolean provesAbsent(int hash) {
-        return isComplete && lacks(hash);
+    private void disable() {
+        layers = DISABLED;
+        published = DISABLED;
+        bytes = 0;
     }
 
-    private boolean lacks(int hash) {
-        AtomicLongArray[] now = layers;
+    /** Whether the filter proves that no key with this hash exists. */
+    public boolean provesAbsent(int hash) {
+        return lacks(published, hash);
+    }
+
+    private static boolean lacks(AtomicLongArray[] now, int hash) {
         long bits = bits(hash);
         for (AtomicLongArray layer : now) {
             if ((layer.get(word(layer, hash)) & bits) == bits) {
@@ -69,7 +108,7 @@ public final class KeyFilter implements CommitListener, RowChanges.Visitor {
 
     @Override
     public void committed(BatchRows batch) {
-        if (layers.length > 0) {
+        if (isComplete || !isDisabled()) {
             batch.of(Family.META).visit(this);
         }
     }
@@ -81,14 +120,15 @@ public final class KeyFilter implements CommitListener, RowChanges.Visitor {
 
     /** Adds the hash of a key. */
     public void add(int hash) {
-        if (layers.length == 0 || !lacks(hash)) {
+        if (!isDisabled() && !lacks(layers, hash)) {
             return;
         }
-        if (remainingCapacity == 0) {
+        addedKeys++;
+        if (!isDisabled() && remainingCapacity == 0) {
             grow(layers[0].length() * (long) GROWTH);
-            if (layers.length == 0) {
-                return;
-            }
+        }
+        if (isDisabled()) {
+            return;
         }
         remainingCapacity--;
         AtomicLongArray newest = layers[0];
@@ -103,13 +143,12 @@ public final class KeyFilter implements CommitListener, RowChanges.Visitor {
 
     @Override
     public void delete(int hash, int namespace, byte[] key) {
-        // The bits stay set, because other keys may share them.
+        deletedKeys++; // the bits stay set, because other keys may share them
     }
 
     private void grow(long words) {
         if (bytes + words * Long.BYTES > bytesMax || words > Integer.MAX_VALUE / 2) {
-            layers = DISABLED;
-            bytes = 0;
+            disable();
             return;
         }
         AtomicLongArray[] more = new AtomicLongArray[layers.length + 1];
@@ -118,6 +157,9 @@ public final class KeyFilter implements CommitListener, RowChanges.Visitor {
         remainingCapacity = words * KEYS_PER_WORD;
         bytes += words * Long.BYTES;
         layers = more;
+        if (isComplete) {
+            published = more;
+        }
     }
 
     private static int word(AtomicLongArray layer, int hash) {

@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Rows are added between commits, updated with any newer version from the write buffer. Correctness does not depend
  * on this class.
  *
- * <p><i>Confined to the {@code cache-refill} thread.</i>
+ * <p><i>Confined to the calling thread.</i>
  */
 final class CacheWarmer {
     /** The number of rows added to the cache at a time, while commits are blocked. */
@@ -83,6 +83,14 @@ final class CacheWarmer {
                 }
             }
             return cache.refill(rows);
+        });
+    }
+
+    /** Fills only the key filter, and returns whether it received all keys. */
+    boolean keys(KeyFilter filter) {
+        return fill(Family.META, new byte[0], null, false, rows -> {
+            rows.forEach(each -> filter.add(each.hash()));
+            return !filter.isDisabled();
         });
     }
 

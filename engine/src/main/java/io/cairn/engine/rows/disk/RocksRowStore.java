@@ -110,6 +110,7 @@ public final class RocksRowStore implements RowStore {
     private final @Nullable RowCache nodes;
     private final @Nullable RangeCache ranges;
     private final KeyFilter keys;
+    private final KeyFilterRebuilder keysRebuilder;
     private final ReentrantLock writing = new ReentrantLock();
 
     private final WriteBuffer buffer;
@@ -149,6 +150,7 @@ public final class RocksRowStore implements RowStore {
         this.keys = new KeyFilter(
                 Math.min(cacheBytes, heapBytes) / KEYS_SHARE,
                 !buffer.hasRows(Family.META) && !database.hasRows(Family.META));
+        this.keysRebuilder = new KeyFilterRebuilder(keys, writing, this::newWarmer);
         this.listeners = Stream.of(randomKeys, keys, metas, elements, nodes, ranges)
                 .filter(Objects::nonNull)
                 .toArray(CommitListener[]::new);
@@ -203,10 +205,8 @@ public final class RocksRowStore implements RowStore {
     }
 
     /** Waits for the commit in progress, so that no value row reaches RocksDB while an older head is cached. */
-    @SuppressWarnings("LockNotBeforeTry") // The lock only serves as a barrier.
     private void awaitListeners() {
-        writing.lock();
-        writing.unlock();
+        betweenCommits(() -> {});
     }
 
     private @Nullable RowCache cache(RowCache.Kind kind, long bytes) {
@@ -483,12 +483,11 @@ public final class RocksRowStore implements RowStore {
     /** Warms the cache of each column family whose rows are all likely to fit. */
     private void refill(RowCache ofKeys, RowCache ofElements, ToLongFunction<byte[]> versionOfElements) {
         try {
-            CacheWarmer rows = new CacheWarmer(
-                    (family, from, to) -> stored(family, from, to, ReadOptions.DISK_ONCE), buffer, writing);
+            CacheWarmer rows = newWarmer();
             long spareBytes = ofKeys.capacityBytes() - database.bytes(Family.META);
             boolean withValues = database.bytes(Family.VALUES) <= spareBytes;
             if (spareBytes >= 0 && rows.keys(ofKeys, keys, withValues, versionOfElements)) {
-                keys.complete();
+                betweenCommits(keys::complete);
             }
             if (database.bytes(Family.ROWS) <= ofElements.capacityBytes()) {
                 rows.elements(ofElements);
@@ -497,9 +496,17 @@ public final class RocksRowStore implements RowStore {
         } catch (RuntimeException | Error e) {
             LOG.debug("cache warm-up stopped; caches are filled on demand", e);
         }
+        betweenCommits(keys::abandon);
+    }
+
+    private CacheWarmer newWarmer() {
+        return new CacheWarmer((family, from, to) -> stored(family, from, to, ReadOptions.DISK_ONCE), buffer, writing);
+    }
+
+    private void betweenCommits(Runnable task) {
         writing.lock();
         try {
-            keys.abandon();
+            task.run();
         } finally {
             writing.unlock();
         }
@@ -572,6 +579,9 @@ public final class RocksRowStore implements RowStore {
             RowCache cache = cache(range.family());
             if (cache != null) {
                 cache.ended(range);
+            }
+            if (range.family() == Family.META) {
+                betweenCommits(keys::namespaceDropped);
             }
         }
     }
@@ -647,6 +657,7 @@ public final class RocksRowStore implements RowStore {
 
     @Override
     public void reclaimDeleted(long nowMillis, LongSupplier spareBytes) {
+        keysRebuilder.startIfOutdated();
         writer.adjustBlobCollection();
         idle.runOnce(nowMillis, spareBytes);
     }
@@ -742,12 +753,8 @@ public final class RocksRowStore implements RowStore {
         buffer.close();
         ahead.close();
         memory.close();
-        writing.lock();
-        try {
-            writer.close();
-        } finally {
-            writing.unlock();
-        }
+        betweenCommits(writer::close);
+        keysRebuilder.close();
         Thread refilling = refill;
         if (refilling != null) {
             ThreadEnd.await(refilling);

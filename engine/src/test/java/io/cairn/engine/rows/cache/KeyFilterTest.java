@@ -66,6 +66,39 @@ class KeyFilterTest {
         assertThrows(AssertionError.class, () -> filter.committed(batch), "it would hide the key later");
     }
 
+    private static KeyFilter withKeys(int count) {
+        KeyFilter filter = new KeyFilter(64 << 20, true);
+        for (int i = 0; i < count; i++) {
+            filter.put(i * 0x9E3779B9, 0, KEY, KEY);
+        }
+        return filter;
+    }
+
+    @Test
+    void isOutdatedOnlyIfItHasGrownAndHalfOfItsKeysAreGone() {
+        KeyFilter small = withKeys(1000);
+        small.namespaceDropped();
+        assertFalse(small.isOutdated());
+
+        KeyFilter grown = withKeys(600_000);
+        assertFalse(grown.isOutdated());
+        for (int i = 0; i < 300_000; i++) {
+            grown.delete(i * 0x9E3779B9, 0, KEY);
+        }
+        assertTrue(grown.isOutdated());
+        grown.clear();
+        assertFalse(grown.isOutdated());
+        assertFalse(grown.provesAbsent(0));
+    }
+
+    @Test
+    void isNotOutdatedAgainBeforeItHasDoubled() {
+        KeyFilter filter = withKeys(600_000);
+        filter.complete();
+        filter.namespaceDropped();
+        assertFalse(filter.isOutdated());
+    }
+
     @Test
     void provesNothingWithoutMemory() {
         KeyFilter none = new KeyFilter(0, true);
