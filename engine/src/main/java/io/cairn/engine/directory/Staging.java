@@ -14,6 +14,7 @@ import io.cairn.engine.rows.memory.MemoryRowStore;
 import io.cairn.wal.LogIdentity;
 import io.cairn.wal.Wal;
 import java.io.Closeable;
+import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -218,22 +219,23 @@ public final class Staging implements Closeable {
      * so the files of parts with ascending keys do not overlap.
      *
      * @param number counts from 0
+     * @param bySlot whether the keys ascend by slot and name, or else by database and name
      * @param onKey receives the name and the database of each key
      */
-    public Part part(int number, ObjIntConsumer<byte[]> onKey) {
-        return new Part(number, onKey);
+    public Part part(int number, boolean bySlot, ObjIntConsumer<byte[]> onKey) {
+        return new Part(number, bySlot == options.slots(), onKey);
     }
 
     /** Keys that one thread loads. They count as loaded after {@link #flush} and {@link #commit}. */
-    public final class Part {
+    public final class Part implements Closeable {
         private final int number;
         private final AppliedState counts;
         private final BulkLoad.@Nullable Writer files;
         private final Loader keys;
 
-        private Part(int number, ObjIntConsumer<byte[]> onKey) {
+        private Part(int number, boolean keysAscend, ObjIntConsumer<byte[]> onKey) {
             BulkLoad loading = bulk;
-            BulkLoad.Writer writer = loading == null ? null : loading.newWriter();
+            BulkLoad.Writer writer = loading == null ? null : loading.newWriter(keysAscend);
             this.number = number;
             this.counts = AppliedState.empty(state().identity(), options.databases(), options.slots(), 0, -1);
             this.files = writer;
@@ -250,6 +252,14 @@ public final class Staging implements Closeable {
             keys.flush();
             if (files != null) {
                 files.flush();
+            }
+        }
+
+        /** Releases the files of an incomplete part. A flushed one can still be committed. */
+        @Override
+        public void close() throws IOException {
+            if (files != null) {
+                files.close();
             }
         }
 

@@ -146,13 +146,14 @@ final class SegmentLoader {
                         requireRunning();
                         return parser.next(file);
                     });
-            Staging.Part part = staging.part(segment.number(), decoder::checkOrder);
-            decoder.decode(part.sink(), context.settings().get().databases());
-            if (!parser.position().encode().equals(segment.end().encode())) {
-                throw new IOException("file " + segment.file() + " was truncated");
+            try (Staging.Part part = staging.part(segment.number(), note.snapshot().hasSlots(), decoder::checkOrder)) {
+                decoder.decode(part.sink(), context.settings().get().databases());
+                if (!parser.position().encode().equals(segment.end().encode())) {
+                    throw new IOException("file " + segment.file() + " was truncated");
+                }
+                part.flush();
+                return part;
             }
-            part.flush();
-            return part;
         }
     }
 

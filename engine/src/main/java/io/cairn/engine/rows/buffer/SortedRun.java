@@ -87,6 +87,11 @@ public final class SortedRun implements RowCursor {
         at = from;
     }
 
+    /** Moves to the row that has {@code index} rows before it. */
+    public void seekToIndex(int index) {
+        at = from + index;
+    }
+
     @Override
     public void seekToLast() {
         at = to - 1;

@@ -13,8 +13,11 @@ import io.cairn.engine.rows.rocks.RocksDatabase;
 import io.cairn.engine.rows.rocks.RocksOptions;
 import io.cairn.engine.rows.rocks.RocksTuning;
 import io.cairn.engine.rows.rocks.RocksWriter;
+import io.cairn.engine.rows.rocks.SortedFiles;
 import io.cairn.engine.rows.rocks.SstIngester;
 import io.cairn.wal.ThreadEnd;
+import java.io.Closeable;
+import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
@@ -73,7 +76,7 @@ public final class BulkLoad implements RowSink, AutoCloseable {
         this.tableBytes = tableBytes(options);
         // The first tables are small, so that file writing starts early.
         this.own = new Writer(
-                tableBytes / 8, tableBytes, Math.max(1, Math.min(WRITERS_MAX, options.backgroundJobs() / 2)));
+                tableBytes / 8, tableBytes, Math.max(1, Math.min(WRITERS_MAX, options.backgroundJobs() / 2)), false);
     }
 
     /** The memory in which one writer collects rows before it writes a file. */
@@ -147,22 +150,37 @@ public final class BulkLoad implements RowSink, AutoCloseable {
         own.write(rows);
     }
 
-    /** Creates a writer for another thread. May be called from any thread. */
-    public Writer newWriter() {
-        return new Writer(parallelTableBytes(tableBytes), parallelTableBytes(tableBytes), 1);
+    /**
+     * Creates a writer for another thread, which must close it. May be called from any thread.
+     *
+     * @param keysAscend whether its meta rows arrive in key order, so that they and their values need no table
+     */
+    public Writer newWriter(boolean keysAscend) {
+        return new Writer(parallelTableBytes(tableBytes), parallelTableBytes(tableBytes), 1, keysAscend);
     }
 
     /** Collects the rows of one thread and writes them as SST files. */
-    public final class Writer implements RowSink {
-        private final RowBatch batch;
+    public final class Writer implements RowSink, Closeable {
+        private final RowBatch batch = new Rows(this);
         private final NewFiles pending;
+        private final boolean keysAscend;
+        private final SortedFiles metas = new SortedFiles(database, writer, files, Family.META);
+        private final SortedFiles values = new SortedFiles(database, writer, files, Family.VALUES);
         private final int threadsMax;
         private final Deque<Thread> threads = new ArrayDeque<>(); // one table each, which bounds memory
 
-        private Writer(long firstTableBytes, long tableBytesMax, int threadsMax) {
+        private Writer(long firstTableBytes, long tableBytesMax, int threadsMax, boolean keysAscend) {
             this.threadsMax = threadsMax;
             this.pending = NewFiles.outsideHeap(firstTableBytes, tableBytesMax, this::write);
-            this.batch = new Rows(pending);
+            this.keysAscend = keysAscend;
+        }
+
+        private void put(Family family, int namespace, byte[] key, byte[] row) {
+            if (keysAscend) {
+                (family == Family.META ? metas : values).put(namespace, key, row);
+            } else {
+                pending.put(family, namespace, key, row);
+            }
         }
 
         @Override
@@ -200,8 +218,18 @@ public final class BulkLoad implements RowSink, AutoCloseable {
 
         /** Makes all rows of this writer durable. */
         public void flush() {
+            values.flush();
+            metas.flush();
             pending.finish();
             awaitAtMost(0);
+        }
+
+        /** Releases the files that have not been flushed. */
+        @Override
+        public void close() throws IOException {
+            try (metas) {
+                values.close();
+            }
         }
     }
 
@@ -257,26 +285,26 @@ public final class BulkLoad implements RowSink, AutoCloseable {
 
     /** A batch that passes its rows directly to the tables. */
     private static final class Rows implements RowBatch {
-        private final NewFiles pending;
+        private final Writer writer;
         private int size;
 
-        Rows(NewFiles pending) {
-            this.pending = pending;
+        Rows(Writer writer) {
+            this.writer = writer;
         }
 
         @Override
         public void putMeta(int hash, int namespace, byte[] key, byte[] row) {
             boolean isLong = SplitRow.isLong(row);
             if (isLong) {
-                pending.put(Family.VALUES, namespace, key, row);
+                writer.put(Family.VALUES, namespace, key, row);
             }
-            pending.put(Family.META, namespace, key, isLong ? SplitRow.head(row) : row);
+            writer.put(Family.META, namespace, key, isLong ? SplitRow.head(row) : row);
             size++;
         }
 
         @Override
         public void put(Family family, byte[] key, byte[] value) {
-            pending.put(family, key, value);
+            writer.pending.put(family, key, value);
             size++;
         }
 

@@ -105,16 +105,24 @@ public final class RocksTuning implements AutoCloseable {
     /**
      * The options for an external SST file that will be ingested.
      *
-     * @param bottommost whether the file needs no compaction, in which case it is compressed like the bottommost level;
-     *     otherwise it is not compressed
+     * @param isCompressed whether the file is compressed like the bottommost level, or else not at all
      */
-    public Options fileOptions(Family family, boolean bottommost) {
+    Options fileOptions(Family family, boolean isCompressed) {
         Options created = new Options(database, families.get(family.ordinal()).getOptions());
-        if (!bottommost) {
+        if (!isCompressed) {
             created.setCompressionPerLevel(List.of());
             created.setCompressionType(CompressionType.NO_COMPRESSION);
         }
         return created;
+    }
+
+    /** Whether the bottommost level of a column family uses LZ4, so that a {@link CompressionSample} applies to it. */
+    boolean compressesWithLz4(Family family) {
+        ColumnFamilyOptions of = families.get(family.ordinal()).getOptions();
+        List<CompressionType> levels = of.compressionPerLevel();
+        return of.bottommostCompressionType() == CompressionType.DISABLE_COMPRESSION_OPTION
+                && !levels.isEmpty()
+                && levels.get(levels.size() - 1) == CompressionType.LZ4_COMPRESSION;
     }
 
     /** Rows of at least this length are not written to external SST files, which cannot refer to blob files. */

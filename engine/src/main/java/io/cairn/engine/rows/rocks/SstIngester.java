@@ -22,9 +22,7 @@ import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.DoubleConsumer;
 import org.rocksdb.ColumnFamilyHandle;
-import org.rocksdb.EnvOptions;
 import org.rocksdb.IngestExternalFileOptions;
-import org.rocksdb.Options;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.SstFileWriter;
 import org.rocksdb.WriteBatch;
@@ -71,7 +69,7 @@ public final class SstIngester {
     private static final int FILE_SHARE = 16;
 
     /** This many keys get a file even if their rows are only heads, because RocksDB's memtable costs more per row. */
-    private static final int FILE_KEYS = 1 << 15;
+    private static final int FILE_KEYS = 1 << 12;
 
     private static final int PROGRESS_STEPS = 64;
 
@@ -306,12 +304,12 @@ public final class SstIngester {
         });
     }
 
-    private Path nextFile() {
+    Path nextFile() {
         return directory.resolve(INGEST_PREFIX + numbers.incrementAndGet() + ".sst");
     }
 
     /** Ingests a file by moving it into the database. The file is removed even on failure. */
-    private void ingest(Family family, Path file) throws RocksDBException, IOException {
+    void ingest(Family family, Path file) throws RocksDBException, IOException {
         try (IngestExternalFileOptions moving =
                 new IngestExternalFileOptions().setMoveFiles(true).setWriteGlobalSeqno(false)) {
             database.db().ingestExternalFile(database.handle(family), List.of(file.toString()), moving);
@@ -328,58 +326,37 @@ public final class SstIngester {
      */
     private boolean write(Family family, SortedRun rows, Path file, WriteBatch batch, Progress done)
             throws RocksDBException, IOException {
-        Files.deleteIfExists(file); // RocksDB may hold a hard link to it, so it must not be overwritten
+        RocksTuning tuning = database.tuning();
         boolean isBottommost = isBottommost(family, rows);
-        long longBytes = database.tuning().longRowBytes(family);
-        RocksDatabase.Buffers buffers = RocksDatabase.BUFFERS.get();
+        boolean isCompressed = isBottommost && (!tuning.compressesWithLz4(family) || CompressionSample.shrinks(rows));
+        long longBytes = tuning.longRowBytes(family);
         boolean any = false;
-        boolean isComplete = false;
-        try (EnvOptions environment = new EnvOptions(database.tuning().databaseOptions());
-                Options options = database.tuning().fileOptions(family, isBottommost);
-                SstFileWriter out = new SstFileWriter(environment, options)) {
+        try (SstFile out = new SstFile(tuning, family, isCompressed, file)) {
             done.pacer.begin();
-            out.open(file.toString());
             long unpaced = 0;
             for (rows.seekToFirst(); rows.valid(); rows.next(), done.next()) {
                 int length = rows.valueBytes();
                 if (length >= longBytes) {
                     batch.put(database.handle(family), rows.key(), rows.value());
                 } else if (length >= 0 || !isBottommost) {
-                    put(rows, length, buffers.directKey, buffers.directValue, out);
+                    out.put(rows);
                     any = true;
                     unpaced += rows.keyBytes() + Math.max(0, length);
                 }
                 if (unpaced >= PACED_BYTES) {
-                    done.pacer.written(out.fileSize());
+                    done.pacer.written(out.bytes());
                     unpaced = 0;
                 }
             }
             if (any) {
-                out.finish();
-                long fileBytes = Files.size(file);
+                long fileBytes = out.finish();
                 done.pacer.written(fileBytes);
                 writtenBytes.addAndGet(fileBytes);
             }
-            isComplete = any;
         } finally {
             done.pacer.end();
-            if (!isComplete) {
-                Files.deleteIfExists(file);
-            }
         }
         return any;
-    }
-
-    private static void put(SortedRun rows, int length, ByteBuffer key, ByteBuffer row, SstFileWriter out)
-            throws RocksDBException {
-        if (length < 0) {
-            out.delete(rows.key());
-        } else if (length > row.capacity() || rows.keyBytes() > key.capacity()) {
-            out.put(rows.key(), rows.value());
-        } else {
-            rows.copyTo(key, row);
-            out.put(key, row);
-        }
     }
 
     /**

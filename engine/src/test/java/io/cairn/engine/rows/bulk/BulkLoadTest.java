@@ -6,6 +6,9 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.cairn.engine.entry.ValueType;
+import io.cairn.engine.keyspace.Encoding;
+import io.cairn.engine.keyspace.MetaRow;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.MetaKey;
 import io.cairn.engine.rows.ReadOptions;
@@ -31,6 +34,8 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class BulkLoadTest {
     private static final RocksOptions OPTIONS = RocksOptions.small();
@@ -221,6 +226,77 @@ class BulkLoadTest {
         }
         bulk.close();
         assertThrows(StorageException.class, bulk::finish);
+    }
+
+    /** A meta row of a string whose bytes are random, or else all zero. */
+    private static byte[] string(int number, int length, boolean isRandom) {
+        byte[] value = new byte[length];
+        if (isRandom) {
+            new Random(number).nextBytes(value);
+        }
+        return MetaRow.of(ValueType.STRING, Encoding.RAW, false, MetaRow.NO_EXPIRY, value);
+    }
+
+    private static byte[] ascendingKey(int number) {
+        return bytes("key" + (1_000_000 + number));
+    }
+
+    private long filesNamed(String prefix) throws IOException {
+        try (Stream<Path> files = Files.list(store())) {
+            return files.filter(file -> file.getFileName().toString().startsWith(prefix))
+                    .count();
+        }
+    }
+
+    /** The first fifth of the values does not compress. */
+    @ParameterizedTest
+    @ValueSource(ints = {100, 1000, 40_000})
+    void writesAscendingKeysToTheLastLevelAndCompressesWhatShrinks(int length) throws Exception {
+        int count = 5_000_000 / length;
+        try (BulkLoad bulk = BulkLoad.begin(store(), OPTIONS);
+                BulkLoad.Writer writer = bulk.newWriter(true)) {
+            for (int i = 0; i < count; i++) {
+                writer.newBatch().putMeta(0, 1, ascendingKey(i), string(i, length, i < count / 5));
+            }
+            writer.flush();
+            bulk.finish();
+        }
+        assertEquals(0, filesNamed("run-"));
+        try (RocksRowStore opened = RocksRowStore.open(store(), OPTIONS)) {
+            for (int i = 0; i < count; i++) {
+                assertArrayEquals(
+                        string(i, length, i < count / 5),
+                        opened.get(Family.META, fullKey(1, ascendingKey(i)), ReadOptions.DISK));
+            }
+            opened.db().getLiveFilesMetaData().forEach(file -> assertEquals(6, file.level()));
+            long stored = opened.stats().get("sst_bytes");
+            assertTrue(stored < 2_000_000, stored + " bytes");
+        }
+    }
+
+    @Test
+    void deletesTheFileOfAWriterThatIsClosedAfterTheLoad() throws IOException {
+        BulkLoad bulk = BulkLoad.begin(store(), OPTIONS);
+        try (BulkLoad.Writer writer = bulk.newWriter(true)) {
+            for (int i = 0; i < 1000; i++) {
+                writer.newBatch().putMeta(0, 1, ascendingKey(i), string(i, 1000, true));
+            }
+            assertEquals(1, filesNamed("run-"));
+            bulk.close();
+            assertThrows(StorageException.class, writer::flush);
+        }
+        assertEquals(0, filesNamed("run-"));
+    }
+
+    @Test
+    void refusesKeysThatShouldAscendButDoNot() throws IOException {
+        try (BulkLoad bulk = BulkLoad.begin(store(), OPTIONS);
+                BulkLoad.Writer writer = bulk.newWriter(true)) {
+            writer.newBatch().putMeta(0, 1, ascendingKey(2), string(0, 1, false));
+            writer.newBatch().putMeta(0, 1, ascendingKey(1), string(0, 1, false));
+            assertThrows(StorageException.class, writer::flush);
+        }
+        assertEquals(0, filesNamed("run-"));
     }
 
     private static List<byte[]> keys(RocksRowStore store, Family family) {

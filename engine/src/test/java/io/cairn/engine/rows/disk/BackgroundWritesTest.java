@@ -110,6 +110,20 @@ class BackgroundWritesTest {
         }
     }
 
+    // ---- compression
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 300})
+    void compressesAFlushedFileOnlyIfSomeOfItsRowsShrink(int zeroRows) throws RocksDBException {
+        open(0, "");
+        put(0, 3000, 1000);
+        RowBatch batch = store.newBatch();
+        IntStream.range(3000, 3000 + zeroRows).forEach(i -> batch.put(Family.ROWS, key(i), new byte[1000]));
+        store.write(batch);
+        store.flush();
+        assertTrue(storedBytes() < 3_100_000, storedBytes() + " bytes");
+    }
+
     // ---- an idle store
 
     @Test

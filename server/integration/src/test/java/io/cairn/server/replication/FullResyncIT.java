@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.server.support.MeteredProxy;
+import io.cairn.server.support.RunningServer;
 import io.cairn.snapshot.peer.Await;
 import io.cairn.snapshot.peer.RespClient;
 import java.io.IOException;
@@ -42,6 +43,26 @@ class FullResyncIT {
         String info = node.text("INFO", "everything");
         return Long.parseLong(Await.field(info, "rows_block_cache_misses"))
                 + Long.parseLong(Await.field(info, "rows_row_cache_misses"));
+    }
+
+    /** The keys arrive ordered by slot, which is not their order in the replica's single database. */
+    @Test
+    void loadsTheKeysOfAClusterNodeIntoAStandaloneReplica() throws IOException {
+        try (RunningServer primary = RunningServer.clusterNode();
+                RunningServer replica = RunningServer.start();
+                RespClient source = new RespClient(primary.port());
+                RespClient copy = new RespClient(replica.port())) {
+            source.succeed("CLUSTER", "ADDSLOTSRANGE", 0, 16383);
+            Await.awaitText("cluster_state:ok", () -> source.text("CLUSTER", "INFO"));
+            for (int i = 0; i < KEYS; i++) {
+                source.succeed("SET", "key" + i, "v".repeat(2 * i));
+            }
+            copy.succeed("REPLICAOF", "127.0.0.1", primary.port());
+            Await.awaitInStep(source, copy);
+            for (int i = 0; i < KEYS; i++) {
+                assertEquals("v".repeat(2 * i), copy.text("GET", "key" + i));
+            }
+        }
     }
 
     @Test
