@@ -14,7 +14,6 @@ import io.cairn.engine.rows.memory.MemoryRowStore;
 import io.cairn.wal.LogIdentity;
 import io.cairn.wal.Wal;
 import java.io.Closeable;
-import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

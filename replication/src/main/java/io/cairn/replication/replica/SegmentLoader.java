@@ -146,7 +146,8 @@ final class SegmentLoader {
                         requireRunning();
                         return parser.next(file);
                     });
-            try (Staging.Part part = staging.part(segment.number(), note.snapshot().hasSlots(), decoder::checkOrder)) {
+            try (Staging.Part part =
+                    staging.part(segment.number(), note.snapshot().hasSlots(), decoder::checkOrder)) {
                 decoder.decode(part.sink(), context.settings().get().databases());
                 if (!parser.position().encode().equals(segment.end().encode())) {
                     throw new IOException("file " + segment.file() + " was truncated");

@@ -24,7 +24,9 @@ import io.cairn.server.differential.CommandGenerator;
 import io.cairn.server.differential.Families;
 import io.cairn.server.differential.NewerGenerator;
 import io.cairn.server.support.CommandRun;
+import io.cairn.server.support.Holder;
 import io.cairn.server.support.RunningServer;
+import io.cairn.server.tls.TestAuthority;
 import io.cairn.snapshot.peer.FreePort;
 import io.cairn.snapshot.peer.RedisProcess;
 import io.cairn.snapshot.peer.RespClient;
@@ -34,6 +36,7 @@ import java.io.InputStream;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.GeneralSecurityException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -346,8 +349,8 @@ class CheckReplicasIT {
                 linesOf(replica.port(), check(primary.port()).exited(3)));
     }
 
-    @Test
-    void checksAllShardsOfACluster() throws IOException {
+    /** Starts two primaries with half of the slots each, followed by their replicas. */
+    private List<Member> startCluster() throws IOException {
         List<Member> nodes = new ArrayList<>();
         for (int i = 0; i < 4; i++) {
             Member node = add(RunningServer.clusterNode("--engine", i == 3 ? "rocksdb" : "memory"));
@@ -368,9 +371,79 @@ class CheckReplicasIT {
         }
         awaitText("8192-16383", () -> nodes.get(2).client.text("CLUSTER", "NODES"));
         awaitText("0-8191", () -> nodes.get(2).client.text("CLUSTER", "NODES"));
+        for (Member primary : nodes.subList(0, 2)) {
+            awaitText("cluster_state:ok", () -> primary.client.text("CLUSTER", "INFO"));
+        }
+        return nodes;
+    }
+
+    @Test
+    void raisesNoFalseAlarmWhileASlotIsImported() throws Exception {
+        List<Member> nodes = startCluster();
+        Member source = nodes.get(0);
+        Member target = nodes.get(1);
+        for (int i = 0; i < 600; i++) {
+            source.client.succeed("SET", "{b}" + i, "v".repeat(i));
+            source.client.succeed("HSET", "{b}hash", i, i);
+        }
+        String id = target.client.text("CLUSTER", "MYID");
+        awaitText(id, () -> source.client.text("CLUSTER", "NODES"));
+        for (Member node : List.of(source, target)) {
+            node.client.succeed("CONFIG", "SET", "cluster-manual-failover-timeout", 600_000);
+        }
+        try (Holder batch = new Holder(source.server, "other")) { // An open batch delays the handover.
+            source.client.succeed("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", 3300, 3300, "NODE", id);
+            await(
+                    "all keys have arrived",
+                    () -> nodes.get(3)
+                            .client
+                            .call("CLUSTER", "COUNTKEYSINSLOT", 3300)
+                            .equals(601L));
+            check(source.port()).exited(0);
+            assertEquals(601L, source.client.call("DBSIZE"));
+            batch.letGo();
+        }
+        await("the slot has moved", () -> source.client.call("DBSIZE").equals(0L));
+        assertTrue(check(source.port()).exited(0).out().contains(": 601 keys compared"));
+    }
+
+    @Test
+    void connectsToAllNodesWithTls() throws IOException, GeneralSecurityException {
+        TestAuthority authority = new TestAuthority("Authority");
+        authority.write(directory, "node", authority.issue("node"));
+        List<Member> nodes = new ArrayList<>();
+        int[] ports = {FreePort.find(), FreePort.find()};
+        for (int port : ports) {
+            List<String> directives = new ArrayList<>(TestAuthority.directives(directory, "node"));
+            directives.addAll(List.of("--engine", "memory", "--tls-replication", "yes", "--tls-port", "" + port));
+            directives.addAll(List.of("--port", "" + FreePort.find()));
+            nodes.add(start(directives.toArray(String[]::new)));
+        }
+        nodes.get(0).client.succeed("MSET", "a", 1, "b", 2);
+        nodes.get(1).client.succeed("REPLICAOF", "127.0.0.1", ports[0]);
+        awaitInfo(nodes.get(0).client, "port=" + ports[1] + ",state=online");
+        awaitInStep(nodes.get(0).client, nodes.get(1).client);
+        corrupt(nodes.get(1), 0, "a", "b");
+
+        CommandRun run = check(
+                ports[0],
+                "--tls",
+                "--cacert",
+                directory.resolve("ca.crt"),
+                "--cert",
+                directory.resolve("node.crt"),
+                "--key",
+                directory.resolve("node.key"));
+        assertEquals(
+                List.of("DIFFERENT in 1 key", "db=0 key=a string value differs elements=1"),
+                linesOf(ports[1], run.exited(3)));
+    }
+
+    @Test
+    void checksAllShardsOfACluster() throws IOException {
+        List<Member> nodes = startCluster();
         for (int shard = 0; shard < 2; shard++) {
             RespClient client = nodes.get(shard).client;
-            awaitText("cluster_state:ok", () -> client.text("CLUSTER", "INFO"));
             for (String key : shard == 0 ? List.of("b", "c") : List.of("a", "d", "e")) {
                 client.succeed("SET", key, key);
             }
