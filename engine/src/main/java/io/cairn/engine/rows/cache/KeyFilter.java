@@ -26,7 +26,7 @@ public final class KeyFilter implements CommitListener, RowChanges.Visitor {
     private static final AtomicLongArray[] DISABLED = {};
 
     private final long bytesMax;
-    private AtomicLongArray[] layers = DISABLED; // newest and largest first
+    private AtomicLongArray[] layers = DISABLED; // newest first
     private volatile AtomicLongArray[] published = DISABLED; // the layers, once they have all keys
     private boolean isComplete;
     private long remainingCapacity; // number of keys that the newest layer can still take
@@ -146,8 +146,10 @@ public final class KeyFilter implements CommitListener, RowChanges.Visitor {
         deletedKeys++; // the bits stay set, because other keys may share them
     }
 
-    private void grow(long words) {
-        if (bytes + words * Long.BYTES > bytesMax || words > Integer.MAX_VALUE / 2) {
+    /** Adds a layer, which is smaller than wanted if it takes the rest of the memory. */
+    private void grow(long wantedWords) {
+        long words = Math.min(Math.min(wantedWords, Integer.MAX_VALUE / 2), (bytesMax - bytes) / Long.BYTES);
+        if (words < FIRST_WORDS) {
             disable();
             return;
         }

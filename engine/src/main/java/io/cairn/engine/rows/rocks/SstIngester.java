@@ -16,6 +16,7 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
+import java.util.Comparator;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
@@ -170,8 +171,8 @@ public final class SstIngester {
                 for (RowRange range : memtable.dropped()) {
                     batch.deleteRange(database.handle(range.family()), range.from(), range.to());
                 }
-                for (Family family : Family.values()) {
-                    write(memtable.table(family), memtable.dropped(), batch, done);
+                for (Table table : largestFirst(memtable)) {
+                    write(table, memtable.dropped(), batch, done);
                 }
                 ColumnFamilyHandle system = database.handle(Family.SYSTEM);
                 batch.put(
@@ -192,6 +193,14 @@ public final class SstIngester {
             writer.flush();
             ingestFlushFiles();
         });
+    }
+
+    /** The WAL is synced during a flush, and the sync of a small first file would only wait for that. */
+    private static List<Table> largestFirst(Memtable memtable) {
+        return Arrays.stream(Family.values())
+                .map(memtable::table)
+                .sorted(Comparator.comparingLong(Table::bytes).reversed())
+                .toList();
     }
 
     private void write(Table table, List<RowRange> dropped, WriteBatch batch, Progress done)

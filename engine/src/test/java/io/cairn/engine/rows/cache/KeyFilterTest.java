@@ -100,6 +100,15 @@ class KeyFilterTest {
     }
 
     @Test
+    void usesTheRestOfItsMemoryForASmallerLayer() {
+        KeyFilter filter = new KeyFilter(3 << 20, true);
+        for (int i = 0; i < 1_500_000; i++) {
+            filter.put(i * 0x9E3779B9, 0, KEY, KEY);
+        }
+        assertFalse(filter.isDisabled());
+    }
+
+    @Test
     void provesNothingWithoutMemory() {
         KeyFilter none = new KeyFilter(0, true);
         assertFalse(none.provesAbsent(1));
