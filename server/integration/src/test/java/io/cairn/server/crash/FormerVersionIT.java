@@ -93,7 +93,9 @@ class FormerVersionIT {
                 "04c4528-memory-closed",
                 "04c4528-memory-killed",
                 "04c4528-cluster-killed",
-                RELEASED
+                RELEASED,
+                "f1b3e660-rocksdb-killed",
+                "f1b3e660-cluster-killed"
             })
     void whatAReleasedVersionLeft(String name) throws IOException {
         unpack("former/" + name + ".zip", directory);
