@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Loads the segments of a {@link ChunkSpool} into a new generation. Segments are decoded in parallel and committed in
- * order. No thread waits for the network or for another segment.
+ * order. No thread waits for the network or for a segment that is not being decoded.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -42,6 +42,7 @@ final class SegmentLoader {
     private final Path spool;
     private final Outcome outcome;
     private final int threadsMax;
+    private final LargeElements largeElements;
 
     /** Held while segments are committed, and taken before this object's monitor. */
     private final Object committing = new Object();
@@ -64,6 +65,7 @@ final class SegmentLoader {
         this.nextCommit = firstSegment;
         this.outcome = outcome;
         this.threadsMax = staging.parallelism();
+        this.largeElements = new LargeElements(Runtime.getRuntime().maxMemory(), threadsMax);
     }
 
     /** Queues the next segment. */
@@ -148,12 +150,14 @@ final class SegmentLoader {
                     });
             try (Staging.Part part =
                     staging.part(segment.number(), note.snapshot().hasSlots(), decoder::checkOrder)) {
-                decoder.decode(part.sink(), context.settings().get().databases());
+                decoder.decode(part.sink(), context.settings().get().databases(), largeElements);
                 if (!parser.position().encode().equals(segment.end().encode())) {
                     throw new IOException("file " + segment.file() + " was truncated");
                 }
                 part.flush();
                 return part;
+            } finally {
+                largeElements.release();
             }
         }
     }

@@ -4,6 +4,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
 import io.cairn.engine.Engine;
 import io.cairn.engine.LiveCopy;
 import io.cairn.engine.SimpleCommands;
@@ -38,6 +41,7 @@ import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Locale;
 import java.util.Queue;
@@ -53,8 +57,11 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.rocksdb.LiveFileMetaData;
 import org.rocksdb.RocksDBException;
+import org.slf4j.LoggerFactory;
 
 /** Tests the replica's side of a snapshot in chunks on one thread, with the test acting as the primary. */
 class ChunkDownloadTest {
@@ -71,6 +78,9 @@ class ChunkDownloadTest {
     private final Queue<Runnable> onLink = new ArrayDeque<>();
     private final Queue<Runnable> onSnapshot = new ArrayDeque<>();
     private final StringBuilder sent = new StringBuilder();
+
+    private final ListAppender<ILoggingEvent> log = new ListAppender<>();
+    private final Logger logger = (Logger) LoggerFactory.getLogger(ReplicaLink.class);
 
     @TempDir
     private Path path;
@@ -110,6 +120,17 @@ class ChunkDownloadTest {
                 }
             }
         }
+    }
+
+    @BeforeEach
+    void captureLog() {
+        log.start();
+        logger.addAppender(log);
+    }
+
+    @AfterEach
+    void releaseLog() {
+        logger.detachAppender(log);
     }
 
     @BeforeEach
@@ -391,6 +412,60 @@ class ChunkDownloadTest {
         assertEquals(wrong.size(), link.statistics().corruptChunks());
         cut();
         resumeAndComplete(2);
+    }
+
+    /** Returns the last chunk with the given RDB data, and with checksums that match. */
+    private static ByteBuffer lastChunkWith(byte[] data) {
+        ByteBuffer empty = CHUNKS.get(CHUNKS.size() - 1).bytes();
+        ByteBuffer chunk =
+                ByteBuffer.allocate(empty.remaining() + data.length).put(empty).put(data);
+        chunk.putInt(1, data.length).putInt(5, data.length);
+        CRC32C crc = new CRC32C();
+        crc.update(chunk.array(), 41, chunk.capacity() - 41);
+        chunk.putInt(33, (int) crc.getValue());
+        crc.reset();
+        crc.update(chunk.array(), 0, 37);
+        return chunk.putInt(37, (int) crc.getValue()).flip();
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "fe01 00 0161 0162, out of order", // SELECT 1, and a string with the key "a"
+        "fe01 00 c3 01 810000100000000000 00, quarter of the heap", // a compressed key of 16 TiB
+        "fe01 63, Corrupt RDB"
+    })
+    void keepsTheOldDataIfChunksWithValidChecksumsContainInvalidData(String hex, String reason) throws IOException {
+        begin(CHUNKS.size() - 1);
+        receive(lastChunkWith(HexFormat.of().parseHex(hex.replace(" ", ""))));
+        load();
+        assertEquals(LinkState.CONNECT, link.state());
+        assertLogged("snapshot rejected.*" + reason + ".*");
+        assertOldData();
+        assertNothingPartial();
+    }
+
+    private void assertLogged(String pattern) {
+        List<String> lines =
+                log.list.stream().map(ILoggingEvent::getFormattedMessage).toList();
+        assertTrue(lines.stream().anyMatch(line -> line.matches(pattern)), lines::toString);
+    }
+
+    @Test
+    void logsThePercentDoneAndTheTimeLeft() {
+        begin(3);
+        clock.addAndGet(30_000);
+        send(3, 4);
+        assertLogged("receiving snapshot .* percent=[1-9][0-9]\\.[0-9]+ seconds_left=[0-9]+ .*");
+    }
+
+    @Test
+    void startsOverIfThePrimarySendsAPlainSnapshot() throws IOException {
+        begin(3);
+        cut();
+        assertEquals(3, handshake());
+        answer("+FULLRESYNC " + PRIMARY + " " + OFFSET + "\r\n$100\r\n");
+        assertEquals("no_chunks", link.statistics().lastRestartReason());
+        cut();
     }
 
     @Test

@@ -11,7 +11,8 @@ import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 
 /**
- * Reduces each key and each function library to a 128-bit digest, in constant memory.
+ * Reduces each key and each function library to a 128-bit digest. It holds one element at a time, and strings of more
+ * than 16 MiB arrive in parts.
  *
  * <p>The digest covers the name, database, type, expiry and elements of a key, the expiry of hash fields, and the groups
  * and idempotent producers of a stream. Element order matters only for lists and streams. It leaves out what correct

@@ -1,5 +1,7 @@
 package io.cairn.snapshot.rdb;
 
+import java.io.IOException;
+
 /**
  * The settings of an {@link RdbReader}.
  *
@@ -8,10 +10,21 @@ package io.cairn.snapshot.rdb;
  * @param databases number of databases; higher indexes are rejected
  * @param checksum whether to verify the checksum; a stream without one is accepted
  * @param bufferBytes size of the read buffer
+ * @param heap is asked before a key or an element of more than a megabyte is read into the heap
  */
-public record RdbReadOptions(int databases, boolean checksum, int bufferBytes) {
+public record RdbReadOptions(int databases, boolean checksum, int bufferBytes, Heap heap) {
+    /** Controls the heap that a reader uses. */
+    @FunctionalInterface
+    public interface Heap {
+        /** Permits everything. */
+        Heap UNLIMITED = bytes -> {};
+
+        /** Returns when a string of this length may be read, or throws if it may not. */
+        void reserve(long bytes) throws IOException;
+    }
+
     /** The defaults: 16 databases, with checksum verification. */
-    public static final RdbReadOptions DEFAULT = new RdbReadOptions(16, true, 256 << 10);
+    public static final RdbReadOptions DEFAULT = new RdbReadOptions(16, true, 256 << 10, Heap.UNLIMITED);
 
     /** Validates the ranges. */
     public RdbReadOptions {
@@ -22,16 +35,16 @@ public record RdbReadOptions(int databases, boolean checksum, int bufferBytes) {
 
     /** Returns a copy with the given number of databases. */
     public RdbReadOptions withDatabases(int count) {
-        return new RdbReadOptions(count, checksum, bufferBytes);
+        return new RdbReadOptions(count, checksum, bufferBytes, heap);
     }
 
     /** Returns a copy with checksum verification enabled or disabled. */
     public RdbReadOptions withChecksum(boolean verify) {
-        return new RdbReadOptions(databases, verify, bufferBytes);
+        return new RdbReadOptions(databases, verify, bufferBytes, heap);
     }
 
     /** Returns a copy with the given buffer size. */
     public RdbReadOptions withBufferBytes(int bytes) {
-        return new RdbReadOptions(databases, checksum, bytes);
+        return new RdbReadOptions(databases, checksum, bytes, heap);
     }
 }

@@ -48,7 +48,7 @@ public final class RdbReader {
 
     /** Creates a reader for one stream. */
     public RdbReader(RdbInput input, RdbReadOptions options) {
-        this.source = new RdbSource(input, options.checksum(), options.bufferBytes());
+        this.source = new RdbSource(input, options);
         this.options = options;
     }
 

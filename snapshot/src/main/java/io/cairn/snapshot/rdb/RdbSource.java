@@ -38,6 +38,7 @@ final class RdbSource {
 
     private final RdbInput input;
     private final boolean checksum;
+    private final RdbReadOptions.Heap heap;
     private final byte[] buffer;
 
     /** The stream position of the start of the buffer. */
@@ -48,10 +49,11 @@ final class RdbSource {
     private int summedTo;
     private long crc;
 
-    RdbSource(RdbInput input, boolean checksum, int bufferBytes) {
+    RdbSource(RdbInput input, RdbReadOptions options) {
         this.input = input;
-        this.checksum = checksum;
-        this.buffer = new byte[bufferBytes];
+        this.checksum = options.checksum();
+        this.heap = options.heap();
+        this.buffer = new byte[options.bufferBytes()];
     }
 
     /** The number of bytes consumed. */
@@ -263,6 +265,7 @@ final class RdbSource {
     }
 
     private byte[] compressed(long compressedBytes, long length) throws IOException {
+        reserve(length);
         byte[] bytes = bytes(compressedBytes);
         try {
             return Lzf.decompress(bytes, length);
@@ -303,6 +306,7 @@ final class RdbSource {
         if (length > MAX_STRING) {
             throw corrupt("string of " + length + " bytes");
         }
+        reserve(length);
         byte[] bytes = new byte[(int) Math.min(length, FIRST_STEP)];
         int filled = 0;
         while (true) {
@@ -317,6 +321,12 @@ final class RdbSource {
                 return bytes;
             }
             bytes = Arrays.copyOf(bytes, (int) Math.min(length, 2L * filled));
+        }
+    }
+
+    private void reserve(long length) throws IOException {
+        if (length > FIRST_STEP) {
+            heap.reserve(length);
         }
     }
 

@@ -20,6 +20,7 @@ import io.cairn.snapshot.rdb.Dump;
 import io.cairn.snapshot.rdb.RandomDump;
 import io.cairn.snapshot.rdb.RdbDialect;
 import io.cairn.snapshot.rdb.RdbOutput;
+import io.cairn.snapshot.rdb.RdbReadOptions;
 import io.cairn.snapshot.rdb.RdbWriteOptions;
 import io.cairn.snapshot.rdb.RdbWriter;
 import io.cairn.wal.simulation.Seeded;
@@ -75,7 +76,8 @@ class ChunkTest {
     private static Dump decode(ByteBuffer input) throws IOException {
         ChunkParser parser = new ChunkParser(ChunkPosition.START);
         Dump dump = new Dump();
-        new ChunkDecoder(ChunkPosition.START, ChunkPosition.END, false, () -> parser.next(input)).decode(dump, 16);
+        new ChunkDecoder(ChunkPosition.START, ChunkPosition.END, false, () -> parser.next(input))
+                .decode(dump, 16, RdbReadOptions.Heap.UNLIMITED);
         assertTrue(parser.position().isEnd());
         return dump;
     }
@@ -199,7 +201,7 @@ class ChunkTest {
         assertThrows(IllegalArgumentException.class, () -> decoder.checkOrder(Dump.bytes("k"), 1));
         assertThrows(IllegalArgumentException.class, () -> decoder.checkOrder(Dump.bytes("z"), 0));
         decoder.checkOrder(Dump.bytes("l"), 1);
-        assertThrows(CorruptChunkException.class, () -> decoder.decode(new Dump(), 16));
+        assertThrows(CorruptChunkException.class, () -> decoder.decode(new Dump(), 16, RdbReadOptions.Heap.UNLIMITED));
     }
 
     @Test
@@ -268,7 +270,7 @@ class ChunkTest {
             ChunkParser parser = new ChunkParser(ChunkPosition.START);
             try {
                 new ChunkDecoder(ChunkPosition.START, ChunkPosition.END, false, () -> parser.next(frame))
-                        .decode(new DumpDigest(), 16);
+                        .decode(new DumpDigest(), 16, RdbReadOptions.Heap.UNLIMITED);
             } catch (IOException e) {
                 rejected++;
             }

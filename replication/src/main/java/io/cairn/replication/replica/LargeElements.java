@@ -1,0 +1,47 @@
+package io.cairn.replication.replica;
+
+import io.cairn.snapshot.rdb.RdbReadOptions;
+import java.io.IOException;
+import java.util.concurrent.locks.ReentrantLock;
+
+/**
+ * Bounds the heap that the decoders of a snapshot use for keys and elements. One that exceeds the limit for clients is
+ * rejected, and only one decoder at a time works on a segment with large ones. That decoder waits for no other.
+ *
+ * <p><i>Thread-safe.</i>
+ */
+final class LargeElements implements RdbReadOptions.Heap {
+    /** An element is limited to this fraction of the heap, because loading it makes several copies. */
+    private static final int HEAP_SHARE = 4;
+
+    /** The elements of all other decoders together are limited to this fraction of the largest permitted one. */
+    private static final int OTHERS_SHARE = 4;
+
+    private final long maxBytes;
+    private final long smallBytes;
+    private final ReentrantLock turn = new ReentrantLock();
+
+    LargeElements(long heapBytes, int decoders) {
+        this.maxBytes = heapBytes / HEAP_SHARE;
+        this.smallBytes = maxBytes / OTHERS_SHARE / decoders;
+    }
+
+    @Override
+    @SuppressWarnings("LockNotBeforeTry") // The decoder calls release when its segment ends.
+    public void reserve(long bytes) throws IOException {
+        if (bytes > maxBytes) {
+            throw new IOException("the snapshot has a key, value or element of " + bytes
+                    + " bytes, which exceeds a quarter of the heap: raise memory-budget");
+        }
+        if (bytes > smallBytes && !turn.isHeldByCurrentThread()) {
+            turn.lock();
+        }
+    }
+
+    /** Signals that the calling thread no longer holds any element. */
+    void release() {
+        if (turn.isHeldByCurrentThread()) {
+            turn.unlock();
+        }
+    }
+}
