@@ -34,7 +34,7 @@ import org.slf4j.LoggerFactory;
  *       batches, newest first.
  *   <li>Readers check both memtables before RocksDB. A memtable is released only after RocksDB has its rows.
  *   <li>Every few megabytes, or after a quarter of a second, the {@code rows-journal} thread copies new records to the
- *       {@link Journal}.
+ *       {@link Journal}. Long rows wait for another quarter of a second.
  *   <li>{@link #add} never waits for the disk, because its caller holds locks. Instead, writers wait before they take
  *       any lock while {@link #isBehind} is true (see {@link WriteThrottle}). Batches that are already in progress are
  *       still added.

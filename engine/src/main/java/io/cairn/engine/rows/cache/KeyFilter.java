@@ -14,7 +14,7 @@ import java.util.concurrent.atomic.AtomicLongArray;
  * key keeps its bits, which costs one lookup if it is created again. When the memory limit is reached, the filter is
  * disabled. A filter that is mostly filled with deleted keys is {@linkplain #isOutdated outdated}, and is built again.
  *
- * <p>Only {@link #provesAbsent} may be called without the lock that commits hold. A reader sees every key that was added before the read began.
+ * <p>Only {@link #provesAbsent} and {@link #maxKeys} may be called without the lock that commits hold. A reader sees every key that was added before the read began.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -52,6 +52,11 @@ public final class KeyFilter implements CommitListener, RowChanges.Visitor {
                 && deletedKeys >= addedKeys / 2;
     }
 
+    /** The number of keys that fit into the memory limit. */
+    public long maxKeys() {
+        return bytesMax / Long.BYTES * KEYS_PER_WORD;
+    }
+
     /** Forgets all keys. The filter proves nothing until it is {@linkplain #complete complete} again. */
     public void clear() {
         isComplete = false;
@@ -66,23 +71,22 @@ public final class KeyFilter implements CommitListener, RowChanges.Visitor {
         deletedKeys = addedKeys;
     }
 
-    /** Whether the filter has exceeded its memory limit or was abandoned. */
+    /** Whether the filter has exceeded its memory limit or lacks keys. */
     public boolean isDisabled() {
         return layers.length == 0;
     }
 
-    /** Signals that all of the store's existing keys were {@linkplain #add added}. */
-    public void complete() {
+    /**
+     * Signals that no more existing keys will be {@linkplain #add added}. A filter that lacks some is disabled, but still
+     * counts keys, so that it can become outdated.
+     */
+    public void complete(boolean hasAllKeys) {
+        if (!hasAllKeys && !isComplete) {
+            disable();
+        }
         isComplete = true;
         keysWhenCompleted = addedKeys;
         published = layers;
-    }
-
-    /** Signals that no more existing keys will be added. Disables the filter unless it is complete. */
-    public void abandon() {
-        if (!isComplete) {
-            disable();
-        }
     }
 
     private void disable() {

@@ -3,6 +3,7 @@ package io.cairn.engine.rows.disk;
 import io.cairn.engine.rows.cache.KeyFilter;
 import io.cairn.wal.ThreadEnd;
 import java.util.concurrent.locks.Lock;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -29,11 +30,15 @@ final class KeyFilterRebuilder {
         this.warmers = warmers;
     }
 
-    /** Starts a scan of the keys if it is due. It has its own thread, because only closing the store cancels it. */
-    void startIfOutdated() {
+    /**
+     * Starts a scan of the keys if it is due. It has its own thread, because only closing the store cancels it.
+     *
+     * @param isWarming whether another scan is in progress, which would complete the filter without its first keys
+     */
+    void startIfOutdated(long estimatedKeys, BooleanSupplier isWarming) {
         writing.lock();
         try {
-            if (filter.isOutdated()) {
+            if (filter.isOutdated() && estimatedKeys <= filter.maxKeys() && !isWarming.getAsBoolean()) {
                 filter.clear();
                 Thread scanning = new Thread(this::rebuild, "key-filter");
                 scanning.setDaemon(true);
@@ -55,10 +60,7 @@ final class KeyFilterRebuilder {
         }
         writing.lock();
         try {
-            if (!hasAllKeys) {
-                filter.abandon();
-            }
-            filter.complete(); // a disabled filter still counts keys, and becomes outdated again
+            filter.complete(hasAllKeys);
         } finally {
             writing.unlock();
         }

@@ -486,8 +486,11 @@ public final class RocksRowStore implements RowStore {
             CacheWarmer rows = newWarmer();
             long spareBytes = ofKeys.capacityBytes() - database.bytes(Family.META);
             boolean withValues = database.bytes(Family.VALUES) <= spareBytes;
-            if (spareBytes >= 0 && rows.keys(ofKeys, keys, withValues, versionOfElements)) {
-                betweenCommits(keys::complete);
+            boolean hasAllKeys = false;
+            try {
+                hasAllKeys = spareBytes >= 0 && rows.keys(ofKeys, keys, withValues, versionOfElements);
+            } finally {
+                completeKeyFilter(hasAllKeys);
             }
             if (database.bytes(Family.ROWS) <= ofElements.capacityBytes()) {
                 rows.elements(ofElements);
@@ -496,7 +499,15 @@ public final class RocksRowStore implements RowStore {
         } catch (RuntimeException | Error e) {
             LOG.debug("cache warm-up stopped; caches are filled on demand", e);
         }
-        betweenCommits(keys::abandon);
+    }
+
+    private void completeKeyFilter(boolean hasAllKeys) {
+        betweenCommits(() -> keys.complete(hasAllKeys));
+    }
+
+    private boolean isRefilling() {
+        Thread refilling = refill;
+        return refilling != null && refilling.isAlive();
     }
 
     private CacheWarmer newWarmer() {
@@ -657,7 +668,7 @@ public final class RocksRowStore implements RowStore {
 
     @Override
     public void reclaimDeleted(long nowMillis, LongSupplier spareBytes) {
-        keysRebuilder.startIfOutdated();
+        keysRebuilder.startIfOutdated(database.estimatedRows(Family.META), this::isRefilling);
         writer.adjustBlobCollection();
         idle.runOnce(nowMillis, spareBytes);
     }

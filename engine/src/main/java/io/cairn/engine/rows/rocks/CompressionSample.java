@@ -11,7 +11,6 @@ import net.jpountz.lz4.LZ4Factory;
  * <p><i>Confined to the calling thread.</i>
  */
 final class CompressionSample {
-    private static final int BYTES = 4 << 10;
     private static final int SAMPLES_PER_RUN = 16;
 
     /** Keys are not sampled. They are assumed to compress if they make up more than one part in this many. */
@@ -20,14 +19,18 @@ final class CompressionSample {
     /** The Java implementation, because the samples are too small to justify loading a native library. */
     private static final LZ4Compressor LZ4 = LZ4Factory.safeInstance().fastCompressor();
 
-    private final byte[] rows = new byte[BYTES];
+    private final byte[] rows;
     private int rowBytes;
     private long keyBytes;
 
+    CompressionSample(int blockBytes) {
+        this.rows = new byte[blockBytes];
+    }
+
     /** Whether any of several samples, spread evenly over the rows, shrinks. */
-    static boolean shrinks(SortedRun rows) {
+    static boolean shrinks(SortedRun rows, int blockBytes) {
         for (int i = 0; i < SAMPLES_PER_RUN; i++) {
-            CompressionSample sample = new CompressionSample();
+            CompressionSample sample = new CompressionSample(blockBytes);
             for (rows.seekToIndex((int) ((long) rows.size() * i / SAMPLES_PER_RUN));
                     rows.valid() && !sample.isFull();
                     rows.next()) {
@@ -41,12 +44,12 @@ final class CompressionSample {
     }
 
     boolean isFull() {
-        return rowBytes == BYTES || keyBytes >= BYTES;
+        return rowBytes == rows.length || keyBytes >= rows.length;
     }
 
     /** Adds as much of a row as fits. */
     void add(int keyLength, byte[] row) {
-        int length = Math.min(row.length, BYTES - rowBytes);
+        int length = Math.min(row.length, rows.length - rowBytes);
         System.arraycopy(row, 0, rows, rowBytes, length);
         rowBytes += length;
         keyBytes += keyLength;

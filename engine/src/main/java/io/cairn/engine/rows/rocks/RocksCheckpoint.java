@@ -72,7 +72,7 @@ public final class RocksCheckpoint implements RowView {
 
     @Override
     public long estimatedRows(Family family) {
-        return database.property(family, "rocksdb.estimate-num-keys");
+        return database.estimatedRows(family);
     }
 
     @Override

@@ -382,6 +382,11 @@ public final class RocksDatabase {
         return property(family, "rocksdb.total-sst-files-size") > 0;
     }
 
+    /** The approximate number of live rows in a column family. */
+    public long estimatedRows(Family family) {
+        return property(family, "rocksdb.estimate-num-keys");
+    }
+
     /** The number of level 0 files in a column family. */
     public int level0Files(Family family) {
         return (int) property(family, "rocksdb.num-files-at-level0");

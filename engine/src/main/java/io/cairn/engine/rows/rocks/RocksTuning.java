@@ -125,6 +125,11 @@ public final class RocksTuning implements AutoCloseable {
                 && levels.get(levels.size() - 1) == CompressionType.LZ4_COMPRESSION;
     }
 
+    /** The size of a data block. It is smaller in VALUES, where a read needs only one row of a block. */
+    int blockBytes(Family family) {
+        return family == Family.VALUES ? options.blockBytes() / VALUE_BLOCKS : options.blockBytes();
+    }
+
     /** Rows of at least this length are not written to external SST files, which cannot refer to blob files. */
     long longRowBytes(Family family) {
         ColumnFamilyOptions of = families.get(family.ordinal()).getOptions();
@@ -259,15 +264,14 @@ public final class RocksTuning implements AutoCloseable {
     private BlockBasedTableConfig table(Family family) {
         BlockBasedTableConfig table = new BlockBasedTableConfig()
                 .setBlockCache(cache)
-                .setBlockSize(options.blockBytes())
+                .setBlockSize(blockBytes(family))
                 .setFormatVersion(6)
                 .setCacheIndexAndFilterBlocks(purpose == Purpose.LIVE)
                 .setCacheIndexAndFilterBlocksWithHighPriority(true)
                 .setPinL0FilterAndIndexBlocksInCache(true);
         if (family == Family.VALUES) {
-            // A read needs one row of a block. The index is delta-encoded, so that it does not grow with the blocks.
-            table.setBlockSize(options.blockBytes() / VALUE_BLOCKS)
-                    .setIndexBlockRestartInterval(INDEX_RESTART_INTERVAL);
+            // The index is delta-encoded, so that it does not grow with the number of blocks.
+            table.setIndexBlockRestartInterval(INDEX_RESTART_INTERVAL);
         }
         if (family == Family.META) {
             // A block has hundreds of heads, and a binary search among them takes a fifth of a lookup.

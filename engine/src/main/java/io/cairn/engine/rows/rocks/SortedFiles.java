@@ -17,7 +17,7 @@ import org.rocksdb.RocksDBException;
  * <p><i>Confined to the calling thread.</i>
  */
 public final class SortedFiles implements AutoCloseable {
-    private static final int GROUP_BYTES = 256 << 10;
+    private static final int GROUP_BYTES = 512 << 10;
     private static final long FILE_BYTES = 64 << 20;
 
     private record Row(byte[] key, byte[] value) {}
@@ -66,9 +66,9 @@ public final class SortedFiles implements AutoCloseable {
             ingestFile();
             isCompressed = !isCompressed;
         }
+        writer.requireSpace("write an SST file", groupBytes);
         SstFile out = file;
         if (out == null) {
-            writer.requireSpace("write an SST file", groupBytes);
             out = new SstFile(database.tuning(), family, isCompressed, ingester.nextFile());
             file = out;
         }
@@ -83,7 +83,7 @@ public final class SortedFiles implements AutoCloseable {
         if (!database.tuning().compressesWithLz4(family)) {
             return true;
         }
-        CompressionSample sample = new CompressionSample();
+        CompressionSample sample = new CompressionSample(database.tuning().blockBytes(family));
         for (int i = 0; i < group.size() && !sample.isFull(); i++) {
             sample.add(group.get(i).key.length, group.get(i).value);
         }

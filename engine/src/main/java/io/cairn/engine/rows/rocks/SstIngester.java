@@ -337,7 +337,8 @@ public final class SstIngester {
             throws RocksDBException, IOException {
         RocksTuning tuning = database.tuning();
         boolean isBottommost = isBottommost(family, rows);
-        boolean isCompressed = isBottommost && (!tuning.compressesWithLz4(family) || CompressionSample.shrinks(rows));
+        boolean isCompressed = isBottommost
+                && (!tuning.compressesWithLz4(family) || CompressionSample.shrinks(rows, tuning.blockBytes(family)));
         long longBytes = tuning.longRowBytes(family);
         boolean any = false;
         try (SstFile out = new SstFile(tuning, family, isCompressed, file)) {

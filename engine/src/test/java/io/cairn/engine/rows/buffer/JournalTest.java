@@ -4,6 +4,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.Appender;
+import ch.qos.logback.core.AppenderBase;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.ReadOptions;
 import io.cairn.engine.rows.RowBatch;
@@ -19,6 +23,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.util.Arrays;
 import java.util.List;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
@@ -27,6 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.rocksdb.WriteOptions;
+import org.slf4j.LoggerFactory;
 
 /** Tests which unflushed rows survive a process kill, and which survive a power loss. */
 class JournalTest {
@@ -240,15 +246,28 @@ class JournalTest {
 
     /** Writes do not depend on it. */
     @Test
-    void goesOnWithTheNextWindowIfItCannotBeWritten() throws IOException {
+    void goesOnWithTheNextWindowIfItCannotBeWritten() throws IOException, InterruptedException {
+        CountDownLatch warned = new CountDownLatch(1);
+        Appender<ILoggingEvent> warnings = new AppenderBase<>() {
+            @Override
+            protected void append(ILoggingEvent event) {
+                warned.countDown();
+            }
+        };
+        warnings.start();
+        Logger logger = (Logger) LoggerFactory.getLogger(Journal.class);
+        logger.addAppender(warnings);
         try (RocksRowStore store = open("boot")) {
             store.flush();
         }
         try (RocksRowStore store = open("boot")) {
             Files.createDirectory(rows.resolve("buffer-" + (ROWS + 2)));
             put(store, key(8), FRAME_BYTES);
+            warned.await();
             store.flush();
             put(store, key(9), FRAME_BYTES);
+        } finally {
+            logger.detachAppender(warnings);
         }
         try (RocksRowStore store = open("boot")) {
             assertNotNull(store.get(Family.SYSTEM, key(8), ReadOptions.DISK));

@@ -46,10 +46,17 @@ class KeyFilterTest {
         filter.put(7, 0, KEY, KEY);
         assertFalse(filter.provesAbsent(8));
         filter.add(9);
-        filter.complete();
+        filter.complete(true);
         assertFalse(filter.provesAbsent(7));
         assertFalse(filter.provesAbsent(9));
         assertTrue(filter.provesAbsent(8));
+    }
+
+    @Test
+    void provesNothingIfItLacksKeys() {
+        KeyFilter filter = new KeyFilter(1 << 20, false);
+        filter.complete(false);
+        assertFalse(filter.provesAbsent(8));
     }
 
     @Test
@@ -94,7 +101,7 @@ class KeyFilterTest {
     @Test
     void isNotOutdatedAgainBeforeItHasDoubled() {
         KeyFilter filter = withKeys(600_000);
-        filter.complete();
+        filter.complete(true);
         filter.namespaceDropped();
         assertFalse(filter.isOutdated());
     }

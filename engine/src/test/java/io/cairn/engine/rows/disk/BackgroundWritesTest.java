@@ -26,7 +26,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.rocksdb.LiveFileMetaData;
+import org.rocksdb.Options;
 import org.rocksdb.RocksDBException;
+import org.rocksdb.SstFileReader;
 
 /** Counts the bytes that flushes and compactions write, and the bytes that they leave on disk. */
 class BackgroundWritesTest {
@@ -112,6 +115,16 @@ class BackgroundWritesTest {
 
     // ---- compression
 
+    private String compressionOf(LiveFileMetaData file) {
+        try (Options options = new Options();
+                SstFileReader reader = new SstFileReader(options)) {
+            reader.open(file.path() + file.fileName());
+            return reader.getTableProperties().getCompressionName();
+        } catch (RocksDBException e) {
+            throw new AssertionError(e);
+        }
+    }
+
     @ParameterizedTest
     @ValueSource(ints = {0, 300})
     void compressesAFlushedFileOnlyIfSomeOfItsRowsShrink(int zeroRows) throws RocksDBException {
@@ -122,6 +135,12 @@ class BackgroundWritesTest {
         store.write(batch);
         store.flush();
         assertTrue(storedBytes() < 3_100_000, storedBytes() + " bytes");
+        String tables = store.db().getLiveFilesMetaData().stream()
+                .filter(file -> file.size() > MB)
+                .map(this::compressionOf)
+                .toList()
+                .toString();
+        assertEquals(zeroRows > 0 ? "[LZ4]" : "[NoCompression]", tables);
     }
 
     // ---- an idle store

@@ -8,9 +8,11 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.cairn.engine.rows.ReadOptions;
 import io.cairn.engine.rows.RowBatch;
 import io.cairn.engine.rows.RowHash;
+import io.cairn.engine.rows.cache.KeyFilter;
 import io.cairn.engine.rows.rocks.RocksOptions;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -51,6 +53,10 @@ class KeyFilterRebuilderTest {
                 deletes.deleteMeta(RowHash.of(0, key), 0, key);
             }
         }
+        if (keys > 2 * BATCH_KEYS) { // overwrites an old key, which adds nothing to the filter
+            byte[] old = key(2 * (keys / 2 / KEPT_EVERY * KEPT_EVERY));
+            creates.replaceMeta(RowHash.of(0, old), 0, old, ROW);
+        }
         store.write(creates);
         store.write(deletes);
     }
@@ -76,6 +82,7 @@ class KeyFilterRebuilderTest {
             store.reclaimDeleted(0, () -> 0);
             while (keys < 700_000) {
                 passKeysThrough(store); // commits and flushes run beside the scan
+                assertNotNull(get(store, 2 * (keys - 600_000)));
             }
             while (!isFilterEffective(store)) {
                 assertTrue(absentKeys < keys / 2, "the filter was not rebuilt");
@@ -85,5 +92,21 @@ class KeyFilterRebuilderTest {
                 assertNotNull(get(store, 2 * i));
             }
         }
+    }
+
+    @Test
+    void leavesTheFilterAloneWhileItIsBeingFilledOrIfTheKeysDoNotFit() {
+        KeyFilter filter = new KeyFilter(8 << 20, true);
+        for (int i = 0; i < 600_000; i++) {
+            filter.add(i * 0x9E3779B9);
+        }
+        filter.namespaceDropped();
+        KeyFilterRebuilder rebuilder = new KeyFilterRebuilder(filter, new ReentrantLock(), () -> {
+            throw new AssertionError("no scan is expected");
+        });
+        rebuilder.startIfOutdated(0, () -> true);
+        rebuilder.startIfOutdated(filter.maxKeys() + 1, () -> false);
+        rebuilder.close();
+        assertTrue(filter.isOutdated());
     }
 }
