@@ -11,7 +11,7 @@ import java.util.concurrent.locks.ReentrantLock;
  * <p><i>Thread-safe.</i>
  */
 final class LargeElements implements RdbReadOptions.Heap {
-    /** An element is limited to this fraction of the heap, because loading it makes several copies. */
+    /** An element may always take this fraction of the heap. Loading it makes several copies. */
     private static final int HEAP_SHARE = 4;
 
     /** The elements of all other decoders together are limited to this fraction of the largest permitted one. */
@@ -21,8 +21,9 @@ final class LargeElements implements RdbReadOptions.Heap {
     private final long smallBytes;
     private final ReentrantLock turn = new ReentrantLock();
 
-    LargeElements(long heapBytes, int decoders) {
-        this.maxBytes = heapBytes / HEAP_SHARE;
+    /** @param clientBytes the heap budget of all clients, half of which one argument of a request may take */
+    LargeElements(long heapBytes, long clientBytes, int decoders) {
+        this.maxBytes = Math.max(heapBytes / HEAP_SHARE, Math.min(heapBytes, clientBytes) / 2);
         this.smallBytes = maxBytes / OTHERS_SHARE / decoders;
     }
 
@@ -31,7 +32,7 @@ final class LargeElements implements RdbReadOptions.Heap {
     public void reserve(long bytes) throws IOException {
         if (bytes > maxBytes) {
             throw new IOException("the snapshot has a key, value or element of " + bytes
-                    + " bytes, which exceeds a quarter of the heap: raise memory-budget");
+                    + " bytes, but the heap has space for " + maxBytes + ": raise memory-budget");
         }
         if (bytes > smallBytes && !turn.isHeldByCurrentThread()) {
             turn.lock();

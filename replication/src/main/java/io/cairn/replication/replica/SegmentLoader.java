@@ -65,7 +65,8 @@ final class SegmentLoader {
         this.nextCommit = firstSegment;
         this.outcome = outcome;
         this.threadsMax = staging.parallelism();
-        this.largeElements = new LargeElements(Runtime.getRuntime().maxMemory(), threadsMax);
+        this.largeElements = new LargeElements(
+                Runtime.getRuntime().maxMemory(), context.engine().context().maxHeapBytes(), threadsMax);
     }
 
     /** Queues the next segment. */

@@ -9,7 +9,7 @@ import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.Test;
 
 class LargeElementsTest {
-    private final LargeElements elements = new LargeElements(4800, 3);
+    private final LargeElements elements = new LargeElements(4800, 2000, 3);
 
     private FutureTask<Void> reserving(long bytes) {
         return new FutureTask<>(() -> {
@@ -24,6 +24,13 @@ class LargeElementsTest {
         elements.reserve(1200);
         IOException refusal = assertThrows(IOException.class, () -> elements.reserve(1201));
         assertTrue(refusal.getMessage().contains("raise memory-budget"), refusal.getMessage());
+    }
+
+    @Test
+    void acceptsWhatAClientMayWrite() throws IOException {
+        LargeElements generous = new LargeElements(4800, 3000, 3);
+        generous.reserve(1500);
+        assertThrows(IOException.class, () -> generous.reserve(1501));
     }
 
     @Test

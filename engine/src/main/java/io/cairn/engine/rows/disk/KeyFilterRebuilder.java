@@ -38,7 +38,9 @@ final class KeyFilterRebuilder {
     void startIfOutdated(long estimatedKeys, BooleanSupplier isWarming) {
         writing.lock();
         try {
-            if (filter.isOutdated() && estimatedKeys <= filter.maxKeys() && !isWarming.getAsBoolean()) {
+            Thread previous = thread;
+            boolean isScanning = isWarming.getAsBoolean() || (previous != null && previous.isAlive());
+            if (filter.isOutdated() && estimatedKeys <= filter.maxKeys() && !isScanning) {
                 filter.clear();
                 Thread scanning = new Thread(this::rebuild, "key-filter");
                 scanning.setDaemon(true);

@@ -403,7 +403,11 @@ class CheckReplicasIT {
             assertEquals(601L, source.client.call("DBSIZE"));
             batch.letGo();
         }
-        await("the slot has moved", () -> source.client.call("DBSIZE").equals(0L));
+        await("the slot has moved", () -> {
+            // A handover times out if the machine stalls. Otherwise this request is refused.
+            source.client.call("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", 3300, 3300, "NODE", id);
+            return source.client.call("DBSIZE").equals(0L);
+        });
         assertTrue(check(source.port()).exited(0).out().contains(": 601 keys compared"));
     }
 
