@@ -26,8 +26,8 @@ public interface EntrySink {
     /** The count of a list or stream whose length is not known in advance. */
     long UNKNOWN_COUNT = -1;
 
-    /** Strings longer than this may be sent with {@link #longString}. */
-    int LONG_STRING_BYTES = 16 << 20;
+    /** Longer strings may be sent with {@link #longString}. A whole one is copied several times on the heap. */
+    int LONG_STRING_BYTES = (int) Math.min(16 << 20, Runtime.getRuntime().maxMemory() / 16);
 
     /** Receives a string key. */
     void string(int db, byte[] key, long expireAtMillis, byte[] value) throws IOException;

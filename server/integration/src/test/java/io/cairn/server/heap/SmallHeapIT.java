@@ -10,6 +10,7 @@ import io.cairn.server.Main;
 import io.cairn.server.differential.RespClient;
 import io.cairn.server.support.JavaCommand;
 import io.cairn.server.support.RawClient;
+import io.cairn.server.support.RunningServer;
 import io.cairn.snapshot.peer.FreePort;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -141,6 +142,26 @@ final class SmallHeapIT {
         List<String> counts = all((client, number) -> client.call("ZCOUNT", "copy" + number, "-inf", "+inf"));
         assertEquals(
                 List.of(Integer.toString(members)), counts.stream().distinct().toList());
+    }
+
+    @Test
+    void receivesAndSendsStringsOfAThirdOfTheHeapInAFullResync() throws Exception {
+        try (RunningServer first = RunningServer.start();
+                RunningServer last = RunningServer.start();
+                RawClient source = first.connect();
+                RawClient middle = new RawClient(port);
+                RawClient copy = last.connect()) {
+            for (int i = 0; i < 4; i++) {
+                assertEquals(":16000004\r\n", source.call("SETRANGE", "string" + i, "16000000", "end" + i));
+            }
+            middle.call("REPLICAOF", "127.0.0.1", Integer.toString(first.port()));
+            middle.await("replication", "master_link_status:up");
+            copy.call("REPLICAOF", "127.0.0.1", Integer.toString(port));
+            copy.await("replication", "master_link_status:up");
+            for (int i = 0; i < 4; i++) {
+                assertEquals("$4\r\nend" + i + "\r\n", copy.call("GETRANGE", "string" + i, "16000000", "-1"));
+            }
+        }
     }
 
     /** None of these is large by itself. */
