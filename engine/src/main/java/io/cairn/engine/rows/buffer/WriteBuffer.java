@@ -55,7 +55,7 @@ public final class WriteBuffer {
 
     /**
      * A full frame whose rows have at least this average length waits before it is journaled. Under sustained writes
-     * its memtable is flushed meanwhile, and so few commands are quickly replayed from the WAL.
+     * its memtable is flushed meanwhile. After a crash, its few commands are replayed from the WAL.
      */
     private static final int LONG_ROW_BYTES = 256;
 

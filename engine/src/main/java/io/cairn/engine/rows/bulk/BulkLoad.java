@@ -33,7 +33,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>{@link NewFiles} collects the rows in tables. Each table is sorted and ingested as an SST file on its own thread
  * while the next one fills. Rows that arrived in key order go directly to their final level. Others are compacted once
- * the store is in use, or here if there are so many files that the first writes would stall.
+ * the store is in use, or here if there are so many files that the first writes would stall. Keys that are known
+ * to ascend need no table, and go to {@link SortedFiles}.
  *
  * <p>Life cycle: {@link #begin}, batches, {@link #finish}; the directory can then be opened like any other store. After
  * an early close or a crash, the directory is valid up to the last {@link #keep}, and {@link #resume} resumes from
@@ -283,7 +284,7 @@ public final class BulkLoad implements RowSink, AutoCloseable {
         writer.close();
     }
 
-    /** A batch that passes its rows directly to the tables. */
+    /** A batch that passes its rows directly to a writer. */
     private static final class Rows implements RowBatch {
         private final Writer writer;
         private int size;

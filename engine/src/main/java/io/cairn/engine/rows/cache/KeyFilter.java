@@ -12,9 +12,10 @@ import java.util.concurrent.atomic.AtomicLongArray;
  *
  * <p>All bits of a key are in one word. When a layer reaches its capacity, a larger layer takes further keys. A deleted
  * key keeps its bits, which costs one lookup if it is created again. When the memory limit is reached, the filter is
- * disabled. A filter that is mostly filled with deleted keys is {@linkplain #isOutdated outdated}, and is built again.
+ * disabled. Once half of its keys are deleted it can be {@linkplain #isOutdated outdated}, and is built again.
  *
- * <p>Only {@link #provesAbsent} and {@link #maxKeys} may be called without the lock that commits hold. A reader sees every key that was added before the read began.
+ * <p>Only {@link #provesAbsent} and {@link #maxKeys} may be called without the lock that commits hold. A reader sees
+ * every key that was added before the read began.
  *
  * <p><i>Thread-safe.</i>
  */

@@ -28,8 +28,8 @@ import org.jspecify.annotations.Nullable;
  * that a row is absent. It runs at full speed at first, while most requests miss the cache, and later pauses to leave
  * most of the CPU time to other threads.
  *
- * <p>Rows are added between commits, updated with any newer version from the write buffer. Correctness does not depend
- * on this class.
+ * <p>Rows are added between commits, updated with any newer version from the write buffer. A scan that reports
+ * success must have passed on every row, because the caches and the key filter then treat all others as absent.
  *
  * <p><i>Confined to the calling thread.</i>
  */

@@ -10,7 +10,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Builds the {@link KeyFilter} again from the existing keys when deleted keys fill most of it. Otherwise a store through
+ * Builds the {@link KeyFilter} again from the existing keys when deleted keys fill half of it. Otherwise a store through
  * which many keys pass would exceed the filter's memory limit, and would look up every new key in RocksDB from then on.
  *
  * <p><i>Thread-safe.</i>
