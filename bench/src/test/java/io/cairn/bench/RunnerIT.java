@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.cairn.bench.process.Scratch;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.file.Files;
@@ -38,8 +39,9 @@ class RunnerIT {
 
     @Test
     void killsAndFindsEverythingAgain() throws Exception {
-        String printed = run("restart --servers cairn,redis --keys 2000 --rounds 1 --write-millis 200");
+        String printed = run("restart --servers cairn,redis --keys 2000 --rounds 1 --write-millis 200 --baseline " + Scratch.root());
         assertTrue(printed.contains("cairn"), printed);
+        assertTrue(printed.contains("baseline"), printed);
     }
 
     @Test

@@ -7,6 +7,7 @@ import io.cairn.bench.load.AcknowledgedWriter;
 import io.cairn.bench.load.KeyLoader;
 import io.cairn.bench.process.Scratch;
 import io.cairn.bench.process.ServerProcess;
+import io.cairn.bench.process.Signal;
 import io.cairn.bench.report.Chart;
 import io.cairn.bench.report.ProgressOutput;
 import io.cairn.bench.report.Report;
@@ -17,6 +18,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
@@ -35,6 +37,10 @@ import redis.clients.jedis.Jedis;
         description = "Kills a server under write load, restarts it, and verifies every acknowledged write.")
 public final class RestartCommand implements Callable<Integer> {
     private static final int WRITERS = 4;
+    private static final String BASELINE = "baseline";
+    private static final String[] DIRECTIVES = {
+        "--appendfsync", "everysec", "--appendonly", "yes", "--auto-aof-rewrite-percentage", "0"
+    };
 
     @Spec
     private CommandSpec spec = CommandSpec.create();
@@ -45,6 +51,12 @@ public final class RestartCommand implements Callable<Integer> {
             defaultValue = "cairn,redis",
             description = "cairn, redis (AOF everysec). Default: ${DEFAULT-VALUE}")
     private List<String> servers = List.of();
+
+    @Option(
+            names = "--baseline",
+            paramLabel = "CHECKOUT",
+            description = "Another checkout of Cairn, which takes turns with the servers.")
+    private @Nullable Path baseline;
 
     @Option(names = "--keys", defaultValue = "3000000", description = "Preloaded keys. Default: ${DEFAULT-VALUE}")
     private long keys;
@@ -76,18 +88,28 @@ public final class RestartCommand implements Callable<Integer> {
         try (Scratch scratch = Scratch.create()) {
             try {
                 for (String name : servers) {
-                    started.add(load(Kind.of(name), scratch));
+                    Kind kind = Kind.of(name);
+                    started.add(kind.server(scratch.directory(kind.text()), DIRECTIVES));
+                }
+                if (baseline != null) {
+                    started.add(ServerProcess.cairn(
+                            BASELINE, baseline, scratch.directory(BASELINE), ServerProcess.freePort(), DIRECTIVES));
+                }
+                for (ServerProcess server : started) {
+                    load(server);
+                    Signal.STOP.send(server);
                     found.add(new ArrayList<>());
                 }
                 for (int round = 1; round <= rounds; round++) {
-                    for (int i = 0; i < started.size(); i++) {
+                    for (int turn = 0; turn < started.size(); turn++) {
+                        int i = (turn + round - 1) % started.size();
                         Restart restart = restart(started.get(i), round);
                         found.get(i).add(restart);
                         progress.line(text(
                                 "round %d/%d  %-6s %.2f s, %,d acknowledged, %d missing",
                                 round,
                                 rounds,
-                                servers.get(i),
+                                started.get(i).name(),
                                 restart.seconds(),
                                 restart.acknowledged(),
                                 restart.missing()));
@@ -97,7 +119,7 @@ public final class RestartCommand implements Callable<Integer> {
                 started.forEach(ServerProcess::close);
             }
         }
-        report(found);
+        report(started.stream().map(ServerProcess::name).toList(), found);
         boolean lost = false;
         for (int i = 0; i < servers.size(); i++) {
             // Redis is expected to lose some: it delays AOF writes during a slow fsync.
@@ -107,22 +129,14 @@ public final class RestartCommand implements Callable<Integer> {
         return lost ? 1 : 0;
     }
 
-    private ServerProcess load(Kind kind, Scratch scratch) throws IOException, InterruptedException {
-        ServerProcess server = kind.server(
-                scratch.directory(kind.text()),
-                "--appendfsync",
-                "everysec",
-                "--appendonly",
-                "yes",
-                "--auto-aof-rewrite-percentage",
-                "0");
-        progress.status("loading " + keys + " keys into " + kind.text());
+    private void load(ServerProcess server) throws IOException, InterruptedException {
+        progress.status("loading " + keys + " keys into " + server.name());
         server.start();
         new KeyLoader(size, 1).load("127.0.0.1", server.port(), 0, keys);
-        return server;
     }
 
     private Restart restart(ServerProcess server, int round) throws IOException, InterruptedException {
+        Signal.CONTINUE.send(server);
         List<AcknowledgedWriter> writers = new ArrayList<>();
         for (int i = 0; i < WRITERS; i++) {
             writers.add(new AcknowledgedWriter(server.client(), "round" + round + ":" + i + ":", size));
@@ -148,13 +162,14 @@ public final class RestartCommand implements Callable<Integer> {
             }
         }
         missing += Math.max(0, keys - ReplicationPair.keys(server));
+        Signal.STOP.send(server); // its cache warm-up and compactions would slow down the next server
         return new Restart(
                 seconds,
                 writers.stream().mapToLong(AcknowledgedWriter::acknowledged).sum(),
                 missing);
     }
 
-    private void report(List<List<Restart>> found) throws IOException {
+    private void report(List<String> names, List<List<Restart>> found) throws IOException {
         Report report = new Report("Cairn: restart after kill -9 under load")
                 .fact(
                         "data",
@@ -166,14 +181,14 @@ public final class RestartCommand implements Callable<Integer> {
                 .note("A killed process loses nothing that it has passed to the kernel, so this does not test power"
                         + " failure. Redis loses the writes that it delayed during an AOF fsync.");
         ResultTable table = new ResultTable("Restart", "server", "seconds", "min", "max", "acknowledged", "missing");
-        Chart chart = new Chart("Start to first GET (median, lowest and highest)", "seconds", servers);
+        Chart chart = new Chart("Start to first GET (median, lowest and highest)", "seconds", names);
         List<Spread> spreads = new ArrayList<>();
-        for (int i = 0; i < servers.size(); i++) {
+        for (int i = 0; i < names.size(); i++) {
             List<Restart> restarts = found.get(i);
             Spread spread = Spread.of(restarts.stream().map(Restart::seconds).toList());
             spreads.add(spread);
             table.row(
-                    servers.get(i),
+                    names.get(i),
                     text("%.2f", spread.median()),
                     text("%.2f", spread.min()),
                     text("%.2f", spread.max()),
