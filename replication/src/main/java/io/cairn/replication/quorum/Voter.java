@@ -67,11 +67,12 @@ public final class Voter {
     }
 
     /** This node's report. It does not block. */
+    @SuppressWarnings("ReferenceEquality") // any change replaces the object
     public Report report() {
         while (true) {
             VoterState before = state;
             long offset = node.offset(); // read after the fence, so it covers everything acknowledged before that
-            if (before.equals(state)) {
+            if (before == state) {
                 return new Report(
                         node.id(),
                         before.group(),

@@ -43,17 +43,22 @@ final class Logging {
         // Fail here, because the appender would silently log nothing.
         Files.newOutputStream(file, StandardOpenOption.CREATE, StandardOpenOption.APPEND)
                 .close();
-        PatternLayoutEncoder encoder = new PatternLayoutEncoder();
-        encoder.setContext(context);
-        encoder.setPattern(PATTERN);
-        encoder.start();
         ServerLogFile appender = new ServerLogFile();
         appender.setContext(context);
         appender.setFile(file.toString());
         appender.setAppend(true);
-        appender.setEncoder(encoder);
+        appender.setEncoder(encoder(context));
         appender.start();
         return appender;
+    }
+
+    /** Each line has the time, level, thread, class and message. */
+    static PatternLayoutEncoder encoder(LoggerContext context) {
+        PatternLayoutEncoder encoder = new PatternLayoutEncoder();
+        encoder.setContext(context);
+        encoder.setPattern(PATTERN);
+        encoder.start();
+        return encoder;
     }
 
     private static Level level(String name) {

@@ -22,6 +22,7 @@ import java.util.regex.Pattern;
  */
 public final class RedisDirectives {
     private static final String FIXED = "fixed ";
+    private static final Pattern COLUMNS = Pattern.compile(" \\| ?");
     private static final Pattern RANGE = Pattern.compile("(?:bytes |numbers )?(-?\\d+) (?:to (\\d+)|or more)");
     private static final Pattern CHOICES = Pattern.compile("(?:only|one of|some of) (.*)");
 
@@ -43,7 +44,7 @@ public final class RedisDirectives {
     }
 
     private static Directive directive(String line) {
-        String[] columns = line.split(" \\| ?", -1);
+        String[] columns = COLUMNS.split(line, -1);
         boolean fixed = columns[2].startsWith(FIXED);
         String values = fixed ? columns[2].substring(FIXED.length()) : columns[2];
         List<String> names = List.of(columns[0].split(", ", -1));

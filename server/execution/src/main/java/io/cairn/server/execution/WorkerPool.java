@@ -75,6 +75,9 @@ final class WorkerPool implements AutoCloseable {
     private final List<Integer> scriptBatches = new ArrayList<>();
     private final AtomicInteger idleDisks = new AtomicInteger();
 
+    /** {@link Thread#start} waits for the new thread, which would delay the server's startup. */
+    private final Thread starter = new Thread(() -> threads.forEach(Thread::start), "worker-start");
+
     /** Starts all lanes, with {@code size} disk threads; {@code workers} creates the worker for a batch. */
     WorkerPool(EngineContext context, Function<CommandBatch, Worker> workers, int size) {
         for (Lane lane : Lane.values()) {
@@ -95,7 +98,8 @@ final class WorkerPool implements AutoCloseable {
                 threads.add(thread);
             }
         }
-        threads.forEach(Thread::start);
+        starter.setDaemon(true);
+        starter.start();
     }
 
     void add(Lane lane, Task task) {
@@ -172,6 +176,7 @@ final class WorkerPool implements AutoCloseable {
     /** Drops the queued commands and waits for those in progress and for the threads to exit. */
     @Override
     public void close() {
+        ThreadEnd.await(starter);
         // Do not interrupt: that would close the WAL's file channels under a thread that is writing.
         queues.values().forEach(Collection::clear);
         threads.forEach(thread -> queues.values().forEach(queue -> queue.add(Optional.empty())));
