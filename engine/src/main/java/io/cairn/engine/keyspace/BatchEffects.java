@@ -23,11 +23,15 @@ final class BatchEffects {
         static final Mark EMPTY = new Mark(0, -1, -1, 0, 0);
     }
 
-    private final LogBuffer bytes = new LogBuffer();
+    private final LogBuffer bytes;
     private List<Effect> effects = new ArrayList<>();
     private int firstDb = -1;
     private int db = -1;
     private long changes;
+
+    BatchEffects(LogBuffer bytes) {
+        this.bytes = bytes;
+    }
 
     /** Returns the size of the closed units in bytes. */
     int size() {

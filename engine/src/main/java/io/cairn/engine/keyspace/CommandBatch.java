@@ -49,7 +49,7 @@ public final class CommandBatch {
     private final MetaOverlay metas = new MetaOverlay();
     private final MetaIndex metaIndex = new MetaIndex(metas);
     private final RowOverlays rows = new RowOverlays();
-    private final BatchEffects log = new BatchEffects();
+    private final BatchEffects log;
     private final UndoLog undo = new UndoLog();
     final DroppedVersions trash = new DroppedVersions();
     private final Outcomes outcomes = new Outcomes();
@@ -76,6 +76,7 @@ public final class CommandBatch {
         this.context = context;
         this.owner = context.newOwner(mayWaitForDisk);
         this.access = new KeyspaceAccess(context, owner, mayWaitForDisk);
+        this.log = new BatchEffects(new LogBuffer(!mayWaitForDisk));
         this.mode = new BatchMode(context);
         this.rowAccess = new RowAccess(access, mode, rows, metaIndex, undo, trash, wants, this::holdsAllKeys);
         this.held = new HeldStripes(context, owner);

@@ -16,8 +16,9 @@ import java.util.List;
  */
 final class LogBuffer {
     private static final int INITIAL = 16 << 10;
-    private static final int KEPT =
-            (int) Math.min(1 << 20, Runtime.getRuntime().maxMemory() / 1024); // there are dozens of batches
+    private static final int KEPT_BY_WORKERS =
+            (int) Math.min(1 << 20, Runtime.getRuntime().maxMemory() / 1024); // there are dozens of them
+    private static final int KEPT_BY_LOOPS = 2 * BatchNeeds.SMALL_BYTES;
     private static final int REFERRED_BYTES = 16 << 10;
     private static final int FRAME_BYTES = 16; // per argument: its length prefix and line terminators
     private static final int FEW = 64;
@@ -29,9 +30,15 @@ final class LogBuffer {
     private record Referred(int at, byte[] arg) {}
 
     private final List<Referred> referred = new ArrayList<>(0);
+    private final int keptBytes;
     private byte[] bytes = new byte[INITIAL];
     private int size;
     private int referredBytes;
+
+    /** An event loop keeps enough capacity for a full batch, because a pipeline fills one after another. */
+    LogBuffer(boolean isOnLoop) {
+        keptBytes = isOnLoop ? KEPT_BY_LOOPS : KEPT_BY_WORKERS;
+    }
 
     /** The bytes of a SELECT command. */
     static byte[] select(int db) {
@@ -126,7 +133,7 @@ final class LogBuffer {
         size = 0;
         referredBytes = 0;
         referred.clear();
-        if (bytes.length > KEPT) {
+        if (bytes.length > keptBytes) {
             bytes = new byte[INITIAL];
         }
     }

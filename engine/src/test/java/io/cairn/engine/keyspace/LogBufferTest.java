@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 class LogBufferTest {
     private static final int LARGE = 1 << 20;
 
-    private final LogBuffer buffer = new LogBuffer();
+    private final LogBuffer buffer = new LogBuffer(false);
 
     private static byte[] bytes(LogBuffer of) {
         ByteArrayOutputStream all = new ByteArrayOutputStream();

@@ -463,7 +463,7 @@ public final class WriteBuffer {
             return;
         }
         try {
-            target.flush(frozen, part -> whileAdding(() -> throttle.flushed(part)));
+            target.flush(frozen, this::reportProgress);
             outOfMemoryFailures = 0;
         } catch (OutOfMemoryError e) {
             if (++outOfMemoryFailures < OUT_OF_MEMORY_RETRIES) {
@@ -482,6 +482,17 @@ public final class WriteBuffer {
             LockSupport.unpark(flusher); // to retry, or to update the write rate
         }
         release(frozen);
+    }
+
+    /** Skips the report rather than wait for a writer. Writers that the throttle has stalled do not hold the lock. */
+    private void reportProgress(double part) {
+        if (adding.tryLock()) {
+            try {
+                throttle.flushed(part);
+            } finally {
+                adding.unlock();
+            }
+        }
     }
 
     /** Releases the frozen memtable after RocksDB has received its rows. */

@@ -14,7 +14,7 @@ import java.util.concurrent.atomic.AtomicLongArray;
  * key keeps its bits, which costs one lookup if it is created again. When the memory limit is reached, the filter is
  * disabled. Once half of its keys are deleted it can be {@linkplain #isOutdated outdated}, and is built again.
  *
- * <p>Only {@link #provesAbsent} and {@link #maxKeys} may be called without the lock that commits hold. A reader sees
+ * <p>Only {@link #provesAbsent}, {@link #touch} and {@link #maxKeys} may be called without the lock that commits hold. A reader sees
  * every key that was added before the read began.
  *
  * <p><i>Thread-safe.</i>
@@ -99,6 +99,15 @@ public final class KeyFilter implements CommitListener, RowChanges.Visitor {
     /** Whether the filter proves that no key with this hash exists. */
     public boolean provesAbsent(int hash) {
         return lacks(published, hash);
+    }
+
+    /** Prefetches what {@link #provesAbsent} reads. The result is meaningless. */
+    public int touch(int hash) {
+        int seen = 0;
+        for (AtomicLongArray layer : published) {
+            seen += (int) layer.getPlain(word(layer, hash));
+        }
+        return seen;
     }
 
     private static boolean lacks(AtomicLongArray[] now, int hash) {

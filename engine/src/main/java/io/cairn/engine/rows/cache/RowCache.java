@@ -285,6 +285,11 @@ public final class RowCache implements CommitListener {
      * CPU can overlap many cache misses.
      */
     public int touch(int[] hashes, int count) {
+        return touch(hashes, count, null);
+    }
+
+    /** Also prefetches the key filter, if there is one, for the hashes that are not cached. */
+    public int touch(int[] hashes, int count, @Nullable KeyFilter keys) {
         Contents now = contents;
         int seen = 0;
         for (int i = 0; i < count; i++) {
@@ -298,12 +303,16 @@ public final class RowCache implements CommitListener {
         long[] positions = new long[count];
         int found = 0;
         for (int i = 0; i < count; i++) {
+            int foundBefore = found;
             RowIndex.Table table = now.index.table(hashes[i]);
             for (int slot = table.bucket(hashes[i]), end = table.bucketEnd(hashes[i]); slot < end; slot++) {
                 long position = table.position(slot, hashes[i]);
                 if (position != 0 && found < count) { // two records with one hash are rare
                     positions[found++] = position;
                 }
+            }
+            if (keys != null && found == foundBefore) {
+                seen += keys.touch(hashes[i]);
             }
         }
         return seen + now.log.touch(positions, found);
@@ -639,6 +648,7 @@ public final class RowCache implements CommitListener {
         int rows = 0;
         int read = 0;
         int size;
+        touchOldestSlots();
         for (long position = log.oldest(); position < log.oldestEnd(); position += size) {
             size = log.size(position);
             int hash = log.hash(position);
@@ -671,6 +681,18 @@ public final class RowCache implements CommitListener {
             ended.values().removeIf(head -> head <= oldest);
         }
         return segment;
+    }
+
+    /** Prefetches the index slots of the oldest segment's records, so that the cache misses overlap. */
+    private void touchOldestSlots() {
+        RowLog log = contents.log;
+        int seen = 0;
+        for (long position = log.oldest(); position < log.oldestEnd(); position += log.size(position)) {
+            int hash = log.hash(position);
+            RowIndex.Table table = contents.index.table(hash);
+            seen += (int) table.content(table.bucket(hash)) + (table.isReferenced(table.bucket(hash)) ? 1 : 0);
+        }
+        unused += seen;
     }
 
     private static int slotOf(RowIndex.Table table, int hash, long position) {

@@ -334,7 +334,7 @@ public final class RocksRowStore implements RowStore {
 
     @Override
     public int touchMetas(int namespace, int[] hashes, int count) {
-        return metas == null ? 0 : metas.touch(hashes, count);
+        return metas == null ? 0 : metas.touch(hashes, count, keys);
     }
 
     @Override
