@@ -3,6 +3,7 @@ package io.cairn.engine.keyspace;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertSame;
+import static org.junit.jupiter.api.Assertions.assertSame;
 
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
@@ -72,5 +73,16 @@ class LogBufferTest {
         assertArrayEquals(expected.toByteArray(), bytes(buffer));
         buffer.clear();
         assertEquals(0, bytes(buffer).length);
+    }
+
+    @Test
+    void anEventLoopKeepsTheCapacityOfAFullBatch() {
+        LogBuffer ofLoop = new LogBuffer(true);
+        while (ofLoop.size() < BatchNeeds.SMALL_BYTES) {
+            ofLoop.append(new byte[][] {new byte[1000]});
+        }
+        byte[] array = ofLoop.parts().get(0).array();
+        ofLoop.clear();
+        assertSame(array, ofLoop.parts().get(0).array());
     }
 }

@@ -113,6 +113,19 @@ class BackgroundWritesTest {
         }
     }
 
+    /** Its files are tiny, but they wait as long as any others while a large compaction runs. */
+    @Test
+    void systemFilesStallWritesNoSoonerThanDataFiles() throws RocksDBException {
+        open(0, "disable_auto_compactions=true");
+        int flushes = 4;
+        for (int i = 0; i < flushes; i++) {
+            put(0, 2000, 1000);
+            store.flush();
+        }
+        long filesPerFlush = Long.parseLong(store.db().getProperty("rocksdb.num-files-at-level0")) / flushes;
+        assertEquals(48, store.db().getOptions().level0SlowdownWritesTrigger() / filesPerFlush);
+    }
+
     // ---- compression
 
     private String compressionOf(LiveFileMetaData file) {
