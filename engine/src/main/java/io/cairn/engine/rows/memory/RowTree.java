@@ -11,6 +11,9 @@ import org.jspecify.annotations.Nullable;
  * one descent, so no thread waits long. A full node is split on the way down, and a small one is merged with a sibling
  * on the way back up.
  *
+ * <p>Finding a key's leaf in a large tree causes several CPU cache misses. A {@link RowNode} can therefore be
+ * {@linkplain #delete deleted} without a search, and its entry stays until a sweep or a scan reaches it.
+ *
  * <p>Supports one writer at a time and any number of readers. <i>Thread-safe.</i>
  */
 final class RowTree {
@@ -20,11 +23,18 @@ final class RowTree {
     private static final int SMALL = TreeNode.CAPACITY / 4;
     private static final int MERGED_MAX = TreeNode.CAPACITY * 3 / 4;
 
+    /** The entries that the sweep examines per deletion. At most about one entry in this many is deleted. */
+    private static final int SWEPT_PER_DELETION = 4;
+
     private static final @Nullable Object[] NO_ENTRIES = {};
 
     private final int prefixBytes;
     private TreeNode root;
-    private long size;
+    private long size; // without deleted nodes
+
+    // The sweep goes through the leaves in a cycle.
+    private byte[] sweptTo = FIRST;
+    private int entriesToSweep;
 
     /** The leaf of the last change, and whether the change before went there too, as at the ends of a queue. */
     private @Nullable TreeNode lastLeaf;
@@ -86,6 +96,7 @@ final class RowTree {
 
         private @Nullable Object[] entries = NO_ENTRIES;
         private int at;
+        private boolean isLeafSwept;
 
         private Scan(byte[] from, byte @Nullable [] to, boolean upwards) {
             this.from = from;
@@ -102,6 +113,7 @@ final class RowTree {
                     return false;
                 }
                 copyLeaf();
+                isLeafSwept = false;
                 at = upwards ? 0 : entries.length - 2;
             }
             return true;
@@ -126,6 +138,16 @@ final class RowTree {
             }
         }
 
+        /** Returns the entry's row, or null if it is deleted. In that case its leaf is swept, for later scans. */
+        byte @Nullable [] row() {
+            byte[] row = Partition.row(value());
+            if (row == null && !isLeafSwept) {
+                isLeafSwept = true;
+                sweep(key());
+            }
+            return row;
+        }
+
         byte[] key() {
             return (byte[]) Objects.requireNonNull(entries[at]);
         }
@@ -148,6 +170,7 @@ final class RowTree {
         if (entry >= 0) {
             Object before = leaf.value(entry);
             leaf.set(entry, value);
+            size += before instanceof RowNode node && node.row == null ? 1 : 0;
             return before;
         }
         leaf.insert(~entry, key, value);
@@ -185,14 +208,18 @@ final class RowTree {
         return node;
     }
 
-    /** Removes a key, and returns its value or null. */
+    /** Removes a key whose node has not been {@linkplain #delete deleted}, and returns its value or null. */
     synchronized @Nullable Object remove(byte[] key) {
         TreeNode leaf = sequentialLeaf(key);
         Object before = remove(leaf != null && leaf.size > SMALL ? leaf : root, key);
+        shrinkRoot();
+        return before;
+    }
+
+    private void shrinkRoot() {
         while (!root.isLeaf && root.size == 1) {
             root = root.child(0);
         }
-        return before;
     }
 
     private @Nullable Object remove(TreeNode node, byte[] key) {
@@ -209,10 +236,44 @@ final class RowTree {
         }
         int entry = node.entryOf(key);
         Object before = remove(node.child(entry), key);
-        if (node.child(entry).size < SMALL && !merge(node, entry)) {
-            merge(node, entry - 1);
-        }
+        mergeIfSmall(node, entry);
         return before;
+    }
+
+    /** Deletes the row of a node in this tree, and advances the sweep. */
+    synchronized void delete(RowNode node) {
+        node.row = null;
+        size--;
+        entriesToSweep += SWEPT_PER_DELETION;
+        while (entriesToSweep > 0) {
+            byte[] key = sweptTo;
+            TreeNode leaf = leafOf(key);
+            entriesToSweep -= Math.max(1, leaf.size);
+            sweptTo = Objects.requireNonNullElse(leaf.high, FIRST);
+            sweep(key);
+        }
+    }
+
+    /** Removes the deleted nodes from a key's leaf. This changes no row, so readers may do it too. */
+    private synchronized void sweep(byte[] key) {
+        sweep(root, key);
+        shrinkRoot();
+    }
+
+    private void sweep(TreeNode node, byte[] key) {
+        if (node.isLeaf) {
+            node.removeDeleted();
+            return;
+        }
+        int entry = node.entryOf(key);
+        sweep(node.child(entry), key);
+        mergeIfSmall(node, entry);
+    }
+
+    private void mergeIfSmall(TreeNode parent, int entry) {
+        if (parent.child(entry).size < SMALL && !merge(parent, entry)) {
+            merge(parent, entry - 1);
+        }
     }
 
     /** Merges a child with the next one, if both exist and either one is empty or the result is not nearly full. */
