@@ -225,10 +225,8 @@ public final class RocksTuning implements AutoCloseable {
         // per read. It also starts when level 0 exceeds the size limit of level 1.
         set(names, "level0_file_num_compaction_trigger", LEVEL_0_FILES);
         set(names, "max_bytes_for_level_base", Math.max(64 << 20, LEVEL_0_MEMTABLES * options.writeBufferBytes()));
-        // SYSTEM gets two tiny files per flush, which must not stall writes while other compactions take all threads.
-        int filesPerFlush = family == Family.SYSTEM ? 2 : 1;
-        set(names, "level0_slowdown_writes_trigger", 48 * filesPerFlush);
-        set(names, "level0_stop_writes_trigger", 80 * filesPerFlush);
+        set(names, "level0_slowdown_writes_trigger", 48);
+        set(names, "level0_stop_writes_trigger", 80);
         set(names, "compression_per_level", compressionPerLevel());
         // Rows are inserted in key order, so each insert position is a hint for the next. Keys with the same first
         // byte, which is nearly all keys of a column family, share one hint.
@@ -260,7 +258,16 @@ public final class RocksTuning implements AutoCloseable {
         }
         own(created);
         created.setTableFormatConfig(table(family));
+        if (family == Family.SYSTEM) {
+            // It gets two tiny files per flush, which must not stall writes while other compactions take all threads.
+            created.setLevel0SlowdownWritesTrigger(doubled(created.level0SlowdownWritesTrigger()));
+            created.setLevel0StopWritesTrigger(doubled(created.level0StopWritesTrigger()));
+        }
         return created;
+    }
+
+    private static int doubled(int files) {
+        return (int) Math.min(Integer.MAX_VALUE, 2L * files);
     }
 
     private BlockBasedTableConfig table(Family family) {

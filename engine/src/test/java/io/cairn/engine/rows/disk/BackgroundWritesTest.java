@@ -116,14 +116,14 @@ class BackgroundWritesTest {
     /** Its files are tiny, but they wait as long as any others while a large compaction runs. */
     @Test
     void systemFilesStallWritesNoSoonerThanDataFiles() throws RocksDBException {
-        open(0, "disable_auto_compactions=true");
+        open(0, "disable_auto_compactions=true;level0_slowdown_writes_trigger=64");
         int flushes = 4;
         for (int i = 0; i < flushes; i++) {
             put(0, 2000, 1000);
             store.flush();
         }
         long filesPerFlush = Long.parseLong(store.db().getProperty("rocksdb.num-files-at-level0")) / flushes;
-        assertEquals(48, store.db().getOptions().level0SlowdownWritesTrigger() / filesPerFlush);
+        assertEquals(64, store.db().getOptions().level0SlowdownWritesTrigger() / filesPerFlush);
     }
 
     // ---- compression
