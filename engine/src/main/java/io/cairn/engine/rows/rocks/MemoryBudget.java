@@ -11,7 +11,7 @@ import java.lang.management.ManagementFactory;
  *   of the rest      heap 30%, row cache 30%, network and loading 20%, block cache and write buffer 20%
  * </pre>
  *
- * <p>The write buffer is a quarter of the last share plus an eighth of the row cache's, up to 160 MiB.
+ * <p>The write buffer is a quarter of the last share, up to 160 MiB. See also {@link #withLargerWriteBuffer}.
  *
  * <p>The heap size is fixed at process start, where the launcher takes it from {@link #heapLimit}. If it was sized
  * differently, the caches get what remains of the budget. Without a configured budget, they are sized in proportion to
@@ -100,8 +100,18 @@ public record MemoryBudget(
         long rows = Math.min(MAX_ROW_CACHE_BYTES, rowCacheShare(direct));
         long rest = Math.max(MIN_BLOCK_CACHE_BYTES, besideHeap - direct);
         long memtables = Math.min(MAX_WRITE_BUFFER_BYTES, rest / 4);
-        long moved = Math.min(MAX_WRITE_BUFFER_BYTES - memtables, rows / 8);
-        return new MemoryBudget(bytes, heapBytes, direct - rows, rest - memtables, memtables + moved, rows - moved);
+        return new MemoryBudget(bytes, heapBytes, direct - rows, rest - memtables, memtables, rows);
+    }
+
+    /**
+     * Moves up to an eighth of the row cache to a write buffer that is below its maximum, because small memtables cause
+     * many flushes and compactions. It must not be used if either size is configured.
+     */
+    public MemoryBudget withLargerWriteBuffer() {
+        long usable = Math.min(MAX_WRITE_BUFFER_BYTES, maxMemtableBytes() / 2 * 5);
+        long moved = Math.max(0, Math.min(usable - writeBufferBytes, rowCacheBytes / 8));
+        return new MemoryBudget(
+                bytes, heapBytes, networkBytes, blockCacheBytes, writeBufferBytes + moved, rowCacheBytes - moved);
     }
 
     /** The size of one memtable. There are two, and each may exceed this size by a quarter. */

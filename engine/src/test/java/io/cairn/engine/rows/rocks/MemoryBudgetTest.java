@@ -31,10 +31,10 @@ class MemoryBudgetTest {
 
     @Test
     void theRowCacheYieldsToTheWriteBufferOnlyInASmallBudget() {
-        MemoryBudget small = MemoryBudget.of(928 * MIB, 8192 * MIB, 240 * MIB, 440 * MIB);
+        MemoryBudget small = MemoryBudget.of(928 * MIB, 8192 * MIB, 240 * MIB, 440 * MIB).withLargerWriteBuffer();
         assertEquals(70 * MIB, small.writeBufferBytes(), MIB);
         assertEquals(210 * MIB, small.rowCacheBytes(), MIB);
-        MemoryBudget large = MemoryBudget.of(4128 * MIB, 8192 * MIB, 1200 * MIB, 2160 * MIB);
+        MemoryBudget large = MemoryBudget.of(4128 * MIB, 8192 * MIB, 1200 * MIB, 2160 * MIB).withLargerWriteBuffer();
         assertEquals(160 * MIB, large.writeBufferBytes());
         assertEquals(1200 * MIB, large.rowCacheBytes(), MIB);
     }

@@ -68,7 +68,11 @@ public final class EngineSettings {
     /** How the memory of the process is divided by default. */
     public MemoryBudget budget() {
         try {
-            return MemoryBudget.of(number(Directives.MEMORY_BUDGET));
+            MemoryBudget budget = MemoryBudget.of(number(Directives.MEMORY_BUDGET));
+            boolean hasDefaultSizes = number(Directives.MAXMEMORY) == 0
+                    && number(Directives.ROCKS_ROW_CACHE) == 0
+                    && number(Directives.ROCKS_MEMTABLE) == 0;
+            return hasDefaultSizes ? budget.withLargerWriteBuffer() : budget;
         } catch (IllegalArgumentException e) {
             throw new ConfigException(String.valueOf(e.getMessage()));
         }
