@@ -128,6 +128,8 @@
                   <excludes>
                     <exclude>module-info.class</exclude>
                     <exclude>META-INF/versions/*/module-info.class</exclude>
+                    <!-- Such a file, from a library or an earlier build, would take precedence over ConsoleLog. -->
+                    <exclude>logback.xml</exclude>
                   </excludes>
                 </filter>
               </filters>

@@ -106,7 +106,7 @@ public final class RestartCommand implements Callable<Integer> {
                         Restart restart = restart(started.get(i), round);
                         found.get(i).add(restart);
                         progress.line(text(
-                                "round %d/%d  %-6s %.2f s, %,d acknowledged, %d missing",
+                                "round %d/%d  %-8s %.2f s, %,d acknowledged, %d missing",
                                 round,
                                 rounds,
                                 started.get(i).name(),
@@ -178,6 +178,7 @@ public final class RestartCommand implements Callable<Integer> {
                                 keys, size, WRITERS, writeMillis))
                 .fact("rounds", rounds)
                 .note("Time runs from process start, including the launcher and JVM startup, to the first GET reply.")
+                .note("While one server is measured, the others are suspended.")
                 .note("A killed process loses nothing that it has passed to the kernel, so this does not test power"
                         + " failure. Redis loses the writes that it delayed during an AOF fsync.");
         ResultTable table = new ResultTable("Restart", "server", "seconds", "min", "max", "acknowledged", "missing");

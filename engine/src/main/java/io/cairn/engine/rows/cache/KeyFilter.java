@@ -14,8 +14,8 @@ import java.util.concurrent.atomic.AtomicLongArray;
  * key keeps its bits, which costs one lookup if it is created again. When the memory limit is reached, the filter is
  * disabled. Once half of its keys are deleted it can be {@linkplain #isOutdated outdated}, and is built again.
  *
- * <p>Only {@link #provesAbsent}, {@link #touch} and {@link #maxKeys} may be called without the lock that commits hold. A reader sees
- * every key that was added before the read began.
+ * <p>Only {@link #provesAbsent}, {@link #touch} and {@link #maxKeys} may be called without the lock that commits hold.
+ * A reader sees every key that was added before the read began.
  *
  * <p><i>Thread-safe.</i>
  */
