@@ -39,7 +39,8 @@ class RunnerIT {
 
     @Test
     void killsAndFindsEverythingAgain() throws Exception {
-        String printed = run("restart --servers cairn,redis --keys 2000 --rounds 1 --write-millis 200 --baseline " + Scratch.root());
+        String printed = run(
+                "restart --servers cairn,redis --keys 2000 --rounds 1 --write-millis 200 --baseline " + Scratch.root());
         assertTrue(printed.contains("cairn"), printed);
         assertTrue(printed.contains("baseline"), printed);
     }

@@ -26,7 +26,10 @@ class EngineSettingsTest {
         MemoryBudget plain = MemoryBudget.of(bytes);
         assertTrue(settings("--memory-budget", "" + bytes).budget().writeBufferBytes() > plain.writeBufferBytes());
         for (String name : List.of("maxmemory", "rocksdb-row-cache-bytes", "rocksdb-write-buffer-bytes")) {
-            assertEquals(plain, settings("--memory-budget", "" + bytes, "--" + name, "64mb").budget(), name);
+            assertEquals(
+                    plain,
+                    settings("--memory-budget", "" + bytes, "--" + name, "64mb").budget(),
+                    name);
         }
     }
 

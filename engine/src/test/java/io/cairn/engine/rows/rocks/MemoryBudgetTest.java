@@ -31,12 +31,14 @@ class MemoryBudgetTest {
 
     @Test
     void theRowCacheYieldsToTheWriteBufferOnlyInASmallBudget() {
-        MemoryBudget small = MemoryBudget.of(928 * MIB, 8192 * MIB, 240 * MIB, 440 * MIB).withLargerWriteBuffer();
-        assertEquals(70 * MIB, small.writeBufferBytes(), MIB);
-        assertEquals(210 * MIB, small.rowCacheBytes(), MIB);
-        MemoryBudget large = MemoryBudget.of(4128 * MIB, 8192 * MIB, 1200 * MIB, 2160 * MIB).withLargerWriteBuffer();
+        MemoryBudget small =
+                MemoryBudget.of(928 * MIB, 8192 * MIB, 240 * MIB, 440 * MIB).withLargerWriteBuffer();
+        assertEquals(70, Math.round((double) small.writeBufferBytes() / MIB));
+        assertEquals(210, Math.round((double) small.rowCacheBytes() / MIB));
+        MemoryBudget large =
+                MemoryBudget.of(4128 * MIB, 8192 * MIB, 1200 * MIB, 2160 * MIB).withLargerWriteBuffer();
         assertEquals(160 * MIB, large.writeBufferBytes());
-        assertEquals(1200 * MIB, large.rowCacheBytes(), MIB);
+        assertEquals(1200, Math.round((double) large.rowCacheBytes() / MIB));
     }
 
     /** An operator who gives the heap 512 MB does not mean caches of many gigabytes. */
