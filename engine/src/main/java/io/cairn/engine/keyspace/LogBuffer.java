@@ -1,6 +1,7 @@
 package io.cairn.engine.keyspace;
 
 import io.cairn.engine.resp.RequestEncoder;
+import io.cairn.engine.rows.LargeRows;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -18,7 +19,7 @@ final class LogBuffer {
     private static final int INITIAL = 16 << 10;
     private static final int KEPT_BY_WORKERS =
             (int) Math.min(1 << 20, Runtime.getRuntime().maxMemory() / 1024); // there are dozens of them
-    private static final int KEPT_BY_LOOPS = 2 * BatchNeeds.SMALL_BYTES;
+    private static final int KEPT_BY_LOOPS = 2 * LargeRows.THRESHOLD_BYTES;
     private static final int REFERRED_BYTES = 16 << 10;
     private static final int FRAME_BYTES = 16; // per argument: its length prefix and line terminators
     private static final int FEW = 64;

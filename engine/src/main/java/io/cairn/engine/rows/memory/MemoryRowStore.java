@@ -369,7 +369,7 @@ public final class MemoryRowStore implements RowStore {
             Partition partition = table.partitionOrNew(table.prefix(namespace, key), epoch);
             if (!table.isIndexed(key)) {
                 save(partition, key);
-                byte[] before = Partition.row(partition.rows.put(key, row));
+                byte[] before = RowNode.rowOf(partition.rows.put(key, row));
                 account(
                         partition,
                         before == null ? ORDERED_ROW_BYTES + key.length + row.length : row.length - before.length);
@@ -418,7 +418,7 @@ public final class MemoryRowStore implements RowStore {
         /** Deletes a row that is not in the hash index. */
         private void delete(Partition partition, byte[] key) {
             save(partition, key);
-            byte[] row = Partition.row(partition.rows.remove(key));
+            byte[] row = RowNode.rowOf(partition.rows.remove(key));
             if (row != null) {
                 deleted(partition, ORDERED_ROW_BYTES + key.length + row.length);
             }

@@ -31,7 +31,7 @@ final class Partition {
     }
 
     byte @Nullable [] find(byte[] key) {
-        return row(rows.get(key));
+        return RowNode.rowOf(rows.get(key));
     }
 
     HashIndex index() {
@@ -40,10 +40,5 @@ final class Partition {
             throw new IllegalStateException("partition has no hash index");
         }
         return byHash;
-    }
-
-    /** The row in a value of {@link #rows}, or null if it is deleted. */
-    static byte @Nullable [] row(@Nullable Object value) {
-        return value instanceof RowNode node ? node.row : (byte[]) value;
     }
 }

@@ -140,7 +140,7 @@ final class RowTree {
 
         /** Returns the entry's row, or null if it is deleted. In that case its leaf is swept, for later scans. */
         byte @Nullable [] row() {
-            byte[] row = Partition.row(value());
+            byte[] row = RowNode.rowOf(value());
             if (row == null && !isLeafSwept) {
                 isLeafSwept = true;
                 sweep(key());

@@ -193,7 +193,7 @@ final class TreeNode {
     void removeDeleted() {
         int kept = 0;
         for (int entry = 0; entry < size; entry++) {
-            if (Partition.row(value(entry)) != null) {
+            if (RowNode.rowOf(value(entry)) != null) {
                 if (kept < entry) {
                     heads[kept] = heads[entry];
                     entries[2 * kept] = entries[2 * entry];
