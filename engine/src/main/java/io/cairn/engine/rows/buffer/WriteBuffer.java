@@ -33,8 +33,8 @@ import org.slf4j.LoggerFactory;
  *       {@code rows-flush} thread flushes it atomically while the next one fills. A crash therefore loses only complete
  *       batches, newest first.
  *   <li>Readers check both memtables before RocksDB. A memtable is released only after RocksDB has its rows.
- *   <li>Every few megabytes, or after a quarter of a second, the {@code rows-journal} thread copies new records to the
- *       {@link Journal}. Long rows wait for another quarter of a second.
+ *   <li>Every few megabytes, or after 100 ms, the {@code rows-journal} thread copies new records to the
+ *       {@link Journal}. Long rows wait for another 250 ms.
  *   <li>{@link #add} never waits for the disk, because its caller holds locks. Instead, writers wait before they take
  *       any lock while {@link #isBehind} is true (see {@link WriteThrottle}). Batches that are already in progress are
  *       still added.
@@ -49,6 +49,9 @@ public final class WriteBuffer {
     private static final Logger LOG = LoggerFactory.getLogger(WriteBuffer.class);
     private static final long POLL_NANOS = 250_000_000;
     private static final int OUT_OF_MEMORY_RETRIES = 40;
+
+    /** How long a frame stays open at most. After a crash, a cold JVM must replay the commands of this period. */
+    private static final long FRAME_NANOS = 100_000_000;
 
     /** The size of a journal frame. A row that is rewritten within one frame takes space only once. */
     private static final long FRAME_BYTES = Journal.FRAME_BYTES_MAX / 8;
@@ -362,7 +365,7 @@ public final class WriteBuffer {
     }
 
     private void runJournalWriter() {
-        long sealNanos = System.nanoTime() + POLL_NANOS;
+        long sealNanos = System.nanoTime() + FRAME_NANOS;
         while (!closed) {
             journal.flushed(flushedFrame);
             Journal.Frame frame = frames.peek();
@@ -382,7 +385,7 @@ public final class WriteBuffer {
             } else {
                 whileAdding(this::sealUnlessFailed);
             }
-            sealNanos = System.nanoTime() + POLL_NANOS;
+            sealNanos = System.nanoTime() + FRAME_NANOS;
         }
         frames.forEach(journal::append);
         journal.flushed(flushedFrame);
