@@ -5,7 +5,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.cairn.engine.entry.ValueType;
+import io.cairn.engine.keyspace.Encoding;
 import io.cairn.engine.keyspace.KeyHash;
+import io.cairn.engine.keyspace.MetaRow;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.Map;
@@ -54,15 +57,7 @@ public final class RowModel {
         random.nextBytes(value);
         if (family == Family.META) {
             Arrays.fill(value, 0, Math.min(1, value.length), (byte) 0); // not the format of a row that is split
-            int namespace = random.nextInt(3);
-            byte[] key = shortKey(random);
-            if (what < 30) {
-                batch.deleteMeta(KeyHash.of(namespace, key), namespace, key);
-                rows.remove(metaKey(namespace, key));
-            } else {
-                batch.putMeta(KeyHash.of(namespace, key), namespace, key, value);
-                rows.put(metaKey(namespace, key), value);
-            }
+            changeMeta(random, batch, what < 30 ? null : what < 60 ? stringNearSplitLength(random) : value);
             return;
         }
         byte[] key = key(random, family);
@@ -73,6 +68,44 @@ public final class RowModel {
             batch.putNew(family, key, value);
         } else {
             batch.put(family, key, value);
+        }
+    }
+
+    private static byte[] stringNearSplitLength(Random random) {
+        byte[] value = new byte[SplitRow.INLINE_MAX_BYTES - 1 + random.nextInt(5)];
+        random.nextBytes(value);
+        return MetaRow.of(ValueType.STRING, Encoding.RAW, false, MetaRow.NO_EXPIRY, value);
+    }
+
+    /** Writes or deletes a meta row, and deletes its value row when a keyspace would. */
+    private void changeMeta(Random random, RowBatch batch, byte @Nullable [] row) {
+        TreeMap<byte[], byte[]> rows = families[Family.META.ordinal()];
+        int namespace = random.nextInt(3);
+        byte[] key = shortKey(random);
+        int hash = KeyHash.of(namespace, key);
+        byte[] before = row == null ? rows.remove(metaKey(namespace, key)) : rows.put(metaKey(namespace, key), row);
+        if (row == null) {
+            batch.deleteMeta(hash, namespace, key);
+        } else {
+            batch.putMeta(hash, namespace, key, row);
+        }
+        if (SplitRow.hasValueRow(before) && !SplitRow.hasValueRow(row)) {
+            batch.deleteValue(hash, namespace, key);
+        }
+    }
+
+    /** Checks that a disk store has a value row for each long meta row, and no other value rows. */
+    public void checkValueRows(RowView view) {
+        try (RowCursor cursor = view.cursor(Family.VALUES, new byte[0], null, ReadOptions.DISK)) {
+            cursor.seekToFirst();
+            for (Map.Entry<byte[], byte[]> row : families[Family.META.ordinal()].entrySet()) {
+                if (SplitRow.isLong(row.getValue())) {
+                    same(row, cursor);
+                    assertFalse(SplitRow.isHead(cursor.value()));
+                    cursor.next();
+                }
+            }
+            assertFalse(cursor.valid(), "a value row without a key");
         }
     }
 
@@ -164,7 +197,9 @@ public final class RowModel {
         assertEquals(expected != null, cursor.valid());
         if (expected != null) {
             assertTrue(Arrays.equals(expected.getKey(), cursor.key()), "another key");
-            assertArrayEquals(expected.getValue(), cursor.value());
+            byte[] row = expected.getValue();
+            boolean isHead = SplitRow.isLong(row) && cursor.value().length < row.length;
+            assertArrayEquals(isHead ? SplitRow.head(row) : row, cursor.value());
         }
     }
 

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Checks that a killed process, with or without its journal, leaves all column families in the state after some
- * complete batch.
+ * complete batch. In particular, no key lacks its value row, and no value row its key.
  */
 class RocksCrashIT {
     private static final byte[] LAST = {(byte) 0xFF, 'l'};
@@ -75,6 +75,7 @@ class RocksCrashIT {
         batch.delete(Family.EXPIRES, LAST);
         store.write(batch);
         model.check(random, store, true);
+        model.checkValueRows(store);
         batch.clear();
         batch.put(Family.EXPIRES, LAST, longBytes(last));
         store.write(batch);
