@@ -29,6 +29,7 @@ import io.cairn.engine.rows.cache.RandomKeys;
 import io.cairn.engine.rows.cache.RangeCache;
 import io.cairn.engine.rows.cache.RangeCursor;
 import io.cairn.engine.rows.cache.RowCache;
+import io.cairn.engine.rows.rocks.CacheHitEstimator;
 import io.cairn.engine.rows.rocks.ReadAhead;
 import io.cairn.engine.rows.rocks.RocksCheckpoint;
 import io.cairn.engine.rows.rocks.RocksDatabase;
@@ -110,6 +111,10 @@ public final class RocksRowStore implements RowStore {
     private final @Nullable RowCache nodes;
     private final @Nullable RangeCache ranges;
     private final KeyFilter keys;
+
+    /** Finding a cached head is wasted work if its value row must be read from disk, so both reads count as one. */
+    private final CacheHitEstimator completeReads = new CacheHitEstimator();
+
     private final KeyFilterRebuilder keysRebuilder;
     private final ReentrantLock writing = new ReentrantLock();
 
@@ -284,7 +289,12 @@ public final class RocksRowStore implements RowStore {
         if (cached != RowCache.MISS && !SplitRow.isHead(cached)) {
             return fromCache(cached);
         }
-        return metas != null && keys.provesAbsent(hash) ? null : readComplete(hash, namespace, key, mode, keepsBlock);
+        if (metas != null && keys.provesAbsent(hash)) {
+            return null;
+        }
+        return mode.mayWait()
+                ? readComplete(hash, namespace, key, mode, keepsBlock)
+                : completeReads.attempt(() -> readComplete(hash, namespace, key, mode, keepsBlock));
     }
 
     @Override

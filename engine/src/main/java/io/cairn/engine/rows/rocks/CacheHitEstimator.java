@@ -1,5 +1,8 @@
 package io.cairn.engine.rows.rocks;
 
+import io.cairn.engine.rows.WouldBlockException;
+import org.jspecify.annotations.Nullable;
+
 /**
  * Estimates whether a memory-only RocksDB read is likely enough to succeed to be worth attempting.
  *
@@ -9,7 +12,7 @@ package io.cairn.engine.rows.rocks;
  *
  * <p><i>Thread-safe</i> without a lock: a race can lose an update, which is one sample among hundreds.
  */
-final class CacheHitEstimator {
+public final class CacheHitEstimator {
     /** The hit rate is a moving average in which each sample has a weight of 1/256. */
     private static final int WEIGHT_BITS = 8;
 
@@ -22,6 +25,32 @@ final class CacheHitEstimator {
 
     private int hitRate = ALL;
     private int skipped;
+
+    /** A memory-only read, which throws {@link WouldBlockException} if it needs the disk. */
+    @FunctionalInterface
+    public interface Read<E extends Exception> {
+        /** Returns the row, or null if there is none. */
+        byte @Nullable [] row() throws E;
+    }
+
+    /**
+     * Performs a read unless it is likely to need the disk, and records whether it did.
+     *
+     * @throws WouldBlockException if the read was skipped or needs the disk
+     */
+    public <E extends Exception> byte @Nullable [] attempt(Read<E> read) throws E {
+        if (!shouldTry()) {
+            throw WouldBlockException.INSTANCE;
+        }
+        boolean hit = false;
+        try {
+            byte[] row = read.row();
+            hit = true;
+            return row;
+        } finally {
+            recordResult(hit);
+        }
+    }
 
     /** Whether to attempt a memory-only read. */
     boolean shouldTry() {

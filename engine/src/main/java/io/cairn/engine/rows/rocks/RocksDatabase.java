@@ -273,18 +273,7 @@ public final class RocksDatabase {
     }
 
     private byte @Nullable [] readMemory(Family family, byte[] key) throws RocksDBException {
-        CacheHitEstimator estimator = hitEstimators[family.ordinal()];
-        if (!estimator.shouldTry()) {
-            throw WouldBlockException.INSTANCE;
-        }
-        boolean hit = false;
-        try {
-            byte[] row = readIfCached(family, key);
-            hit = true;
-            return row;
-        } finally {
-            estimator.recordResult(hit);
-        }
+        return hitEstimators[family.ordinal()].attempt(() -> readIfCached(family, key));
     }
 
     /**

@@ -25,6 +25,7 @@ import io.cairn.engine.rows.RowStore;
 import io.cairn.engine.rows.RowView;
 import io.cairn.engine.rows.SplitRow;
 import io.cairn.engine.rows.StorageException;
+import io.cairn.engine.rows.WouldBlockException;
 import io.cairn.engine.rows.memory.MemoryRowStore;
 import io.cairn.engine.rows.rocks.RocksOptions;
 import io.cairn.engine.types.Workbench;
@@ -272,6 +273,38 @@ final class SplitRowsTest {
         bench.store.head(hash, 0, KEY, ReadOptions.DISK);
         bench.store.meta(hash, 0, KEY, ReadOptions.DISK);
         assertArrayEquals(string(1000, 1, LATER), bench.store.peekPrefix(hash, 0, KEY, Integer.MAX_VALUE));
+    }
+
+    @Test
+    void eventLoopsDoNotSearchForHeadsWhileValuesAreRarelyCached() {
+        reopen();
+        set(KEY, string(1000, 1, LATER));
+        reopen(0);
+        int hash = KeyHash.of(0, KEY);
+        bench.store.head(hash, 0, KEY, ReadOptions.DISK);
+        assertEquals(0, readsFromMemory(2000));
+        long before = Objects.requireNonNull(bench.store.stats().get("block_cache_hits"));
+        assertEquals(0, readsFromMemory(1600));
+        long blocks = Objects.requireNonNull(bench.store.stats().get("block_cache_hits")) - before;
+        assertTrue(blocks < 800, blocks + " blocks were searched");
+        assertTrue(SplitRow.isHead(Objects.requireNonNull(bench.store.head(hash, 0, KEY, ReadOptions.MEMORY))));
+
+        bench.store.prefetch(hash, 0, KEY);
+        readsFromMemory(10_000);
+        assertEquals(100, readsFromMemory(100), "attempts resume when values are cached");
+    }
+
+    /** Tries to read the key without the disk, and returns how many attempts succeeded. */
+    private int readsFromMemory(int attempts) {
+        int succeeded = attempts;
+        for (int i = 0; i < attempts; i++) {
+            try {
+                bench.store.meta(KeyHash.of(0, KEY), 0, KEY, ReadOptions.MEMORY);
+            } catch (WouldBlockException e) {
+                succeeded--;
+            }
+        }
+        return succeeded;
     }
 
     @Test
