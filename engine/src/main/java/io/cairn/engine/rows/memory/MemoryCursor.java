@@ -157,7 +157,7 @@ final class MemoryCursor implements RowCursor {
     private boolean stepIn(Partition current, RowTree.Scan rows) {
         do {
             isLiveAhead = isLiveAhead || rows.next();
-            byte[] liveRow = isLiveAhead ? rows.row() : null;
+            byte[] liveRow = isLiveAhead ? Partition.row(rows.value()) : null;
             Map.Entry<byte[], byte[]> saved = nextSaved(current);
             if (saved == null && !isLiveAhead) {
                 return false;

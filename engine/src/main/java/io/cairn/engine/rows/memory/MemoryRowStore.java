@@ -20,7 +20,6 @@ import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
@@ -356,7 +355,7 @@ public final class MemoryRowStore implements RowStore {
             int count = 0;
             for (int i = from; i < to; i++) {
                 hashes[i - from] = changes.hash(i);
-                if (changes.isNew(i) || changes.row(i) == RowChanges.DELETED && !deletesLazily()) {
+                if (changes.isNew(i) || changes.row(i) == RowChanges.DELETED) {
                     keys[count++] = changes.key(i);
                 }
             }
@@ -369,7 +368,7 @@ public final class MemoryRowStore implements RowStore {
             Partition partition = table.partitionOrNew(table.prefix(namespace, key), epoch);
             if (!table.isIndexed(key)) {
                 save(partition, key);
-                byte[] before = RowNode.rowOf(partition.rows.put(key, row));
+                byte[] before = Partition.row(partition.rows.put(key, row));
                 account(
                         partition,
                         before == null ? ORDERED_ROW_BYTES + key.length + row.length : row.length - before.length);
@@ -411,41 +410,27 @@ public final class MemoryRowStore implements RowStore {
             }
             RowNode node = partition.index().find(hash, key);
             if (node != null) {
-                delete(partition, node);
+                delete(partition, node.fullKey);
             }
         }
 
-        /** Deletes a row that is not in the hash index. */
-        private void delete(Partition partition, byte[] key) {
-            save(partition, key);
-            byte[] row = RowNode.rowOf(partition.rows.remove(key));
-            if (row != null) {
-                deleted(partition, ORDERED_ROW_BYTES + key.length + row.length);
-            }
-        }
-
-        private void delete(Partition partition, RowNode node) {
-            byte[] row = Objects.requireNonNull(node.row);
-            save(partition, node.fullKey, row);
-            if (deletesLazily()) {
-                partition.rows.delete(node);
-            } else {
-                partition.rows.remove(node.fullKey);
+        private void delete(Partition partition, byte[] fullKey) {
+            save(partition, fullKey);
+            Object removed = partition.rows.remove(fullKey);
+            byte[] row = Partition.row(removed);
+            if (removed instanceof RowNode node) {
                 node.row = null;
+                partition.index().remove(node);
             }
-            partition.index().remove(node);
-            deleted(partition, INDEXED_ROW_BYTES + node.fullKey.length + row.length);
-        }
-
-        /** Whether deleted nodes stay in the tree for a while. They keep their keys, which are always short only in ROWS. */
-        private boolean deletesLazily() {
-            return table.family == Family.ROWS;
-        }
-
-        private void deleted(Partition partition, long rowBytes) {
-            account(partition, -rowBytes);
-            if (table.dropsEmpty() && partition.rows.size() == 0) {
-                drop(partition);
+            if (row != null) {
+                account(
+                        partition,
+                        -(removed instanceof RowNode ? INDEXED_ROW_BYTES : ORDERED_ROW_BYTES)
+                                - fullKey.length
+                                - row.length);
+                if (table.dropsEmpty() && partition.rows.size() == 0) {
+                    drop(partition);
+                }
             }
         }
 
@@ -468,20 +453,13 @@ public final class MemoryRowStore implements RowStore {
                     drop(partition);
                 } else {
                     for (RowTree.Scan rows = table.scan(partition, from, to, true); rows.next(); ) {
-                        if (rows.row() == null) {
-                            continue;
-                        }
-                        if (rows.value() instanceof RowNode node) {
-                            delete(partition, node);
-                        } else {
-                            delete(partition, rows.key());
-                        }
+                        delete(partition, rows.key());
                     }
                 }
             }
         }
 
-        /** Removes an entire partition. Its rows are never modified again, so checkpoints can continue to read it. */
+        /** Removes an entire partition. Its content is never modified again, so checkpoints can continue to read it. */
         private void drop(Partition partition) {
             for (MemoryCheckpoint checkpoint : checkpoints) {
                 checkpoint.keep(table.family, partition);

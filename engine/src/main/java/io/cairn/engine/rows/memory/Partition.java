@@ -4,7 +4,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The rows of the in-memory store that share a key prefix: a namespace in META, a version in ROWS or SCORES, or all
- * rows of any other column family. A partition is dropped in constant time and its rows do not change afterwards.
+ * rows of any other column family. A partition is dropped in constant time and is immutable afterwards.
  *
  * <p>Values are {@link RowNode}s if they are in the hash index, and plain arrays otherwise. It is written under the store's
  * write lock and may be read by any thread.
@@ -31,7 +31,7 @@ final class Partition {
     }
 
     byte @Nullable [] find(byte[] key) {
-        return RowNode.rowOf(rows.get(key));
+        return row(rows.get(key));
     }
 
     HashIndex index() {
@@ -40,5 +40,10 @@ final class Partition {
             throw new IllegalStateException("partition has no hash index");
         }
         return byHash;
+    }
+
+    /** The row in a value of {@link #rows}, or null if it was deleted concurrently. */
+    static byte @Nullable [] row(@Nullable Object value) {
+        return value instanceof RowNode node ? node.row : (byte[]) value;
     }
 }

@@ -20,11 +20,6 @@ class RowNode {
         this.row = row;
     }
 
-    /** The row in a value of the tree, which is a node or the row itself. Returns null for a deleted node. */
-    static byte @Nullable [] rowOf(@Nullable Object value) {
-        return value instanceof RowNode node ? node.row : (byte[]) value;
-    }
-
     /** Prefetches the key and the row. The result is meaningless. */
     int touch() {
         byte[] value = row;

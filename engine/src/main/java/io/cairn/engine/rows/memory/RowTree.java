@@ -11,9 +11,6 @@ import org.jspecify.annotations.Nullable;
  * one descent, so no thread waits long. A full node is split on the way down, and a small one is merged with a sibling
  * on the way back up.
  *
- * <p>Finding a key's leaf in a large tree causes several CPU cache misses. A {@link RowNode} can therefore be
- * {@linkplain #delete deleted} without a search, and its entry stays until a sweep or a scan reaches it.
- *
  * <p>Supports one writer at a time and any number of readers. <i>Thread-safe.</i>
  */
 final class RowTree {
@@ -23,18 +20,11 @@ final class RowTree {
     private static final int SMALL = TreeNode.CAPACITY / 4;
     private static final int MERGED_MAX = TreeNode.CAPACITY * 3 / 4;
 
-    /** The entries that the sweep examines per deletion. At most about one entry in this many is deleted. */
-    private static final int SWEPT_PER_DELETION = 4;
-
     private static final @Nullable Object[] NO_ENTRIES = {};
 
     private final int prefixBytes;
     private TreeNode root;
-    private long size; // without deleted nodes
-
-    // The sweep goes through the leaves in a cycle.
-    private byte[] sweptTo = FIRST;
-    private int entriesToSweep;
+    private long size;
 
     /** The leaf of the last change, and whether the change before went there too, as at the ends of a queue. */
     private @Nullable TreeNode lastLeaf;
@@ -96,7 +86,6 @@ final class RowTree {
 
         private @Nullable Object[] entries = NO_ENTRIES;
         private int at;
-        private boolean isLeafSwept;
 
         private Scan(byte[] from, byte @Nullable [] to, boolean upwards) {
             this.from = from;
@@ -113,7 +102,6 @@ final class RowTree {
                     return false;
                 }
                 copyLeaf();
-                isLeafSwept = false;
                 at = upwards ? 0 : entries.length - 2;
             }
             return true;
@@ -138,16 +126,6 @@ final class RowTree {
             }
         }
 
-        /** Returns the entry's row, or null if it is deleted. In that case its leaf is swept, for later scans. */
-        byte @Nullable [] row() {
-            byte[] row = RowNode.rowOf(value());
-            if (row == null && !isLeafSwept) {
-                isLeafSwept = true;
-                sweep(key());
-            }
-            return row;
-        }
-
         byte[] key() {
             return (byte[]) Objects.requireNonNull(entries[at]);
         }
@@ -170,7 +148,6 @@ final class RowTree {
         if (entry >= 0) {
             Object before = leaf.value(entry);
             leaf.set(entry, value);
-            size += before instanceof RowNode node && node.row == null ? 1 : 0;
             return before;
         }
         leaf.insert(~entry, key, value);
@@ -208,18 +185,14 @@ final class RowTree {
         return node;
     }
 
-    /** Removes a key whose node has not been {@linkplain #delete deleted}, and returns its value or null. */
+    /** Removes a key, and returns its value or null. */
     synchronized @Nullable Object remove(byte[] key) {
         TreeNode leaf = sequentialLeaf(key);
         Object before = remove(leaf != null && leaf.size > SMALL ? leaf : root, key);
-        shrinkRoot();
-        return before;
-    }
-
-    private void shrinkRoot() {
         while (!root.isLeaf && root.size == 1) {
             root = root.child(0);
         }
+        return before;
     }
 
     private @Nullable Object remove(TreeNode node, byte[] key) {
@@ -236,44 +209,10 @@ final class RowTree {
         }
         int entry = node.entryOf(key);
         Object before = remove(node.child(entry), key);
-        mergeIfSmall(node, entry);
+        if (node.child(entry).size < SMALL && !merge(node, entry)) {
+            merge(node, entry - 1);
+        }
         return before;
-    }
-
-    /** Deletes the row of a node in this tree, and advances the sweep. */
-    synchronized void delete(RowNode node) {
-        node.row = null;
-        size--;
-        entriesToSweep += SWEPT_PER_DELETION;
-        while (entriesToSweep > 0) {
-            byte[] key = sweptTo;
-            TreeNode leaf = leafOf(key);
-            entriesToSweep -= Math.max(1, leaf.size);
-            sweptTo = Objects.requireNonNullElse(leaf.high, FIRST);
-            sweep(key);
-        }
-    }
-
-    /** Removes the deleted nodes from a key's leaf. This changes no row, so readers may do it too. */
-    private synchronized void sweep(byte[] key) {
-        sweep(root, key);
-        shrinkRoot();
-    }
-
-    private void sweep(TreeNode node, byte[] key) {
-        if (node.isLeaf) {
-            node.removeDeleted();
-            return;
-        }
-        int entry = node.entryOf(key);
-        sweep(node.child(entry), key);
-        mergeIfSmall(node, entry);
-    }
-
-    private void mergeIfSmall(TreeNode parent, int entry) {
-        if (parent.child(entry).size < SMALL && !merge(parent, entry)) {
-            merge(parent, entry - 1);
-        }
     }
 
     /** Merges a child with the next one, if both exist and either one is empty or the result is not nearly full. */

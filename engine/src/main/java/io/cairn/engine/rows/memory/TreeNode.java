@@ -189,22 +189,6 @@ final class TreeNode {
         truncate(size - 1);
     }
 
-    /** Removes the entries of a leaf whose values are deleted {@link RowNode}s. */
-    void removeDeleted() {
-        int kept = 0;
-        for (int entry = 0; entry < size; entry++) {
-            if (RowNode.rowOf(value(entry)) != null) {
-                if (kept < entry) {
-                    heads[kept] = heads[entry];
-                    entries[2 * kept] = entries[2 * entry];
-                    entries[2 * kept + 1] = entries[2 * entry + 1];
-                }
-                kept++;
-            }
-        }
-        truncate(kept);
-    }
-
     /** Moves the upper half of a full node into a new node, and returns that. */
     TreeNode split() {
         int half = size / 2;

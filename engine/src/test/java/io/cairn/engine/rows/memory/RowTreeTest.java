@@ -7,7 +7,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.wal.simulation.Seeded;
 import java.nio.ByteBuffer;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
@@ -16,8 +15,6 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Random;
 import java.util.TreeMap;
-import java.util.concurrent.CompletableFuture;
-import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 /** Compares the tree with a sorted map. */
@@ -108,102 +105,6 @@ class RowTreeTest {
             }
         }
         assertTrue(tree.nodes() < 5000 / 16, tree.nodes() + " nodes");
-    }
-
-    @Seeded(runs = 3)
-    void deletedNodesAreInvisibleAndTheirKeysCanBeUsedAgain(long seed) {
-        Random random = new Random(seed);
-        tree = new RowTree(PREFIX_BYTES);
-        TreeMap<Integer, RowNode> live = new TreeMap<>();
-        for (int step = 0; step < 120_000; step++) {
-            int number = random.nextInt(10_000);
-            boolean grows = step / 30_000 % 2 == 0;
-            if (grows && !live.containsKey(number)) {
-                live.put(number, putNode(number));
-            } else if (live.containsKey(number) && (!grows || random.nextInt(4) == 0)) {
-                tree.delete(live.remove(number));
-            }
-            assertEquals(live.size(), tree.size());
-            if (step % 1000 == 0) {
-                assertTrue(entries() <= live.size() * 3 / 2 + TreeNode.CAPACITY, entries() + " for " + live.size());
-            }
-            if (step % 7000 == 0) {
-                boolean upwards = random.nextBoolean();
-                assertEquals(List.copyOf((upwards ? live : live.descendingMap()).values()), liveNodes(upwards));
-            }
-        }
-    }
-
-    @Test
-    void aScanRemovesTheDeletedNodesThatItPasses() {
-        List<RowNode> nodes = IntStream.range(0, 10_000).mapToObj(this::putNode).toList();
-        nodes.subList(9000, 10_000).forEach(tree::delete);
-        assertEquals(10_000, entries(), "the sweep has not reached the end of the tree");
-        assertEquals(nodes.subList(0, 9000), liveNodes(true));
-        assertEquals(9000, entries());
-    }
-
-    @Test
-    void aQueueOfNodesThatIsNeverScannedStaysSmall() {
-        ArrayDeque<RowNode> queue = new ArrayDeque<>();
-        for (int i = 0; i < 200_000; i++) {
-            queue.add(putNode(i));
-            if (queue.size() > 5000) {
-                tree.delete(queue.remove());
-            }
-            if (i % 1000 == 0) {
-                assertTrue(entries() < 7500 && tree.nodes() < 7500 / 16, entries() + " in " + tree.nodes() + " nodes");
-            }
-        }
-    }
-
-    @Test
-    void readersThatSweepFindEveryUnchangedNodeWhileTheWriterDeletesOthers() throws Exception {
-        List<RowNode> unchanged =
-                IntStream.range(0, 500).mapToObj(i -> putNode(20 * i)).toList();
-        CompletableFuture<Void> writer = CompletableFuture.runAsync(() -> {
-            for (int round = 0; round < 30; round++) {
-                IntStream.range(0, 10_000)
-                        .map(i -> 9999 - i)
-                        .filter(i -> i % 20 != 0)
-                        .mapToObj(this::putNode)
-                        .toList()
-                        .forEach(tree::delete);
-            }
-        });
-        do {
-            assertEquals(
-                    unchanged,
-                    liveNodes(true).stream().filter(node -> node.hash % 20 == 0).toList());
-        } while (!writer.isDone());
-        writer.get();
-        assertEquals(unchanged, liveNodes(true));
-        assertEquals(unchanged.size(), tree.size());
-    }
-
-    private RowNode putNode(int number) {
-        RowNode node = new RowNode(number, key(number), BYTES);
-        tree.put(node.fullKey, node);
-        return node;
-    }
-
-    private List<RowNode> liveNodes(boolean upwards) {
-        List<RowNode> nodes = new ArrayList<>();
-        for (RowTree.Scan scan = tree.scan(RowTree.FIRST, null, upwards); scan.next(); ) {
-            if (scan.row() != null) {
-                nodes.add((RowNode) scan.value());
-            }
-        }
-        return nodes;
-    }
-
-    /** Counts the entries, including deleted ones, without sweeping. */
-    private int entries() {
-        int count = 0;
-        for (RowTree.Scan scan = tree.scan(RowTree.FIRST, null, true); scan.next(); ) {
-            count++;
-        }
-        return count;
     }
 
     @Test
