@@ -132,8 +132,8 @@ class PackagedJarIT {
     /** Logback finds the configuration as a service. Its own default has another format and is more verbose. */
     @Test
     void logsInItsOwnFormat() throws IOException {
-        String first = server.output().lines().findFirst().orElseThrow();
-        assertTrue(first.matches("\\d{4}-\\d\\d-\\d\\d [\\d:.]{12} INFO  main \\w+ .*"), first);
+        String format = "\\d{4}-\\d\\d-\\d\\d [\\d:.]{12} INFO  main Main starting Cairn .*";
+        assertTrue(server.output().lines().anyMatch(line -> line.matches(format)), server.output());
     }
 
     /** Without these the server would silently fall back to the slower implementations of the JDK. */

@@ -10,7 +10,9 @@ import org.jspecify.annotations.Nullable;
  * rows must be read from disk, these attempts are a quarter of an event loop's work. So while the hit rate is very low,
  * only a sample of the reads is attempted.
  *
- * <p><i>Thread-safe</i> without a lock: a race can lose an update, which is one sample among hundreds.
+ * <p>It takes no lock: a race can lose an update, which is one sample among hundreds.
+ *
+ * <p><i>Thread-safe.</i>
  */
 public final class CacheHitEstimator {
     /** The hit rate is a moving average in which each sample has a weight of 1/256. */

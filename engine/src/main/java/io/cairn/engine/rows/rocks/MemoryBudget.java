@@ -108,7 +108,11 @@ public record MemoryBudget(
      * many flushes and compactions. It must not be used if either size is configured.
      */
     public MemoryBudget withLargerWriteBuffer() {
-        long usable = Math.min(MAX_WRITE_BUFFER_BYTES, maxMemtableBytes() / 2 * 5);
+        return withLargerWriteBuffer(maxMemtableBytes());
+    }
+
+    MemoryBudget withLargerWriteBuffer(long maxMemtableBytes) {
+        long usable = Math.min(MAX_WRITE_BUFFER_BYTES, maxMemtableBytes / 2 * 5);
         long moved = Math.max(0, Math.min(usable - writeBufferBytes, rowCacheBytes / 8));
         return new MemoryBudget(
                 bytes, heapBytes, networkBytes, blockCacheBytes, writeBufferBytes + moved, rowCacheBytes - moved);

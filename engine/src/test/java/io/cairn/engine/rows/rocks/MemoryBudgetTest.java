@@ -32,11 +32,14 @@ class MemoryBudgetTest {
     @Test
     void theRowCacheYieldsToTheWriteBufferOnlyInASmallBudget() {
         MemoryBudget small =
-                MemoryBudget.of(928 * MIB, 8192 * MIB, 240 * MIB, 440 * MIB).withLargerWriteBuffer();
+                MemoryBudget.of(928 * MIB, 8192 * MIB, 240 * MIB, 440 * MIB).withLargerWriteBuffer(30 * MIB);
         assertEquals(70, Math.round((double) small.writeBufferBytes() / MIB));
         assertEquals(210, Math.round((double) small.rowCacheBytes() / MIB));
+        MemoryBudget limited = MemoryBudget.of(928 * MIB, 8192 * MIB, 240 * MIB, 440 * MIB);
+        assertEquals(20 * MIB, limited.withLargerWriteBuffer(20 * MIB).memtableBytes());
+        assertEquals(limited, limited.withLargerWriteBuffer(10 * MIB));
         MemoryBudget large =
-                MemoryBudget.of(4128 * MIB, 8192 * MIB, 1200 * MIB, 2160 * MIB).withLargerWriteBuffer();
+                MemoryBudget.of(4128 * MIB, 8192 * MIB, 1200 * MIB, 2160 * MIB).withLargerWriteBuffer(135 * MIB);
         assertEquals(160 * MIB, large.writeBufferBytes());
         assertEquals(1200, Math.round((double) large.rowCacheBytes() / MIB));
     }
