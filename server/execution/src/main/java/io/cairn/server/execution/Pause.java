@@ -73,7 +73,8 @@ public final class Pause {
     public @Nullable Hold hold(CommandBatch batch, Session session, CommandTable.Entry entry, byte[][] args) {
         State now = state;
         Keyspace keyspace = batch.context().keyspace();
-        boolean slow = keyspace.isBehind();
+        boolean onlyReads = entry.is(Flag.READONLY) && !entry.is(Flag.MAY_REPLICATE);
+        boolean slow = !onlyReads && keyspace.isBehind();
         if (now == null && !slow && !changesRole || session.kind() == Session.Kind.REPLICA) {
             return null;
         }
