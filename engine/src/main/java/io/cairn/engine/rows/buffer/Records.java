@@ -260,8 +260,11 @@ public final class Records {
         }
     }
 
+    /** Also releases the heap, because the journal refers to retired records until the next write. */
     private void recycle() {
         Arrays.stream(chunks).filter(ByteBuffer::isDirect).forEach(Chunks::recycle);
+        chunks = new ByteBuffer[0];
+        held = new byte[0][];
     }
 
     // ---- readers

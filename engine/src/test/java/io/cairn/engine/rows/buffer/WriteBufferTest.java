@@ -18,8 +18,10 @@ import io.cairn.engine.rows.RowChanges;
 import io.cairn.engine.rows.SplitRow;
 import io.cairn.engine.rows.StorageException;
 import io.cairn.engine.rows.StoreFullException;
+import java.lang.ref.WeakReference;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -29,6 +31,7 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Checks that buffered rows are readable, and are flushed in order and as whole batches. */
@@ -69,6 +72,31 @@ class WriteBufferTest {
         rows.flush();
         assertNull(find("k"));
         assertFalse(rows.hasRows(Family.SCORES));
+    }
+
+    @Test
+    @Timeout(60)
+    void releasesALongRowAfterItsFlush() throws InterruptedException {
+        open(memtable -> await(blocked));
+        WeakReference<byte[]> row = addLongRow();
+        while (!Files.exists(directory.resolve("buffer-1"))) { // the journal now refers to the memtable's records
+            Thread.sleep(10);
+        }
+        blocked.countDown();
+        rows.flush();
+        while (row.get() != null) {
+            System.gc();
+            Thread.sleep(10);
+        }
+        assertEquals(0, rows.excessBytes());
+    }
+
+    private WeakReference<byte[]> addLongRow() {
+        byte[] row = new byte[1 << 20];
+        BatchRows batch = new BatchRows();
+        batch.put(Family.ROWS, bytes("k"), row);
+        rows.add(batch);
+        return new WeakReference<>(row);
     }
 
     @Test
