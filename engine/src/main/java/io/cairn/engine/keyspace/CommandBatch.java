@@ -473,12 +473,12 @@ public final class CommandBatch {
      * a {@linkplain MetaRow head}, which can be {@linkplain #set set} only for the same key.
      */
     public byte @Nullable [] writeHead(int db, byte[] key) {
-        return loadAlive(db, key).row;
+        return metas.untrimmed(loadAlive(db, key), access);
     }
 
     /** Returns an entry's row with its value. The stripe is held, so the stored value is the one of the head. */
     private byte @Nullable [] complete(MetaOverlay.Entry entry) {
-        byte[] row = entry.row;
+        byte[] row = metas.untrimmed(entry, access);
         return row == null || !SplitRow.isHead(row)
                 ? row
                 : SplitRow.join(
@@ -549,9 +549,12 @@ public final class CommandBatch {
             if (!holds(hash)) {
                 throw new IllegalStateException("write to a key whose stripe is not held");
             }
-            entry = new MetaOverlay.Entry(
-                    hash, db, namespace, key, current().store().head(hash, namespace, key, access.readOptions()));
-            metas.add(entry);
+            RowStore store = current().store();
+            byte[] stored = store.head(hash, namespace, key, access.readOptions());
+            entry = metas.add(hash, db, namespace, key, stored, store.copiesRows());
+            if (entry.original != null && store.copiesRows()) {
+                wants.count(entry.original.length);
+            }
         }
         dependencies.read(namespace, hash, entry.row, entry);
         return entry;
@@ -573,7 +576,7 @@ public final class CommandBatch {
         MetaOverlay.Entry entry = metas.size() > 0 ? metas.find(hash, namespace, key) : null;
         byte[] row;
         if (entry != null) {
-            row = withValue ? complete(entry) : entry.row;
+            row = withValue ? complete(entry) : metas.untrimmed(entry, access);
         } else {
             held.awaitPublication(hash);
             RowStore store = current().store();

@@ -4,6 +4,7 @@ import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.RowBatch;
 import io.cairn.engine.rows.RowChanges;
 import io.cairn.engine.rows.RowLimits;
+import io.cairn.engine.rows.RowStore;
 import io.cairn.engine.rows.SplitRow;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -13,6 +14,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The keys that a batch has loaded for writing, in an open-addressing hash table that also keeps their load order.
+ *
+ * <p>One command may load more values than the heap holds, so a long row that was copied from the store is
+ * <em>trimmed</em> to its head. Only the row of the key that was loaded last is also kept complete.
  *
  * <p><i>Confined to the owning batch's thread.</i>
  */
@@ -24,16 +28,18 @@ final class MetaOverlay {
         final int namespace;
         final byte[] key;
         final byte @Nullable [] original;
+        private final boolean isTrimmed;
         byte @Nullable [] row;
         private int touches;
         private @Nullable Runnable onChange;
 
-        Entry(int hash, int db, int namespace, byte[] key, byte @Nullable [] original) {
+        private Entry(int hash, int db, int namespace, byte[] key, byte @Nullable [] original, boolean isTrimmed) {
             this.hash = hash;
             this.db = db;
             this.namespace = namespace;
             this.key = key;
             this.original = original;
+            this.isTrimmed = isTrimmed;
             this.row = original;
         }
 
@@ -138,6 +144,7 @@ final class MetaOverlay {
     private @Nullable Entry[] table = new Entry[INITIAL];
     private Entry[] ordered = new Entry[INITIAL / 2];
     private int size;
+    private byte @Nullable [] lastStored;
 
     int size() {
         return size;
@@ -161,12 +168,31 @@ final class MetaOverlay {
         }
     }
 
-    void add(Entry entry) {
+    /** Adds a key with the result of {@link RowStore#head}. {@code isCopy} means that the store does not share it. */
+    Entry add(int hash, int db, int namespace, byte[] key, byte @Nullable [] stored, boolean isCopy) {
+        Entry entry = isCopy && stored != null && SplitRow.isLong(stored)
+                ? new Entry(hash, db, namespace, key, SplitRow.head(stored), true)
+                : new Entry(hash, db, namespace, key, stored, false);
         if (size == ordered.length) {
             grow();
         }
         ordered[size++] = entry;
         place(entry);
+        lastStored = stored;
+        return entry;
+    }
+
+    /**
+     * Returns an entry's current row as if it had not been trimmed. A writer may change a head only if the store itself
+     * returned one, because the value row may still be in the write buffer.
+     */
+    byte @Nullable [] untrimmed(Entry entry, KeyspaceAccess access) {
+        if (!entry.isTrimmed || entry.changed()) {
+            return entry.row;
+        }
+        return entry == ordered[size - 1]
+                ? lastStored
+                : access.keyspace().store().head(entry.hash, entry.namespace, entry.key, access.readOptions());
     }
 
     /** Notifies an active listener of every touched key. */
@@ -208,6 +234,7 @@ final class MetaOverlay {
             Arrays.fill(ordered, 0, size, null);
         }
         size = 0;
+        lastStored = null;
     }
 
     /**

@@ -223,6 +223,11 @@ public interface RowStore extends RowView, RowSink {
      */
     RowCursor.@Nullable Pick randomKey(int namespace, long count, ReadOptions mode, RandomGenerator random);
 
+    /** Whether a read returns a copy of the row, which takes heap for as long as the caller keeps it. */
+    default boolean copiesRows() {
+        return usage() == null;
+    }
+
     /** The access statistics for eviction, or null unless this is the in-memory store. */
     default @Nullable KeyUsage usage() {
         return null;

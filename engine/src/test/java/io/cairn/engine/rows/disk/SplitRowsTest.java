@@ -188,6 +188,23 @@ final class SplitRowsTest {
         assertArrayEquals(string(1000, 1, LATER), bench.batch.read(0, KEY));
     }
 
+    /** The batch keeps only the head of the first key, but its value row is still in the write buffer. */
+    @ParameterizedTest
+    @ValueSource(ints = {0, 2 << 20})
+    void changesExpiryOfABufferedValueAfterLoadingAnotherKey(int rowCacheBytes) {
+        reopen(rowCacheBytes);
+        set(KEY, string(1000, 1, MetaRow.NO_EXPIRY));
+        bench.commit();
+        locked(KEY).writeHead(0, KEY);
+        set(bytes("other"), string(1000, 2, MetaRow.NO_EXPIRY));
+        assertArrayEquals(string(1000, 1, MetaRow.NO_EXPIRY), bench.row(KEY));
+        expire(KEY, LATER);
+        bench.commit();
+        assertArrayEquals(string(1000, 1, LATER), bench.batch.read(0, KEY));
+        reopen();
+        assertArrayEquals(string(1000, 1, LATER), bench.batch.read(0, KEY));
+    }
+
     @Test
     void overwritesWithoutGarbageMarkers() {
         reopen();

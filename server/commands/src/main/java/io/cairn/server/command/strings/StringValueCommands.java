@@ -214,19 +214,19 @@ final class StringValueCommands {
             throw CommandException.syntax();
         }
         long dueMillis = options.dueMillis(call, "msetex");
-        List<byte @Nullable []> before = new ArrayList<>();
+        long[] dueOfKey = new long[(int) keys];
+        int existing = 0;
         for (int at = 2; at < end; at += 2) {
-            before.add(call.batch().writeHead(call.db(), call.arg(at)));
+            byte[] row = call.batch().writeHead(call.db(), call.arg(at));
+            existing += row == null ? 0 : 1;
+            dueOfKey[at / 2 - 1] = options.keepTtl() && row != null ? MetaRow.expireAtMillis(row) : dueMillis;
         }
-        boolean isRefused = options.nx() && before.stream().anyMatch(Objects::nonNull)
-                || options.xx() && before.stream().anyMatch(Objects::isNull);
-        if (isRefused) {
+        if (options.nx() && existing > 0 || options.xx() && existing < keys) {
             return Reply.ZERO;
         }
         for (int at = 2; at < end; at += 2) {
             byte[] key = call.arg(at);
-            byte[] row = before.get(at / 2 - 1);
-            long due = options.keepTtl() && row != null ? MetaRow.expireAtMillis(row) : dueMillis;
+            long due = dueOfKey[at / 2 - 1];
             store(call, key, call.arg(at + 1), due);
             if (options.unit() != Expiry.Unit.NONE) {
                 call.notify(Event.GENERIC, "expire", key);
