@@ -8,11 +8,12 @@ package io.cairn.engine.keyspace;
  */
 public final class HeapReservation {
     /** The heap overhead of one element: array headers, references and its slot in a growing list. */
-    static final int CHUNK_BYTES = 80;
+    public static final int CHUNK_BYTES = 80;
 
     private final BatchNeeds wants;
     private long expected;
     private long unreservedBytes;
+    private long reservedBytes;
 
     /**
      * Reserves the overhead of {@code chunks} elements up front, so that a command that must be retried fails early. At
@@ -41,12 +42,19 @@ public final class HeapReservation {
         reserve(--expected >= 0 ? bytes : CHUNK_BYTES + bytes);
     }
 
+    /** Returns the heap to the transaction, because the elements are no longer needed. */
+    public void release() {
+        wants.heldBytes(Math.max(0, wants.heldBytes() - reservedBytes)); // a commit may have released it already
+        reservedBytes = 0;
+    }
+
     private void reserve(long bytes) {
         unreservedBytes += bytes;
         if (unreservedBytes > BatchNeeds.SMALL_BYTES) {
             long due = unreservedBytes;
             unreservedBytes = 0;
             wants.requireHeap(due);
+            reservedBytes += due;
         }
     }
 }

@@ -18,6 +18,9 @@ import org.jspecify.annotations.Nullable;
  * <p><i>Confined to the calling thread.</i>
  */
 public final class MemberWalk implements AutoCloseable {
+    /** A command uses point lookups in any further collections, because each open cursor takes memory. */
+    public static final int MAX_OPEN = 32;
+
     /** The number of rows to step over before a seek is cheaper. */
     private static final int MAX_STEPS = 64;
 

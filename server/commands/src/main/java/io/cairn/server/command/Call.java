@@ -3,6 +3,7 @@ package io.cairn.server.command;
 import io.cairn.engine.entry.ValueType;
 import io.cairn.engine.keyspace.CommandBatch;
 import io.cairn.engine.keyspace.Event;
+import io.cairn.engine.keyspace.HeapReservation;
 import io.cairn.engine.keyspace.MetaRow;
 import io.cairn.engine.resp.RequestDecoder;
 import java.nio.charset.StandardCharsets;
@@ -28,6 +29,7 @@ public final class Call {
     private long changes = -1;
     private @Nullable BlockRequest waiting;
     private long retryMillis;
+    private @Nullable HeapReservation kept;
 
     /** Creates a call. The caller is null for a command from the replication stream or the WAL. */
     public Call(CommandBatch batch, int db, byte[][] args, @Nullable Caller caller) {
@@ -171,6 +173,15 @@ public final class Call {
         return new Parts(batch.wants().gather(expected), expected);
     }
 
+    /** Reserves heap for one of many rows or values that the command keeps until it ends, and returns it. */
+    public byte @Nullable [] keep(byte @Nullable [] source) {
+        if (kept == null) {
+            kept = batch.wants().gather(0);
+        }
+        kept.add(source == null ? 0 : source.length);
+        return source;
+    }
+
     /** For the dispatcher: the condition that the client blocks on, or null. */
     public @Nullable BlockRequest waiting() {
         return waiting;
@@ -283,6 +294,9 @@ public final class Call {
 
     /** For the dispatcher: counts the changes and logs the call verbatim, unless it propagated other commands. */
     public void finish() {
+        if (kept != null) {
+            kept.release();
+        }
         if (changed) {
             batch.changed(changes < 0 ? 1 : changes);
         }

@@ -18,7 +18,6 @@ import io.cairn.server.command.Numbers;
 import io.cairn.server.command.Reply;
 import io.cairn.server.session.Session;
 import io.cairn.server.session.Transaction;
-import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -214,11 +213,12 @@ public final class Transactions {
             return Reply.NULL_ARRAY;
         }
         transaction.running(true);
-        List<Reply> replies = new ArrayList<>(transaction.queue().size());
+        TransactionReplies replies =
+                new TransactionReplies(batch.wants(), transaction.queue().size());
         for (Transaction.Queued queued : transaction.queue()) {
             replies.add(run(batch, session, queued));
         }
-        return Reply.array(replies);
+        return replies.all();
     }
 
     private Reply run(CommandBatch batch, Session session, Transaction.Queued queued) {

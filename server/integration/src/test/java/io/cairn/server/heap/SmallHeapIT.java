@@ -16,6 +16,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
@@ -23,7 +24,9 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.function.IntFunction;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -32,6 +35,11 @@ import org.junit.jupiter.api.io.TempDir;
 /** Checks that a server with the heap of the smallest container survives whatever clients request concurrently. */
 final class SmallHeapIT {
     private static final int CLIENTS = 12;
+    private static final List<String> KEYS =
+            IntStream.range(0, 2000).mapToObj(i -> "key" + i).toList();
+
+    /** A value that is not large by itself. Those of all {@link #KEYS} exceed the heap. */
+    private static final String VALUE = "v".repeat(30_000);
 
     @TempDir
     private Path directory;
@@ -51,10 +59,15 @@ final class SmallHeapIT {
     }
 
     private void start() throws IOException, InterruptedException {
+        start(List.of(), List.of());
+    }
+
+    private void start(List<String> moreFlags, List<String> options) throws IOException, InterruptedException {
         port = FreePort.find();
-        List<String> flags = List.of(
-                "-Xmx48m", "-Xmn12m", "-XX:+UseParallelGC", "-XX:-UseGCOverheadLimit", "-XX:+ExitOnOutOfMemoryError");
-        List<String> args = List.of(
+        List<String> flags = new ArrayList<>(List.of(
+                "-Xmx48m", "-Xmn12m", "-XX:+UseParallelGC", "-XX:-UseGCOverheadLimit", "-XX:+ExitOnOutOfMemoryError"));
+        flags.addAll(moreFlags);
+        List<String> args = new ArrayList<>(List.of(
                 "--port",
                 Integer.toString(port),
                 "--bind",
@@ -62,7 +75,8 @@ final class SmallHeapIT {
                 "--dir",
                 data.toString(),
                 "--min-free-disk-bytes",
-                "0");
+                "0"));
+        args.addAll(options);
         process = new ProcessBuilder(JavaCommand.of(flags, Main.class.getName(), args))
                 .redirectErrorStream(true)
                 .redirectOutput(directory.resolve("output").toFile())
@@ -180,6 +194,109 @@ final class SmallHeapIT {
             return reply;
         });
         assertEquals(List.of("+OK"), replies.stream().distinct().toList());
+    }
+
+    /** Returns a command for each of the {@link #KEYS}, which takes the place of {@code $}. */
+    private static List<String[]> forEachKey(String... command) {
+        return KEYS.stream()
+                .map(key -> Stream.of(command)
+                        .map(word -> word.equals("$") ? key : word)
+                        .toArray(String[]::new))
+                .toList();
+    }
+
+    /** Returns one command in which {@code each} is repeated for all {@link #KEYS}. */
+    private static String[] withAllKeys(String start, String each) {
+        String all = KEYS.stream().map(key -> each.replace("$", key)).collect(Collectors.joining(" "));
+        return (start + " " + all).split(" ");
+    }
+
+    private static String transaction(RespClient client, String... command) {
+        client.call("MULTI");
+        client.pipeline(forEachKey(command));
+        return client.call("EXEC").toString();
+    }
+
+    /** The old values come from the row cache or the write buffer, which return them complete. */
+    @Test
+    void changesKeysWhoseOldValuesExceedTheHeap() throws Exception {
+        kill();
+        start(List.of("-XX:MaxDirectMemorySize=512m"), List.of("--rocksdb-row-cache-bytes", "256mb"));
+        try (RespClient client = new RespClient(port)) {
+            client.pipeline(forEachKey("SET", "$", VALUE));
+            assertEquals(Collections.nCopies(KEYS.size(), 0).toString(), transaction(client, "SETNX", "$", "new"));
+            assertEquals((long) KEYS.size(), client.call(withAllKeys("DEL", "$")));
+            client.pipeline(forEachKey("SET", "$", VALUE));
+            assertEquals(1L, client.call(withAllKeys("MSETEX " + KEYS.size(), "$ new")));
+            assertEquals("$new", client.call("GET", "key0"));
+        }
+    }
+
+    /** A short value is part of its key's row, which the batch keeps until the commit. */
+    @Test
+    void countsTheShortValuesThatAScriptDeletes() throws IOException {
+        String fill = "local v = string.rep('v', 380) for i = 1, 1000 do redis.call('SET', ARGV[1] .. ':' .. i, v) end";
+        String delete = "for n = 1, ARGV[1] do for i = 1, 1000 do redis.call('DEL', n .. ':' .. i) end end";
+        try (RespClient client = new RespClient(port)) {
+            for (int n = 1; n <= 30; n++) {
+                client.call("EVAL", fill, "0", Integer.toString(n));
+            }
+            String reply = client.call("EVAL", delete, "0", "30").toString();
+            assertTrue(reply.contains("write batch too large"), reply);
+            client.call("EVAL", delete, "0", "10");
+            assertEquals(20_000L, client.call("DBSIZE"));
+        }
+    }
+
+    @Test
+    void refusesToKeepMoreValuesThanTheHeapHolds() throws Exception {
+        try (RespClient client = new RespClient(port)) {
+            client.pipeline(forEachKey("SET", "$", VALUE));
+            client.call(withAllKeys("RPUSH keys", "$"));
+            assertExceedsBudget(transaction(client, "GETDEL", "$"));
+            assertExceedsBudget(client.call(withAllKeys("BITOP OR result", "$")));
+            assertExceedsBudget(client.call("SORT", "keys", "BY", "*", "ALPHA"));
+            assertEquals(KEYS.size() + 1L, client.call("DBSIZE"));
+
+            // Each collection is packed into a row of a few kilobytes, which is read once for each time that it is
+            // named.
+            for (int i = 0; i < 100; i++) {
+                client.call("ZADD", "zset", "1", i + "m".repeat(20));
+            }
+            for (int i = 0; i < 500; i++) {
+                client.call("SADD", "set", Long.toString(Long.MAX_VALUE - i));
+            }
+            assertExceedsBudget(client.call(withAllKeys("SUNION", "set ".repeat(9) + "set")));
+            assertExceedsBudget(client.call(withAllKeys("ZUNION " + KEYS.size() * 10, "zset ".repeat(9) + "zset")));
+        }
+    }
+
+    @Test
+    void runsTransactionsThatReadMoreThanTheHeapButReturnLittle() throws IOException {
+        try (RespClient client = new RespClient(port)) {
+            client.call("SET", "k", VALUE);
+            assertEquals(
+                    Collections.nCopies(KEYS.size(), "$v").toString(), transaction(client, "GETRANGE", "k", "0", "0"));
+            client.call("MULTI");
+            client.pipeline(Collections.nCopies(100, ("BITOP OR result" + " k".repeat(20)).split(" ")));
+            assertEquals(Collections.nCopies(100, (long) VALUE.length()), client.call("EXEC"));
+        }
+    }
+
+    private static void assertExceedsBudget(Object reply) {
+        assertTrue(reply.toString().contains("OOM heap budget exceeded"), reply::toString);
+    }
+
+    /** A cursor for each of them would take more than the heap. */
+    @Test
+    void intersectsThousandsOfCollectionsThatAreStoredInRows() throws Exception {
+        String member = "m".repeat(15_000);
+        try (RespClient client = new RespClient(port)) {
+            client.pipeline(forEachKey("SADD", "$", member));
+            for (String command : List.of("SINTERCARD ", "ZINTERCARD ")) {
+                assertEquals(1L, client.call(withAllKeys(command + KEYS.size() * 5, "$ $ $ $ $")), command);
+            }
+        }
     }
 
     /** Parts of requests take more than the heap together; those that have begun are ended one after the other. */

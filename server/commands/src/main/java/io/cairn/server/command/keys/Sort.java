@@ -245,6 +245,9 @@ final class Sort implements SortPattern.Values {
         List<Item> items = new ArrayList<>(elements.size());
         for (byte[] element : elements) {
             byte[] value = by == null ? element : by.lookup(call.batch(), this, element);
+            if (alpha && by != null) {
+                call.keep(value);
+            }
             items.add(new Item(element, alpha || value == null ? 0 : number(value), alpha ? value : null));
         }
         Comparator<Item> order = descending ? order().reversed() : order();

@@ -119,7 +119,7 @@ final class SetAlgebra {
     private static List<byte @Nullable []> rows(Call call, int from, int to, boolean forWriting) {
         List<byte @Nullable []> rows = new ArrayList<>(to - from);
         for (int at = from; at < to; at++) {
-            rows.add(forWriting ? call.source(at, ValueType.SET) : call.read(at, ValueType.SET));
+            rows.add(call.keep(forWriting ? call.source(at, ValueType.SET) : call.read(at, ValueType.SET)));
         }
         return rows;
     }
@@ -171,7 +171,8 @@ final class SetAlgebra {
             this.batch = batch;
             this.sets = sets;
             for (byte[] set : sets) {
-                walks.add(MetaRow.inRows(source) ? MemberWalk.along(Sets.count(source), batch, set) : null);
+                boolean mayWalk = MetaRow.inRows(source) && walks.size() < MemberWalk.MAX_OPEN;
+                walks.add(mayWalk ? MemberWalk.along(Sets.count(source), batch, set) : null);
             }
         }
 

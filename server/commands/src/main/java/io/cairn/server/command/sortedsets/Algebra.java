@@ -6,6 +6,7 @@ import static io.cairn.server.command.KeySpec.Access.RO;
 import static io.cairn.server.command.KeySpec.Access.UPDATE;
 
 import io.cairn.engine.keyspace.HeapReservation;
+import io.cairn.engine.types.MemberWalk;
 import io.cairn.engine.types.element.Scored;
 import io.cairn.server.command.Call;
 import io.cairn.server.command.Command;
@@ -248,7 +249,7 @@ final class Algebra {
         Others(Inputs inputs) {
             Input first = inputs.inputs.get(0);
             for (Input other : inputs.inputs.subList(1, inputs.inputs.size())) {
-                scores.add(other.scoresFor(first));
+                scores.add(other.scoresFor(first, scores.size() < MemberWalk.MAX_OPEN));
             }
         }
 

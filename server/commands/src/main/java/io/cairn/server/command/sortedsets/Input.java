@@ -27,7 +27,7 @@ record Input(CommandBatch batch, byte @Nullable [] row, double weight) {
         if (row != null && MetaRow.type(row) != ValueType.ZSET && MetaRow.type(row) != ValueType.SET) {
             throw CommandException.wrongType();
         }
-        return new Input(call.batch(), row, 1);
+        return new Input(call.batch(), call.keep(row), 1);
     }
 
     Input weighted(double factor) {
@@ -89,9 +89,9 @@ record Input(CommandBatch batch, byte @Nullable [] row, double weight) {
     }
 
     /** Returns a lookup in this input for the members of {@code other}. */
-    Scores scoresFor(Input other) {
+    Scores scoresFor(Input other, boolean mayWalk) {
         byte[] stored = row;
-        boolean ordered = other.row != null && MetaRow.inRows(other.row);
+        boolean ordered = mayWalk && other.row != null && MetaRow.inRows(other.row);
         return new Scores(this, ordered && stored != null ? MemberWalk.along(other.size(), batch, stored) : null);
     }
 

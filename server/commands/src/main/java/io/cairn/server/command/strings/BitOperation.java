@@ -108,7 +108,7 @@ enum BitOperation {
         long length = 0;
         for (int at = FIRST_SOURCE; at < call.count(); at++) {
             byte[] row = call.read(at, ValueType.STRING);
-            rows.add(row);
+            rows.add(call.keep(row));
             length = Math.max(length, row == null ? 0 : Strings.length(row));
         }
         byte[] destination = call.arg(2);

@@ -14,8 +14,6 @@ import io.cairn.server.command.Parts;
 import io.cairn.server.command.Reply;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Commands that set and get whole values.
