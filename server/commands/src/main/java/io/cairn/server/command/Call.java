@@ -29,6 +29,7 @@ public final class Call {
     private long changes = -1;
     private @Nullable BlockRequest waiting;
     private long retryMillis;
+    private @Nullable HeapReservation ofReply;
     private @Nullable HeapReservation kept;
 
     /** Creates a call. The caller is null for a command from the replication stream or the WAL. */
@@ -168,9 +169,15 @@ public final class Call {
         return retryMillis;
     }
 
-    /** Returns a collector for a reply with about {@code expected} elements. */
+    /**
+     * Returns a collector for a reply with about {@code expected} elements. Collectors of unknown size share a
+     * reservation, because a reply may consist of many small ones, as with XREAD.
+     */
     public Parts parts(long expected) {
-        return new Parts(batch.wants().gather(expected), expected);
+        if (ofReply == null || expected > 0) {
+            ofReply = batch.wants().gather(expected);
+        }
+        return new Parts(ofReply, expected);
     }
 
     /** Reserves heap for one of many rows or values that the command keeps until it ends, and returns it. */

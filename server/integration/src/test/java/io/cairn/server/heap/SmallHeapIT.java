@@ -272,6 +272,15 @@ final class SmallHeapIT {
     }
 
     @Test
+    void refusesToReadMoreThanTheHeapFromManyStreams() throws IOException {
+        try (RespClient client = new RespClient(port)) {
+            client.pipeline(forEachKey("XADD", "$", "*", "field", VALUE));
+            String read = "XREAD STREAMS " + String.join(" ", KEYS);
+            assertExceedsBudget(client.call(withAllKeys(read, "0")));
+        }
+    }
+
+    @Test
     void runsTransactionsThatReadMoreThanTheHeapButReturnLittle() throws IOException {
         try (RespClient client = new RespClient(port)) {
             client.call("SET", "k", VALUE);
