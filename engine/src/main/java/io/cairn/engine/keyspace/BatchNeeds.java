@@ -39,6 +39,7 @@ public final class BatchNeeds {
     private long givenHeapBytes = Long.MAX_VALUE;
     private int rowsLeft = Integer.MAX_VALUE; // rows that the current unit may still visit on an event loop
     private long changedBytes; // heap held by the batch's changes until it ends
+    private long loadedBytes; // the part of changedBytes that a rollback does not release
     private long coveredBytes = Long.MAX_VALUE; // changedBytes may grow to this before more is requested
     private long sharedBytes; // taken from the shared heap
 
@@ -73,6 +74,12 @@ public final class BatchNeeds {
     /** Counts a key that is set or deleted. */
     void countKeyChange(byte[] key, byte @Nullable [] row) {
         countChange(KEY_BYTES + key.length + (row == null ? 0 : row.length));
+    }
+
+    /** Counts the stored row of a key that is loaded for writing. The batch keeps it even after a rollback. */
+    void countLoaded(byte[] row) {
+        loadedBytes += row.length;
+        count(row.length);
     }
 
     /**
@@ -138,13 +145,14 @@ public final class BatchNeeds {
         return changedBytes > SMALL_BYTES;
     }
 
+    /** The heap that a rollback can release. */
     long changedBytes() {
-        return changedBytes;
+        return changedBytes - loadedBytes;
     }
 
     /** Restores the counters after a rollback. */
     void rollback(long changed, long held) {
-        changedBytes = changed;
+        changedBytes = changed + loadedBytes;
         heapBytes = held;
     }
 
@@ -253,6 +261,7 @@ public final class BatchNeeds {
     void endBatch() {
         endUnit();
         changedBytes = 0;
+        loadedBytes = 0;
         if (sharedBytes > 0) {
             batch.context().sharedHeap().releaseBytes(sharedBytes);
             sharedBytes = 0;

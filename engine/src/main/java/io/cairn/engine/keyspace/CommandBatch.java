@@ -553,7 +553,7 @@ public final class CommandBatch {
             byte[] stored = store.head(hash, namespace, key, access.readOptions());
             entry = metas.add(hash, db, namespace, key, stored, store.copiesRows());
             if (entry.original != null && store.copiesRows()) {
-                wants.count(entry.original.length);
+                wants.countLoaded(entry.original);
             }
         }
         dependencies.read(namespace, hash, entry.row, entry);

@@ -234,7 +234,7 @@ final class SmallHeapIT {
 
     /** A short value is part of its key's row, which the batch keeps until the commit. */
     @Test
-    void countsTheShortValuesThatAScriptDeletes() throws IOException {
+    void countsTheShortValuesThatAScriptDeletesOrFailsToChange() throws IOException {
         String fill = "local v = string.rep('v', 380) for i = 1, 1000 do redis.call('SET', ARGV[1] .. ':' .. i, v) end";
         String delete = "for n = 1, ARGV[1] do for i = 1, 1000 do redis.call('DEL', n .. ':' .. i) end end";
         try (RespClient client = new RespClient(port)) {
@@ -243,8 +243,14 @@ final class SmallHeapIT {
             }
             String reply = client.call("EVAL", delete, "0", "30").toString();
             assertTrue(reply.contains("write batch too large"), reply);
+            for (int n = 31; n <= 50; n++) {
+                client.call("EVAL", fill, "0", Integer.toString(n));
+            }
+            String fail = "for n = 1, 50 do for i = 1, 1000 do redis.pcall('LPUSH', n .. ':' .. i, 'x') end end";
+            reply = client.call("EVAL", fail, "0").toString();
+            assertTrue(reply.contains("write batch too large"), reply);
             client.call("EVAL", delete, "0", "10");
-            assertEquals(20_000L, client.call("DBSIZE"));
+            assertEquals(40_000L, client.call("DBSIZE"));
         }
     }
 
