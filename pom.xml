@@ -69,6 +69,7 @@
 
     <!-- Test JVMs. argLine is filled by JaCoCo when it runs; cairn.*.jdk by the profiles that know the JDK. -->
     <argLine/>
+    <cairn.test.java>${maven.multiModuleProjectDirectory}/bin/java-isolated</cairn.test.java>
     <cairn.test.jdk/>
     <cairn.lint.jdk/>
     <cairn.test.heap>-Xmx1g</cairn.test.heap>
@@ -294,6 +295,26 @@
       </dependency>
       <dependency>
         <groupId>software.amazon.awssdk</groupId>
+        <artifactId>sts</artifactId>
+        <version>${aws-sdk.version}</version>
+        <exclusions>
+          <!-- The JDK's HTTP client is used instead of these. -->
+          <exclusion>
+            <groupId>software.amazon.awssdk</groupId>
+            <artifactId>apache-client</artifactId>
+          </exclusion>
+          <exclusion>
+            <groupId>software.amazon.awssdk</groupId>
+            <artifactId>apache5-client</artifactId>
+          </exclusion>
+          <exclusion>
+            <groupId>software.amazon.awssdk</groupId>
+            <artifactId>netty-nio-client</artifactId>
+          </exclusion>
+        </exclusions>
+      </dependency>
+      <dependency>
+        <groupId>software.amazon.awssdk</groupId>
         <artifactId>url-connection-client</artifactId>
         <version>${aws-sdk.version}</version>
       </dependency>
@@ -437,6 +458,10 @@
           <artifactId>maven-failsafe-plugin</artifactId>
           <version>3.6.1</version>
           <configuration>
+            <jvm>${cairn.test.java}</jvm>
+            <environmentVariables>
+              <CAIRN_TEST_JAVA>${java.home}/bin/java</CAIRN_TEST_JAVA>
+            </environmentVariables>
             <argLine>@{argLine} ${cairn.test.jdk} ${cairn.test.heap} ${cairn.test.jit} -Djava.library.path=${maven.multiModuleProjectDirectory}/engine/target/native -XX:+HeapDumpOnOutOfMemoryError -XX:HeapDumpPath=${project.build.directory} -Dfile.encoding=UTF-8</argLine>
             <systemPropertyVariables>
               <cairn.fork>${surefire.forkNumber}</cairn.fork>
@@ -647,6 +672,10 @@ java.util.concurrent.ForkJoinPool#commonPool()
         <artifactId>maven-surefire-plugin</artifactId>
         <version>3.6.1</version>
         <configuration>
+          <jvm>${cairn.test.java}</jvm>
+          <environmentVariables>
+            <CAIRN_TEST_JAVA>${java.home}/bin/java</CAIRN_TEST_JAVA>
+          </environmentVariables>
           <argLine>@{argLine} ${cairn.test.jdk} ${cairn.test.heap} ${cairn.test.jit} -Djava.library.path=${maven.multiModuleProjectDirectory}/engine/target/native -XX:+HeapDumpOnOutOfMemoryError -XX:HeapDumpPath=${project.build.directory} -Dfile.encoding=UTF-8</argLine>
           <systemPropertyVariables>
             <cairn.long>${cairn.long}</cairn.long>

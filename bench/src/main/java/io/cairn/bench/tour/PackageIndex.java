@@ -27,18 +27,11 @@ final class PackageIndex {
         void visit(Map<String, String> fields);
     }
 
-    /** Returns the index files, running apt-get update first if there are none. */
-    static List<Path> files() throws IOException, InterruptedException {
+    /** Returns the index files. There is at least one. */
+    static List<Path> files() throws IOException {
         List<Path> files = find();
         if (files.isEmpty()) {
-            System.out.println("  no package index here, running apt-get update");
-            int status =
-                    new ProcessBuilder("apt-get", "update").inheritIO().start().waitFor();
-            files = find();
-            if (files.isEmpty()) {
-                throw new IOException("no package index under " + LISTS + " after apt-get update (status " + status
-                        + "): run it as root");
-            }
+            throw new IOException("no package index under " + LISTS + ": run apt-get update as root");
         }
         return files;
     }

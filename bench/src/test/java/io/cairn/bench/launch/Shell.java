@@ -75,7 +75,8 @@ final class Shell implements AutoCloseable {
         environment.put(
                 "PATH", ROOT.resolve("bin") + ":" + System.getProperty("java.home") + "/bin:" + System.getenv("PATH"));
         environment.put("CAIRN_NO_BUILD", "1");
-        environment.put("CAIRN_JAVA_OPTS", "-XX:TieredStopAtLevel=1"); // these processes are short-lived
+        // These processes are too short-lived for the optimizing compiler.
+        environment.merge("CAIRN_JAVA_OPTS", " -XX:TieredStopAtLevel=1", String::concat);
         environment.put("REDISCLI_CLUSTER_YES", "1");
         environment.putAll(exported);
         Job job = new Job(command, builder.start(), log);

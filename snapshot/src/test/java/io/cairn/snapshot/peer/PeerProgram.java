@@ -10,7 +10,7 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A program that {@code bin/cairn-peers} knows, and fetches when it is first asked for.
+ * A program that {@code bin/cairn-peers} has fetched. Tests download nothing themselves.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -24,7 +24,7 @@ public final class PeerProgram {
         this.name = name;
     }
 
-    /** Returns its path. If it cannot be fetched, the test fails in CI and is skipped with the reason elsewhere. */
+    /** Returns its path. If it is missing, the test fails in CI and is skipped with the reason elsewhere. */
     public synchronized String path() throws IOException {
         if (path == null && missing == null) {
             find();
@@ -42,7 +42,7 @@ public final class PeerProgram {
                 "cairn-peers");
         Path errors = Files.createTempFile("cairn-peers", ".log");
         try {
-            Process process = new ProcessBuilder(script.toString(), name)
+            Process process = new ProcessBuilder(script.toString(), "--offline", name)
                     .redirectError(errors.toFile())
                     .start();
             process.getOutputStream().close();

@@ -4,8 +4,7 @@ import java.io.IOException;
 import java.util.Locale;
 
 /**
- * The servers that tests talk to: the installed redis-server, and newer ones that {@code bin/cairn-peers} fetches when they
- * are first asked for.
+ * The servers that tests talk to: the installed redis-server, and newer ones that {@code bin/cairn-peers} has fetched.
  *
  * <p><i>Thread-safe.</i>
  */

@@ -12,7 +12,7 @@ import java.util.regex.Pattern;
  * An S3 server on 127.0.0.1 that checks signatures: {@code rclone serve s3}. Its objects are files, which a test can
  * read. The server caches directories, so changes must go through it. It has the bucket {@link #BUCKET}.
  *
- * <p>Starting one sets static credentials for the S3 clients of this JVM, so that they never look for others.
+ * <p>Starting one sets static credentials for the S3 clients of this JVM.
  *
  * <p><i>Confined to the test's thread.</i>
  */
@@ -37,7 +37,6 @@ public final class S3Server implements AutoCloseable {
     public S3Server(Path directory, String secretKey, String... options) throws IOException {
         System.setProperty("aws.accessKeyId", ACCESS_KEY);
         System.setProperty("aws.secretAccessKey", SECRET_KEY);
-        System.setProperty("aws.disableEc2Metadata", "true");
         this.directory = directory;
         Files.createDirectories(file(""));
         Path log = directory.resolve("log");
@@ -103,8 +102,8 @@ public final class S3Server implements AutoCloseable {
     }
 
     private String client() throws IOException {
-        return "env -u AWS_CA_BUNDLE '" + RCLONE.path() + "' --config=/dev/null --s3-provider=Rclone --s3-endpoint="
-                + endpoint + " --s3-access-key-id=" + ACCESS_KEY + " --s3-secret-access-key=" + SECRET_KEY;
+        return "'" + RCLONE.path() + "' --config=/dev/null --s3-provider=Rclone --s3-endpoint=" + endpoint
+                + " --s3-access-key-id=" + ACCESS_KEY + " --s3-secret-access-key=" + SECRET_KEY;
     }
 
     private void run(String arguments) throws IOException {

@@ -26,6 +26,8 @@ final class BrowserIT {
             "--disable-background-networking",
             "--disable-component-update",
             "--disable-sync",
+            // Chromium has a DNS client of its own.
+            "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1",
             "--enable-logging=stderr",
             "--virtual-time-budget=12000",
             "--dump-dom");

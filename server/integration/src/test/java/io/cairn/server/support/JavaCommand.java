@@ -46,6 +46,7 @@ public final class JavaCommand {
         List<String> command = new ArrayList<>(List.of(JAVA, "-Xmx256m"));
         command.add("-XX:TieredStopAtLevel=1"); // The process is too short-lived for the optimizing compiler.
         command.add("-Djava.library.path=" + System.getProperty("java.library.path", ""));
+        command.add("-Djdk.net.hosts.file=" + System.getProperty("jdk.net.hosts.file", "/dev/null"));
         command.addAll(flags);
         command.addAll(List.of("-cp", String.join(File.pathSeparator, CLASS_PATH), mainClass));
         command.addAll(arguments);

@@ -54,24 +54,17 @@ final class BackupAccessIT {
         }
     }
 
-    /** Runs {@code cairn backup} in a process that resolves no host names and has only the given AWS settings. */
+    /** Runs {@code cairn backup} in a process that has further environment variables. */
     private CommandRun child(List<String> prefix, List<String> flags, Map<String, String> variables, Object... args)
             throws IOException {
-        Path empty = Files.writeString(directory.resolve("empty"), "");
-        List<String> allFlags = new ArrayList<>(flags);
-        allFlags.add("-Djdk.net.hosts.file=" + empty);
         List<String> words = Stream.concat(Stream.of("backup"), Stream.of(args).map(Object::toString))
                 .toList();
         List<String> command = new ArrayList<>(prefix);
-        command.addAll(JavaCommand.of(allFlags, Cairn.class.getName(), words));
+        command.addAll(JavaCommand.of(flags, Cairn.class.getName(), words));
         Path out = directory.resolve("out");
         Path messages = directory.resolve("messages");
         ProcessBuilder builder =
                 new ProcessBuilder(command).redirectOutput(out.toFile()).redirectError(messages.toFile());
-        builder.environment().keySet().removeIf(name -> name.startsWith("AWS_"));
-        builder.environment().put("AWS_EC2_METADATA_DISABLED", "true");
-        builder.environment().put("AWS_CONFIG_FILE", empty.toString());
-        builder.environment().put("AWS_SHARED_CREDENTIALS_FILE", empty.toString());
         builder.environment().putAll(variables);
         int status = builder.start().onExit().join().exitValue();
         // The JVM adds warnings of its own, which the launcher suppresses.
