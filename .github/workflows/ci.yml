@@ -15,7 +15,7 @@ concurrency:
 jobs:
   test:
     runs-on: ubuntu-24.04
-    # The tests take their Redis and Valkey peers from Debian's archive, and install the Debian package.
+    # The tests take some of their peers from Debian's archive, and install the Debian package.
     container:
       image: debian:12
       options: --init --privileged # PartitionIT creates network namespaces.
@@ -33,7 +33,7 @@ jobs:
           path: /root/.m2/repository
           key: maven-${{ hashFiles('**/pom.xml') }}
           restore-keys: maven-
-      # bin/cairn-peers fetches the S3 server of the tests with it.
+      # bin/cairn-peers fetches the reference servers and the S3 server with it.
       - name: Install micromamba
         run: |
           apt-get install -y --no-install-recommends bzip2

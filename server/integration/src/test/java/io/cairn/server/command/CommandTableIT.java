@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import io.cairn.server.differential.Peer;
 import io.cairn.server.differential.RespClient;
 import io.cairn.server.support.RunningServer;
+import io.cairn.snapshot.peer.PeerProgram;
 import io.cairn.snapshot.peer.PeerServer;
 import io.cairn.snapshot.peer.RedisProcess;
 import io.cairn.wal.simulation.Seeded;
@@ -50,6 +51,9 @@ final class CommandTableIT {
     void describesCommandsAsRealServersDo() throws IOException {
         Map<String, String> theirs = described(PeerServer.VALKEY_9_1);
         theirs.putAll(described(PeerServer.REDIS_8_6));
+        // Redis 8.6.3 added the flag denyoom to these, and the pinned peer is 8.6.2.
+        Map<String, String> newest = describedByRedis88();
+        List.of("psubscribe", "ssubscribe", "subscribe").forEach(name -> theirs.put(name, newest.get(name)));
         Map<String, String> mine = ours();
         mine.remove("rename-asking"); // Cairn nodes send it each other
         mine.keySet().removeIf(name -> name.equals("backup") || name.startsWith("replcheck")); // only in Cairn
@@ -69,6 +73,13 @@ final class CommandTableIT {
     private static Map<String, String> described(PeerServer server) throws IOException {
         try (Peer peer = Peer.start(server)) {
             return describe(items(peer.call("COMMAND")), new TreeMap<>());
+        }
+    }
+
+    private Map<String, String> describedByRedis88() throws IOException {
+        try (RedisProcess redis = RedisProcess.start(new PeerProgram("redis-8.8").path(), directory);
+                RespClient client = new RespClient(redis.port())) {
+            return describe(items(client.call("COMMAND")), new TreeMap<>());
         }
     }
 

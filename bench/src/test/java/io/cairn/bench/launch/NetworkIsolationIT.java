@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Inspects the settings that keep tests on this machine. It opens no connection and resolves no name. */
-final class IsolationIT {
+final class NetworkIsolationIT {
     private static final Path BIN = Path.of(System.getProperty("cairn.root"), "bin");
     private static final Map<String, String> NETWORK_SETTINGS = Map.of(
             "AWS_CONFIG_FILE", "/dev/null",
