@@ -194,7 +194,7 @@ public final class Directives {
     public static final Directive APPENDFILENAME = WAL_AND_DURABILITY
             .directive(Kind.FILE_NAME, "appendfilename", "appendonly.aof")
             .fixed()
-            .doc("Base name of the append-only files to load.");
+            .doc("Name, or name prefix, of the AOF files of another server that are loaded.");
     public static final Directive APPENDDIRNAME = WAL_AND_DURABILITY
             .directive(Kind.FILE_NAME, "appenddirname", "appendonlydir")
             .fixed()

@@ -74,7 +74,7 @@ public final class ScriptCommands {
                                         "EXISTS <sha1> [<sha1> ...]",
                                         "    Return for each script whether it is loaded.",
                                         "FLUSH [ASYNC|SYNC]",
-                                        "    Remove all scripts from the script cache.",
+                                        "    Forget every loaded script.",
                                         "KILL",
                                         "    Kill scripts that exceed busy-reply-threshold. Their writes are rolled back.",
                                         "LOAD <script>",

@@ -17,6 +17,7 @@ import io.cairn.server.command.CommandException;
 import io.cairn.server.command.Flag;
 import io.cairn.server.command.Glob;
 import io.cairn.server.command.Handler;
+import io.cairn.server.command.Help;
 import io.cairn.server.command.Reply;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -34,8 +35,8 @@ import java.util.TreeMap;
  * <p><i>Thread-safe.</i>
  */
 public final class FunctionCommands {
-    private static final List<String> HELP = List.of(
-            "FUNCTION <subcommand> [<arg> [value] [opt] ...]. Subcommands are:",
+    private static final Reply HELP = Help.reply(
+            "function",
             "LOAD [REPLACE] <FUNCTION CODE>",
             "    Create a library of functions.",
             "DELETE <LIBRARY NAME>",
@@ -47,13 +48,11 @@ public final class FunctionCommands {
             "KILL",
             "    Kill functions that have run longer than busy-reply-threshold and roll back their writes.",
             "FLUSH [ASYNC|SYNC]",
-            "    Delete all libraries.",
+            "    Unload every library with its functions.",
             "DUMP",
             "    Return all libraries as a payload for FUNCTION RESTORE.",
             "RESTORE <PAYLOAD> [FLUSH|APPEND|REPLACE]",
-            "    Restore libraries from a payload. APPEND, the default, fails if a name already exists.",
-            "HELP",
-            "    Prints this help.");
+            "    Load what FUNCTION DUMP returned. APPEND, the default, fails if a name already exists.");
 
     private final FunctionEngine engine;
 
@@ -74,7 +73,7 @@ public final class FunctionCommands {
                 .sub(lookup("dump", 2, call -> Reply.bulk(LibraryPayload.of(Libraries.all(call.batch()))), NOSCRIPT))
                 .sub(lookup("stats", 2, this::stats, NOSCRIPT, ALLOW_BUSY))
                 .sub(lookup("kill", 2, this::kill, NOSCRIPT, ALLOW_BUSY))
-                .sub(lookup("help", 2, call -> help(), LOADING, STALE))
+                .sub(lookup("help", 2, call -> HELP, LOADING, STALE))
                 .build());
     }
 
@@ -92,10 +91,6 @@ public final class FunctionCommands {
                 .flags(WHOLE_KEYSPACE)
                 .categories("scripting")
                 .group("scripting");
-    }
-
-    private static Reply help() {
-        return Reply.array(HELP.stream().map(Reply::simple).toList());
     }
 
     // ---- changes

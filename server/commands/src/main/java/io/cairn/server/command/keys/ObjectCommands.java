@@ -4,8 +4,8 @@ import io.cairn.engine.keyspace.KeyAccessStats;
 import io.cairn.engine.keyspace.MetaRow;
 import io.cairn.server.command.Call;
 import io.cairn.server.command.CommandException;
+import io.cairn.server.command.Help;
 import io.cairn.server.command.Reply;
-import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -14,8 +14,8 @@ import org.jspecify.annotations.Nullable;
  * <p><i>Immutable.</i>
  */
 final class ObjectCommands {
-    private static final List<String> HELP = List.of(
-            "OBJECT <subcommand> [<arg> [value] [opt] ...]. Subcommands are:",
+    private static final Reply HELP = Help.reply(
+            "object",
             "ENCODING <key>",
             "    Return the name of the encoding of the value of <key>.",
             "FREQ <key>",
@@ -23,14 +23,12 @@ final class ObjectCommands {
             "IDLETIME <key>",
             "    Return the seconds since <key> was last used.",
             "REFCOUNT <key>",
-            "    Return the reference count of the value of <key>.",
-            "HELP",
-            "    Print this help.");
+            "    Exists for compatibility: keys never share a stored value.");
 
     private ObjectCommands() {}
 
     static Reply help(Call call) {
-        return Reply.array(HELP.stream().map(Reply::simple).toList());
+        return HELP;
     }
 
     static Reply encoding(Call call) {

@@ -63,20 +63,17 @@ final class GroupCommands {
         return Help.of(
                 "xgroup",
                 "stream",
-                "CREATE <key> <groupname> <id|$> [option]",
-                "    Create a new consumer group. Options are:",
-                "    * MKSTREAM",
-                "      Create the empty stream if it does not exist.",
-                "    * ENTRIESREAD entries_read",
-                "      Set the group's entries_read counter (internal use).",
-                "CREATECONSUMER <key> <groupname> <consumer>",
-                "    Create a new consumer in the specified group.",
-                "DELCONSUMER <key> <groupname> <consumer>",
-                "    Remove the specified consumer.",
-                "DESTROY <key> <groupname>",
-                "    Remove the specified group.",
-                "SETID <key> <groupname> <id|$> [ENTRIESREAD entries_read]",
-                "    Set the current group ID and entries_read counter.");
+                "CREATE <key> <group> <id>|$ [MKSTREAM] [ENTRIESREAD <count>]",
+                "    Add a group that starts reading after <id>, or with $ after the last entry. MKSTREAM allows a",
+                "    missing key. ENTRIESREAD says how many entries precede that position, which determines the lag.",
+                "CREATECONSUMER <key> <group> <consumer>",
+                "    Register a consumer before its first read.",
+                "DELCONSUMER <key> <group> <consumer>",
+                "    Forget a consumer and drop its pending entries.",
+                "DESTROY <key> <group>",
+                "    Delete a group together with its consumers and pending entries.",
+                "SETID <key> <group> <id>|$ [ENTRIESREAD <count>]",
+                "    Move the read position of a group; the arguments are those of CREATE.");
     }
 
     private static Reply create(Call call) {

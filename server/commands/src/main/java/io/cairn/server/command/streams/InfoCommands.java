@@ -39,15 +39,16 @@ final class InfoCommands {
                 .sub(sub("stream", -3, InfoCommands::stream))
                 .sub(sub("groups", 3, InfoCommands::groups))
                 .sub(sub("consumers", 4, InfoCommands::consumers))
-                .sub(Help.of(
-                        "xinfo",
-                        "stream",
-                        "CONSUMERS <key> <groupname>",
-                        "    Show consumers of <groupname>.",
-                        "GROUPS <key>",
-                        "    Show the stream consumer groups.",
-                        "STREAM <key> [FULL [COUNT <count>]",
-                        "    Show information about the stream."))
+                .sub(
+                        Help.of(
+                                "xinfo",
+                                "stream",
+                                "CONSUMERS <key> <group>",
+                                "    List each consumer with its pending count and idle times.",
+                                "GROUPS <key>",
+                                "    List each group with its read position, pending count and lag.",
+                                "STREAM <key> [FULL [COUNT <count>]]",
+                                "    Describe the length and IDs. FULL adds the groups and up to <count> entries (default: 10)."))
                 .build());
     }
 

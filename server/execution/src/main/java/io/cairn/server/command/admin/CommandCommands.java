@@ -66,9 +66,9 @@ public final class CommandCommands {
         "DOCS [<command-name> ...]",
         "    Return the documentation of the given commands, or of all commands.",
         "GETKEYS <full-command>",
-        "    Return the keys of a full command.",
+        "    Tell which arguments of a call are key names.",
         "GETKEYSANDFLAGS <full-command>",
-        "    Return the keys of a full command and their access flags.",
+        "    Like GETKEYS, and tell how the call accesses each key.",
     };
 
     private static Command.Builder sub(String name, int arity, Handler handler) {

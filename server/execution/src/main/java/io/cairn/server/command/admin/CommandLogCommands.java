@@ -42,7 +42,7 @@ public final class CommandLogCommands {
                         "    Each entry has an id, timestamp, microseconds or bytes, arguments, client address and",
                         "    client name.",
                         "LEN <type>",
-                        "    Return the number of entries in a log.",
+                        "    Count the entries that a log holds.",
                         "RESET <type>",
                         "    Clear a log."))
                 .build());

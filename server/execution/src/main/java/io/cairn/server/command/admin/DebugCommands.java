@@ -13,6 +13,7 @@ import io.cairn.engine.types.string.Strings;
 import io.cairn.server.command.Call;
 import io.cairn.server.command.Command;
 import io.cairn.server.command.CommandException;
+import io.cairn.server.command.Help;
 import io.cairn.server.command.Numbers;
 import io.cairn.server.command.Reply;
 import io.cairn.server.session.Session;
@@ -104,30 +105,28 @@ public final class DebugCommands {
                 "ERR unknown subcommand or wrong number of arguments for '" + call.text(1) + "'. Try DEBUG HELP.");
     }
 
-    private static final Reply HELP = Reply.array(Arrays.asList(
-            Reply.simple("DEBUG <subcommand> [<arg> [value] [opt] ...]. Subcommands are:"),
-            Reply.simple("CHANGE-REPL-ID"),
-            Reply.simple("    Generate a new replication ID, which forces replicas to do a full resync."),
-            Reply.simple("ERROR <string>"),
-            Reply.simple("    Return the string as an error."),
-            Reply.simple("LOG <message>"),
-            Reply.simple("    Write the message to the server's log."),
-            Reply.simple("OBJECT <key>"),
-            Reply.simple("    Show how the key's value is stored."),
-            Reply.simple("POPULATE <count> [<prefix>] [<size>]"),
-            Reply.simple("    Create <count> string keys named <prefix>:<n>, of <size> bytes if given."),
-            Reply.simple("PROTOCOL <type>"),
-            Reply.simple("    Reply with an example of a RESP type."),
-            Reply.simple("RELOAD | LOADAOF"),
-            Reply.simple("    Flush all data to disk. Nothing needs to be reloaded."),
-            Reply.simple("QUICKLIST-PACKED-THRESHOLD <size>"),
-            Reply.simple("    Accepted."),
-            Reply.simple("SET-ACTIVE-EXPIRE <0|1>"),
-            Reply.simple("    Enable or disable active expiry."),
-            Reply.simple("SLEEP <seconds>"),
-            Reply.simple("    Reply after <seconds>. Other clients are not blocked."),
-            Reply.simple("HELP"),
-            Reply.simple("    Prints this help.")));
+    private static final Reply HELP = Help.reply(
+            "debug",
+            "CHANGE-REPL-ID",
+            "    Generate a new replication ID, which forces replicas to do a full resync.",
+            "ERROR <string>",
+            "    Return the string as an error.",
+            "LOG <message>",
+            "    Add a line with this text to the log.",
+            "OBJECT <key>",
+            "    Show how the key's value is stored.",
+            "POPULATE <count> [<prefix>] [<size>]",
+            "    Create <count> string keys named <prefix>:<n>, of <size> bytes if given.",
+            "PROTOCOL <type>",
+            "    Reply with an example of a RESP type.",
+            "RELOAD | LOADAOF",
+            "    Flush all data to disk. Nothing needs to be reloaded.",
+            "QUICKLIST-PACKED-THRESHOLD <size>",
+            "    Accepted.",
+            "SET-ACTIVE-EXPIRE <0|1>",
+            "    Enable or disable active expiry.",
+            "SLEEP <seconds>",
+            "    Reply after <seconds>. Other clients are not blocked.");
 
     private static Reply sleep(Call call) {
         double seconds;

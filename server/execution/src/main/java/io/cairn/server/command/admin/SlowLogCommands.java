@@ -42,7 +42,7 @@ public final class SlowLogCommands {
                         "    Return the last slow commands (default: 10, -1 for all): id, timestamp, microseconds,",
                         "    arguments, client address, client name.",
                         "LEN",
-                        "    Return the number of entries in the slow log.",
+                        "    Count the entries that the log holds.",
                         "RESET",
                         "    Clear the slow log."))
                 .build());

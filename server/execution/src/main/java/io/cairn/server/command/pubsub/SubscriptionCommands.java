@@ -42,7 +42,7 @@ public final class SubscriptionCommands {
         "SHARDCHANNELS [<pattern>]",
         "    Return the shard channels that have subscribers and match <pattern> (default: '*').",
         "SHARDNUMSUB [<shardchannel> ...]",
-        "    Return the number of subscribers of each shard channel.",
+        "    Count the subscribers of each given shard channel.",
     };
 
     private final Broker broker;
