@@ -20,6 +20,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -86,7 +87,10 @@ class UnfinishedTest {
         assertTrue(String.valueOf(refused.getMessage()).contains("is not restored yet"), refused.getMessage());
 
         try (DirectoryRestore restore = DirectoryRestore.open(options(), "description\n")) {
-            assertEquals(DirectoryRestore.Leftover.USELESS, restore.left());
+            assertEquals(DirectoryRestore.Leftover.FILES, restore.left());
+            restore.retainFiles(Set.of("000007.sst"));
+            assertTrue(Files.exists(leftover));
+            restore.retainFiles(Set.of("000008.sst"));
         }
         assertFalse(Files.exists(leftover));
         assertFalse(Files.exists(data.resolve("RESTORING")));

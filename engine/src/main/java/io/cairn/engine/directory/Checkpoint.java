@@ -10,6 +10,7 @@ import io.cairn.engine.rows.ReadOptions;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowView;
 import io.cairn.engine.rows.StorageException;
+import io.cairn.engine.rows.rocks.InspectedStore;
 import io.cairn.engine.types.Libraries;
 import io.cairn.engine.types.StoredValues;
 import io.cairn.wal.Pin;
@@ -96,6 +97,19 @@ public final class Checkpoint implements Closeable {
                             .matches())
                     .sorted()
                     .toList();
+        }
+    }
+
+    /**
+     * Verifies RocksDB's checksums in one of the {@link #files}, or in a copy of it. Only SST and blob files are read:
+     * the others are verified whenever they are opened.
+     *
+     * @param name the name that the file has in the checkpoint
+     * @throws io.cairn.engine.rows.CorruptStoreException if the file is corrupt
+     */
+    public static void verify(Path file, String name) throws IOException {
+        if (name.endsWith(".sst") || name.endsWith(".blob")) {
+            InspectedStore.verify(file, name);
         }
     }
 

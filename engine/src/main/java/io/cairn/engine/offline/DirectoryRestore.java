@@ -24,6 +24,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.List;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -50,10 +51,10 @@ public final class DirectoryRestore implements Closeable {
 
     /** What an earlier attempt left behind. */
     public enum Leftover {
-        /** Nothing: the directory was empty. */
+        /** Nothing that can be used. */
         NOTHING,
-        /** Unusable files, which have been deleted. */
-        USELESS,
+        /** Files that may be incomplete, modified, or from another checkpoint. The caller must check each one. */
+        FILES,
         /** The rows, possibly with some commands already replayed. */
         ROWS
     }
@@ -135,9 +136,15 @@ public final class DirectoryRestore implements Closeable {
                 Staging resumed = Staging.resume(data, options, options.limits(), note);
                 return new DirectoryRestore(data, options, what, resumed, Leftover.ROWS);
             }
+            if (note != null && Files.isDirectory(data.store(note.generation()))) {
+                Staging resumed = Staging.resume(data, options, options.limits(), note);
+                resumed.record(ResumeNote.Kind.RESTORE, COPYING, what);
+                data.announceFirst(); // the earlier attempt may have made its generation current
+                data.deleteLeftovers(null);
+                return new DirectoryRestore(data, options, what, resumed, Leftover.FILES);
+            }
             Staging created = Staging.createOffline(data, options, ResumeNote.Kind.RESTORE, COPYING, what);
-            return new DirectoryRestore(
-                    data, options, what, created, note == null ? Leftover.NOTHING : Leftover.USELESS);
+            return new DirectoryRestore(data, options, what, created, Leftover.NOTHING);
         } catch (IOException | RuntimeException e) {
             data.close();
             throw e;
@@ -155,6 +162,17 @@ public final class DirectoryRestore implements Closeable {
      */
     public Path directory() {
         return staging.rowsDirectory();
+    }
+
+    /** Deletes everything in the {@link #directory} other than the files with the given names. */
+    public void retainFiles(Set<String> names) throws IOException {
+        try (Stream<Path> files = Files.list(directory())) {
+            for (Path file : files.toList()) {
+                if (!names.contains(file.getFileName().toString())) {
+                    DataDirectory.delete(file);
+                }
+            }
+        }
     }
 
     /**
@@ -209,7 +227,7 @@ public final class DirectoryRestore implements Closeable {
         context.keyspace().store().flush();
     }
 
-    /** Marks the rows as not resumable: after an interruption the restore starts from the beginning. */
+    /** Marks the rows as not resumable: after an interruption the replay starts from the beginning. */
     public void restart() throws IOException {
         staging.record(ResumeNote.Kind.RESTORE, COPYING, what);
     }

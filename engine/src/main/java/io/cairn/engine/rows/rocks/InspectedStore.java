@@ -97,10 +97,15 @@ public final class InspectedStore implements RowView {
      * @throws CorruptStoreException if the file is corrupt or missing
      */
     public static void verify(Path file) throws IOException {
+        verify(file, file.toString());
+    }
+
+    /** Like {@link #verify(Path)}, for a copy of the file that has the given name in its store. */
+    public static void verify(Path file, String name) throws IOException {
         if (!Files.exists(file)) {
             throw new CorruptStoreException("the file is missing");
         }
-        if (file.toString().endsWith(".blob")) {
+        if (name.endsWith(".blob")) {
             BlobFile.verify(file);
             return;
         }

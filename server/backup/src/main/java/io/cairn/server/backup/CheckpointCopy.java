@@ -2,6 +2,7 @@ package io.cairn.server.backup;
 
 import io.cairn.engine.Engine;
 import io.cairn.engine.directory.Checkpoint;
+import io.cairn.engine.rows.CorruptStoreException;
 import io.cairn.wal.Wal;
 import java.io.Closeable;
 import java.io.IOException;
@@ -12,7 +13,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Takes a base backup: sends the files of a checkpoint that the destination lacks, then the manifest.
+ * Takes a base backup: verifies the files of a checkpoint, sends those that the destination lacks, then the manifest.
  *
  * <p>It sleeps for as long as it works, which leaves half of a core and of the disk bandwidth to clients.
  *
@@ -92,6 +93,7 @@ final class CheckpointCopy {
         for (Path file : checkpoint.files()) {
             Manifest.RowFile rows = new Manifest.RowFile(
                     String.valueOf(file.getFileName()), Sums.of(ArchiveFile.local(file), this::read), Files.size(file));
+            verify(file, rows);
             if (!destination.has(rows)) {
                 destination.put(file, Archive.rowsName(rows.sum()), wanted);
                 read((int) Math.min(Integer.MAX_VALUE, rows.bytes()));
@@ -99,6 +101,22 @@ final class CheckpointCopy {
             files.add(rows);
         }
         return files;
+    }
+
+    /**
+     * Follows the SHA-256, so that it covers the bytes that were hashed. A file that the destination already has is
+     * verified too, because an earlier release may have stored it.
+     */
+    private void verify(Path file, Manifest.RowFile rows) throws IOException {
+        try {
+            Checkpoint.verify(file, rows.name());
+        } catch (CorruptStoreException e) {
+            throw new IOException(
+                    "the server's data file " + rows.name() + " is corrupt (" + e.getMessage() + ")"
+                            + CorruptStoreException.ADVICE,
+                    e);
+        }
+        read((int) Math.min(Integer.MAX_VALUE, rows.bytes()));
     }
 
     /**

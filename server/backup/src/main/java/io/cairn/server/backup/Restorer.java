@@ -15,10 +15,10 @@ import io.cairn.engine.resp.ProtocolException;
 import io.cairn.engine.rows.StorageException;
 import io.cairn.engine.rows.StoreFullException;
 import io.cairn.server.replay.FileCommands;
-import java.io.FileOutputStream;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 
 /**
  * Restores an archive into an empty directory: copies a base backup, then replays the WAL up to the recovery target.
@@ -130,13 +130,11 @@ public final class Restorer {
     }
 
     private Result restore(DirectoryRestore restore, RestorePlan plan, Expiring expiring) throws IOException {
-        switch (restore.left()) {
-            case ROWS -> listener.say("resuming an interrupted restore");
-            case USELESS -> listener.say("restarting an interrupted restore");
-            case NOTHING -> {}
+        if (restore.left() != DirectoryRestore.Leftover.NOTHING) {
+            listener.say("resuming an interrupted restore");
         }
         if (restore.left() != DirectoryRestore.Leftover.ROWS) {
-            copy(plan.base(), restore.directory());
+            copy(plan.base(), restore);
         }
         AppliedState state = restore.rows();
         CommandExecutor executor = FileCommands.ofLog();
@@ -149,27 +147,19 @@ public final class Restorer {
         return new Result(restore.finish(), offset, plan.momentMillis(), expired);
     }
 
-    private void copy(Manifest base, Path targetDir) throws IOException {
+    /** Keeps each file of an earlier attempt that has the right contents, even if that had another target. */
+    private void copy(Manifest base, DirectoryRestore restore) throws IOException {
+        restore.retainFiles(base.files().stream().map(Manifest.RowFile::name).collect(Collectors.toSet()));
+        DataFiles files = new DataFiles(archive);
+        Path targetDir = restore.directory();
         try (Prefetcher<Manifest.RowFile, Long> copies =
-                archive.prefetch(base.files(), file -> copy(file, targetDir.resolve(file.name())))) {
+                archive.prefetch(base.files(), file -> files.restore(file, targetDir.resolve(file.name())))) {
             long total = base.bytes();
             for (long copied = 0; copies.hasNext(); ) {
                 copied += copies.next();
                 listener.copied(copied, total);
             }
         }
-    }
-
-    /** Returns the size of the file. */
-    private long copy(Manifest.RowFile file, Path target) throws IOException {
-        ArchiveFile source = archive.rows(file);
-        try (FileOutputStream out = new FileOutputStream(target.toFile())) {
-            if (!Sums.copy(source, out, Sums.Pace.FAST).equals(file.sum())) {
-                throw CorruptBackupException.checksumMismatch(source);
-            }
-            out.getChannel().force(true);
-        }
-        return file.bytes();
     }
 
     private void run(DirectoryRestore restore, RestorePlan plan, CommandBatch batch, CommandExecutor executor)

@@ -10,7 +10,7 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Checks every file of an archive against its checksum, and that the latest archived write can be restored. Files that
+ * Checks every file of an archive against its checksums, and that the latest archived write can be restored. Files that
  * are pruned during the check are not reported.
  *
  * <p><i>Confined to the calling thread.</i>
@@ -70,10 +70,11 @@ public final class Verification {
         List<Manifest> bases = catalog.bases();
         List<Timeline> timelines = catalog.timelines();
         Map<ArchiveFile, Check> checks = new LinkedHashMap<>();
+        DataFiles dataFiles = new DataFiles(archive);
         for (Manifest base : bases) {
             ArchiveFile manifest = archive.manifest(base.name());
             checks.put(manifest, manifest::size); // the catalog has read it
-            base.files().forEach(file -> checks.put(archive.rows(file), () -> check(file)));
+            base.files().forEach(file -> checks.put(archive.rows(file), () -> dataFiles.verify(file)));
         }
         for (Timeline timeline : timelines) {
             for (LogPart part : timeline.parts()) {
@@ -120,14 +121,6 @@ public final class Verification {
             }
         }
         return absent;
-    }
-
-    private long check(Manifest.RowFile file) throws IOException {
-        ArchiveFile stored = archive.rows(file);
-        if (!Sums.of(stored, Sums.Pace.FAST).equals(file.sum())) {
-            throw CorruptBackupException.checksumMismatch(stored);
-        }
-        return file.bytes();
     }
 
     /** Reports each absent data file once, unless the base backups that need it have been pruned. */

@@ -107,8 +107,8 @@ final class ArchiveTest {
     /** The first data file is a pipe, so that the prune happens in the middle of the verification. */
     @Test
     void whatIsPrunedMeanwhileIsNoFault() throws Exception {
-        Manifest.RowFile first = new Manifest.RowFile("1.sst", Sums.of("first"), 5);
-        Manifest.RowFile second = new Manifest.RowFile("2.sst", Sums.of("second"), 6);
+        Manifest.RowFile first = new Manifest.RowFile("OPTIONS-1", Sums.of("first"), 5);
+        Manifest.RowFile second = new Manifest.RowFile("OPTIONS-2", Sums.of("second"), 6);
         sample.standalone(TAKEN, first, second);
         sample.standalone(TAKEN + 1, second);
         sample.standalone(TAKEN + 2);
