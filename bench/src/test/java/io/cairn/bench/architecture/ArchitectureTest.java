@@ -52,6 +52,7 @@ class ArchitectureTest {
                 "javax.net.ssl..",
                 "javax.security.auth.x500..",
                 "javax.management..",
+                "javax.xml.stream..",
                 "jdk.net..",
                 "com.sun.management.."),
         BENCH(

@@ -54,10 +54,10 @@ public final class Catalog {
 
     private void load() throws IOException {
         // A manifest is written after its WAL and deleted before it, so it is read first and checked again last.
-        List<Manifest> listed = readAll(archive.manifests(), archive::base);
+        List<Manifest> listed = readAll(archive::manifests, archive::base);
         Map<String, List<LogPart>> parts = new HashMap<>();
         for (String history : archive.histories()) {
-            parts.put(history, readAll(archive.partFiles(history), file -> archive.part(history, file)));
+            parts.put(history, readAll(() -> archive.partFiles(history), file -> archive.part(history, file)));
         }
         List<ArchiveFile> remaining = archive.manifests();
         List<Manifest> bases = listed.stream()
@@ -77,18 +77,30 @@ public final class Catalog {
         sort();
     }
 
-    private <T> List<T> readAll(List<ArchiveFile> files, Prefetcher.Reader<ArchiveFile, T> reader) throws IOException {
+    private interface Listing {
+        List<ArchiveFile> files() throws IOException;
+    }
+
+    private <T> List<T> readAll(Listing listing, Prefetcher.Reader<ArchiveFile, T> reader) throws IOException {
+        List<ArchiveFile> files = listing.files();
+        Set<ArchiveFile> absent = new HashSet<>();
         List<T> all = new ArrayList<>();
         try (Prefetcher<ArchiveFile, T> results = archive.prefetch(files, reader)) {
             for (ArchiveFile file : files) {
                 try {
                     all.add(results.next());
                 } catch (NoSuchFileException e) {
-                    // pruned since it was listed
+                    absent.add(file);
                 } catch (CorruptBackupException e) {
                     unreadable.put(file, e);
                 }
             }
+        }
+        if (!absent.isEmpty()) { // a file that was pruned in the meantime is no longer listed
+            listing.files().stream()
+                    .filter(absent::contains)
+                    .forEach(file ->
+                            unreadable.put(file, new CorruptBackupException(file, "is listed, but is missing")));
         }
         return all;
     }

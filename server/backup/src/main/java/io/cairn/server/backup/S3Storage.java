@@ -20,6 +20,7 @@ import software.amazon.awssdk.auth.credentials.SystemPropertyCredentialsProvider
 import software.amazon.awssdk.core.ResponseBytes;
 import software.amazon.awssdk.core.checksums.RequestChecksumCalculation;
 import software.amazon.awssdk.core.checksums.ResponseChecksumValidation;
+import software.amazon.awssdk.core.exception.SdkClientException;
 import software.amazon.awssdk.core.exception.SdkException;
 import software.amazon.awssdk.core.sync.RequestBody;
 import software.amazon.awssdk.http.urlconnection.UrlConnectionHttpClient;
@@ -32,13 +33,14 @@ import software.amazon.awssdk.services.s3.S3ClientBuilder;
 import software.amazon.awssdk.services.s3.model.GetObjectResponse;
 import software.amazon.awssdk.services.s3.model.ListObjectsV2Response;
 import software.amazon.awssdk.services.s3.model.S3Exception;
+import software.amazon.awssdk.utils.StringUtils;
 
 /**
  * A {@link Storage} under a prefix of an S3 bucket. It relies on the strong consistency of S3: a listing or read sees
  * every write that has completed.
  *
- * <p>The client has no threads or connections of its own, so it needs no closing. It retries failed requests three
- * times.
+ * <p>The client has no threads or connections of its own, so it needs no closing. It retries a request three times if it
+ * fails or its response is incomplete.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -78,9 +80,10 @@ final class S3Storage implements Storage {
 
     private static S3Client client(S3Location location) {
         S3ClientBuilder builder = S3Client.builder()
-                .httpClientBuilder(UrlConnectionHttpClient.builder()
+                .httpClient(new CompleteResponses(UrlConnectionHttpClient.builder()
                         .connectionTimeout(CONNECT_TIMEOUT)
-                        .socketTimeout(READ_TIMEOUT))
+                        .socketTimeout(READ_TIMEOUT)
+                        .build()))
                 .region(new AwsRegionProviderChain(
                                 new SystemSettingsRegionProvider(),
                                 new AwsProfileRegionProvider(),
@@ -134,6 +137,9 @@ final class S3Storage implements Storage {
             List<Entry> files = new ArrayList<>();
             for (ListObjectsV2Response page : client.listObjectsV2Paginator(
                     request -> request.bucket(location.bucket()).prefix(prefix).delimiter("/"))) {
+                if (!Boolean.FALSE.equals(page.isTruncated()) && StringUtils.isEmpty(page.nextContinuationToken())) {
+                    throw SdkClientException.create("its listing is incomplete, and names no next page");
+                }
                 page.contents().stream()
                         .filter(object -> !object.key().endsWith("/")) // some tools store directories as objects
                         .forEach(object -> files.add(new Entry(object.key().substring(root), object.size())));

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
@@ -209,6 +210,16 @@ final class TimelinesTest {
         sample.base(new Manifest.Lineage(HISTORY, part.end(), "", 150), RECORD_BYTES, 100, 150);
         part.file().delete();
         assertRefused("is missing", Target.LATEST);
+        assertEquals(1, faults().size());
+    }
+
+    @Test
+    void aLastPartThatIsListedButCannotBeOpenedIsNotTakenForPruned() throws IOException {
+        sample.first(HISTORY, 0, 0, 20);
+        Path part = sample.root.resolve(Archive.partName(sample.part(HISTORY, START, 100)));
+        Files.delete(part);
+        Files.createSymbolicLink(part, directory.resolve("unmounted"));
+        assertRefused("is listed, but is missing", Target.LATEST);
         assertEquals(1, faults().size());
     }
 
