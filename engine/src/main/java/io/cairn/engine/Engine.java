@@ -27,6 +27,7 @@ import io.cairn.engine.rows.memory.MemoryRowStore;
 import io.cairn.wal.GroupSync;
 import io.cairn.wal.LogIdentity;
 import io.cairn.wal.Wal;
+import io.cairn.wal.time.Clock;
 import java.io.Closeable;
 import java.io.IOException;
 import java.util.function.BooleanSupplier;
@@ -84,7 +85,7 @@ public final class Engine implements Closeable {
         this.replacer = new KeyspaceReplacer(data, options, context, active, executor, applier);
         this.evictor = new Evictor(context);
         this.janitor = new Janitor(active, evictor, context, options);
-        this.reopener = new StorageReopener(active, replacer);
+        this.reopener = new StorageReopener(active, replacer, options.clock());
     }
 
     /**
@@ -116,17 +117,22 @@ public final class Engine implements Closeable {
      */
     public static Engine take(EngineOptions options, CommandExecutor executor, StepObserver steps) throws IOException {
         DataDirectory data = DataDirectory.open(options);
-        EngineContext context = new EngineContext(steps);
+        EngineContext context = new EngineContext(options.clock(), steps);
         context.limits(options.limits());
         AppliedState nothing = AppliedState.empty(LogIdentity.of(NO_ID), options.databases(), options.slots(), 0, -1);
         context.keyspace(new Keyspace(new MemoryRowStore(), null, nothing));
         return new Engine(data, options, context, executor);
     }
 
+    /** Returns the clock of the node. */
+    public Clock clock() {
+        return options.clock();
+    }
+
     /** Recovers the data as {@link #open} does. Batches may run concurrently. */
     public void recover(SnapshotSource seed) throws IOException {
         String examined = startupCheck.await();
-        EngineContext detached = new EngineContext(context.steps());
+        EngineContext detached = new EngineContext(context.clock(), context.steps());
         detached.limits(options.limits());
         CommandBatch replaying = new CommandBatch(detached, true);
         DirectoryOpener opening = new DirectoryOpener(data, options, examined, detached, replaying, executor, seed);
@@ -203,7 +209,7 @@ public final class Engine implements Closeable {
      * @param isCurrent whether the caller is still the active link; evaluated while role and keyspace cannot change
      */
     public ReplicaLogWriter intake(BooleanSupplier isCurrent) {
-        return new ReplicaLogWriter(context, applier, this::logged, isCurrent, options.wallMillis());
+        return new ReplicaLogWriter(context, applier, this::logged, isCurrent);
     }
 
     /** Returns the options that the engine was opened with. */

@@ -104,7 +104,7 @@ final class KeyspaceReplacer {
         Generation[] old = new Generation[1];
         try {
             context.staged();
-            EngineContext detached = new EngineContext();
+            EngineContext detached = new EngineContext(context.clock());
             detached.keyspace(next.keyspace());
             detached.limits(context.limits());
             preparation.of(next, detached);

@@ -3,6 +3,7 @@ package io.cairn.engine;
 import io.cairn.engine.directory.ActiveGeneration;
 import io.cairn.engine.keyspace.Keyspace;
 import io.cairn.wal.PeriodicTask;
+import io.cairn.wal.time.Clock;
 import java.io.IOException;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -23,15 +24,18 @@ final class StorageReopener {
 
     private final ActiveGeneration active;
     private final KeyspaceReplacer replacer;
+    private final Clock clock;
     private final PeriodicTask task =
             new PeriodicTask("renewal", TimeUnit.NANOSECONDS.toMillis(CHECK_NANOS), this::check);
     private long backoffNanos = CHECK_NANOS; // this and the following fields are confined to the thread
-    private long triedNanos = System.nanoTime();
+    private long triedNanos;
     private @Nullable String lastReason;
 
-    StorageReopener(ActiveGeneration active, KeyspaceReplacer replacer) {
+    StorageReopener(ActiveGeneration active, KeyspaceReplacer replacer, Clock clock) {
         this.active = active;
         this.replacer = replacer;
+        this.clock = clock;
+        this.triedNanos = clock.monotonicNanos();
     }
 
     void start() {
@@ -40,7 +44,7 @@ final class StorageReopener {
 
     private void check() {
         Keyspace keyspace = active.keyspace();
-        long sinceTried = System.nanoTime() - triedNanos;
+        long sinceTried = clock.monotonicNanos() - triedNanos;
         if (keyspace.failure() == null) {
             if (sinceTried > 2 * MAX_BACKOFF_NANOS) {
                 backoffNanos = CHECK_NANOS;
@@ -67,7 +71,7 @@ final class StorageReopener {
             return e.toString();
         } finally {
             backoffNanos = Math.min(2 * backoffNanos, MAX_BACKOFF_NANOS);
-            triedNanos = System.nanoTime();
+            triedNanos = clock.monotonicNanos();
         }
     }
 

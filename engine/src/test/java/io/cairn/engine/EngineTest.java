@@ -27,6 +27,7 @@ import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.types.string.Strings;
 import io.cairn.wal.LogIdentity;
 import io.cairn.wal.Wal;
+import io.cairn.wal.simulation.TestClock;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -65,7 +66,7 @@ class EngineTest {
                 chosen.rocks(),
                 chosen.replayBytesMax(),
                 0,
-                clock::get,
+                TestClock.following(clock::get),
                 chosen.newId(),
                 Limits.DEFAULT);
     }
@@ -619,7 +620,7 @@ class EngineTest {
                 there.rocks(),
                 there.replayBytesMax(),
                 0,
-                clock::get,
+                TestClock.following(clock::get),
                 there.newId(),
                 Limits.DEFAULT);
         try (Engine crashed = Engine.open(moved, commands, SnapshotSource.NONE)) {

@@ -15,6 +15,7 @@ import io.cairn.engine.rows.rocks.RocksOptions;
 import io.cairn.wal.Pin;
 import io.cairn.wal.Wal;
 import io.cairn.wal.WalOptions;
+import io.cairn.wal.simulation.TestClock;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -49,7 +50,7 @@ class GoBackTest {
                 RocksOptions.small(),
                 1 << 20,
                 0,
-                () -> 1_000_000,
+                TestClock.stopped(1_000_000),
                 EngineOptions::randomId,
                 Limits.DEFAULT);
         return Engine.open(memory ? options.inMemory(true) : options, commands, SnapshotSource.NONE, steps);

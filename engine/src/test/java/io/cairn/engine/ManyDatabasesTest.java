@@ -10,6 +10,7 @@ import io.cairn.engine.keyspace.CommandBatch;
 import io.cairn.engine.keyspace.Limits;
 import io.cairn.engine.recovery.SnapshotSource;
 import io.cairn.engine.rows.StorageException;
+import io.cairn.wal.simulation.TestClock;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Arrays;
@@ -37,7 +38,7 @@ class ManyDatabasesTest {
                 chosen.rocks(),
                 chosen.replayBytesMax(),
                 0,
-                () -> 1_000_000,
+                TestClock.stopped(1_000_000),
                 chosen.newId(),
                 Limits.DEFAULT);
         return Engine.open(options, commands, SnapshotSource.NONE);

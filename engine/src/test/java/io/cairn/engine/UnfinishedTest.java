@@ -15,6 +15,7 @@ import io.cairn.engine.recovery.SnapshotSource;
 import io.cairn.engine.rows.rocks.RocksOptions;
 import io.cairn.wal.LogIdentity;
 import io.cairn.wal.WalOptions;
+import io.cairn.wal.simulation.TestClock;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -44,7 +45,7 @@ class UnfinishedTest {
                 RocksOptions.small(),
                 1 << 20,
                 0,
-                () -> 1_000_000,
+                TestClock.stopped(1_000_000),
                 EngineOptions::randomId,
                 Limits.DEFAULT);
     }

@@ -46,7 +46,7 @@ class EngineNodeTest {
                 defaults.rocks(),
                 defaults.replayBytesMax(),
                 0,
-                defaults.wallMillis(),
+                defaults.clock(),
                 defaults.newId(),
                 defaults.limits());
         engine = Engine.open(options, new SimpleCommands(), SnapshotSource.NONE);

@@ -15,6 +15,7 @@ import io.cairn.wal.FsDirectory;
 import io.cairn.wal.LogIdentity;
 import io.cairn.wal.Wal;
 import io.cairn.wal.WalOptions;
+import io.cairn.wal.time.Clock;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.concurrent.ThreadLocalRandom;
@@ -72,7 +73,7 @@ public class Batches {
         RowStore store = engine.equals("memory")
                 ? new MemoryRowStore()
                 : RocksRowStore.open(scratch.directory("rows"), RocksOptions.defaults());
-        EngineContext context = new EngineContext();
+        EngineContext context = new EngineContext(Clock.SYSTEM);
         keyspace = new Keyspace(store, wal, AppliedState.empty(LogIdentity.of(ID), 1, 0, -1));
         context.keyspace(keyspace);
         batch = new CommandBatch(context, true);

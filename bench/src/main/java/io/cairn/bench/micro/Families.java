@@ -21,6 +21,7 @@ import io.cairn.engine.types.string.Strings;
 import io.cairn.engine.types.zset.SortedSetEdit;
 import io.cairn.engine.types.zset.SortedSets;
 import io.cairn.wal.LogIdentity;
+import io.cairn.wal.time.Clock;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.ThreadLocalRandom;
@@ -87,7 +88,7 @@ public class Families {
         RowStore store = engine.equals("memory")
                 ? new MemoryRowStore()
                 : RocksRowStore.open(scratch.directory("rows"), RocksOptions.defaults());
-        EngineContext context = new EngineContext();
+        EngineContext context = new EngineContext(Clock.SYSTEM);
         keyspace = new Keyspace(store, null, AppliedState.empty(LogIdentity.of("a".repeat(40)), 1, 0, -1));
         context.keyspace(keyspace);
         batch = new CommandBatch(context, true);

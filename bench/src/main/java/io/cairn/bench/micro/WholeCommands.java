@@ -17,6 +17,7 @@ import io.cairn.server.command.strings.BitmapCommands;
 import io.cairn.server.execution.StreamExecutor;
 import io.cairn.server.stats.Counters;
 import io.cairn.wal.LogIdentity;
+import io.cairn.wal.time.Clock;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -86,7 +87,7 @@ public class WholeCommands {
         RowStore store = engine.equals("memory")
                 ? new MemoryRowStore()
                 : RocksRowStore.open(scratch.directory("rows"), RocksOptions.defaults());
-        EngineContext context = new EngineContext();
+        EngineContext context = new EngineContext(Clock.SYSTEM);
         keyspace = new Keyspace(store, null, AppliedState.empty(LogIdentity.of("a".repeat(40)), 1, 0, -1));
         context.keyspace(keyspace);
         batch = new CommandBatch(context, true);

@@ -4,10 +4,10 @@ import io.cairn.engine.keyspace.AppliedState;
 import io.cairn.engine.keyspace.Limits;
 import io.cairn.engine.rows.rocks.RocksOptions;
 import io.cairn.wal.WalOptions;
+import io.cairn.wal.time.Clock;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.util.HexFormat;
-import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
@@ -24,7 +24,7 @@ import java.util.function.Supplier;
  * @param rocks the RocksDB settings
  * @param replayBytesMax the most WAL bytes to replay after a power failure; beyond this the rows are flushed
  * @param minFreeBytes writes are refused while the file system has less free space than this
- * @param wallMillis the wall clock in Unix milliseconds
+ * @param clock the clock of the node
  * @param newId generates replication IDs of 40 hex digits
  * @param limits the encoding thresholds, which apply from the first command that recovery replays
  */
@@ -38,7 +38,7 @@ public record EngineOptions(
         RocksOptions rocks,
         long replayBytesMax,
         long minFreeBytes,
-        LongSupplier wallMillis,
+        Clock clock,
         Supplier<String> newId,
         Limits limits) {
     private static final SecureRandom RANDOM = new SecureRandom();
@@ -64,22 +64,10 @@ public record EngineOptions(
             RocksOptions rocks,
             long replayBytesMax,
             long minFreeBytes,
-            LongSupplier wallMillis,
+            Clock clock,
             Supplier<String> newId,
             Limits limits) {
-        this(
-                directory,
-                memory,
-                log,
-                databases,
-                false,
-                wal,
-                rocks,
-                replayBytesMax,
-                minFreeBytes,
-                wallMillis,
-                newId,
-                limits);
+        this(directory, memory, log, databases, false, wal, rocks, replayBytesMax, minFreeBytes, clock, newId, limits);
     }
 
     /** Disk mode with the defaults. */
@@ -94,7 +82,7 @@ public record EngineOptions(
                 RocksOptions.defaults(),
                 64L << 20,
                 256L << 20,
-                System::currentTimeMillis,
+                Clock.SYSTEM,
                 EngineOptions::randomId,
                 Limits.DEFAULT);
     }
@@ -111,7 +99,24 @@ public record EngineOptions(
                 rocks,
                 replayBytesMax,
                 minFreeBytes,
-                wallMillis,
+                clock,
+                newId,
+                limits);
+    }
+
+    /** Returns a copy with another clock. */
+    public EngineOptions withClock(Clock other) {
+        return new EngineOptions(
+                directory,
+                memory,
+                log,
+                databases,
+                slots,
+                wal,
+                rocks,
+                replayBytesMax,
+                minFreeBytes,
+                other,
                 newId,
                 limits);
     }
@@ -128,7 +133,7 @@ public record EngineOptions(
                 rocks,
                 replayBytesMax,
                 minFreeBytes,
-                wallMillis,
+                clock,
                 newId,
                 limits);
     }

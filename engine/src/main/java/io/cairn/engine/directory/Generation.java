@@ -250,7 +250,7 @@ public final class Generation implements Closeable {
 
     private static Wal openWal(Path path, EngineOptions options, long base, int baseDb, Supplier<String> newLogId)
             throws IOException {
-        return Wal.open(FsDirectory.open(path), options.wal(), options.wallMillis(), base, baseDb, newLogId);
+        return Wal.open(FsDirectory.open(path), options.wal(), options.clock()::wallMillis, base, baseDb, newLogId);
     }
 
     /** Validates the store and the WAL read-only. Opening either modifies its files, so both are checked first. */

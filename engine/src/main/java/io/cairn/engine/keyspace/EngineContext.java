@@ -1,6 +1,7 @@
 package io.cairn.engine.keyspace;
 
 import io.cairn.engine.rows.UsageClock;
+import io.cairn.wal.time.Clock;
 import java.nio.charset.StandardCharsets;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -34,6 +35,7 @@ public final class EngineContext {
     final AtomicLong latestReadMicros = new AtomicLong();
 
     private final StepObserver steps;
+    private final Clock clock;
     private final Watches watches = new Watches();
     private final CommittedOffset committed = new CommittedOffset();
     private final AtomicLong systemChanges = new AtomicLong();
@@ -63,13 +65,19 @@ public final class EngineContext {
     volatile int publishing;
 
     /** Creates a context without a step observer. */
-    public EngineContext() {
-        this(StepObserver.NONE);
+    public EngineContext(Clock clock) {
+        this(clock, StepObserver.NONE);
     }
 
     /** Creates a context with an observer of the steps of commits and data directory changes. */
-    public EngineContext(StepObserver steps) {
+    public EngineContext(Clock clock, StepObserver steps) {
+        this.clock = clock;
         this.steps = steps;
+    }
+
+    /** Returns the clock of the node. */
+    public Clock clock() {
+        return clock;
     }
 
     /** Returns the step observer. */

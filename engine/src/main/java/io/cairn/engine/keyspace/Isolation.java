@@ -2,8 +2,6 @@ package io.cairn.engine.keyspace;
 
 import io.cairn.engine.rows.Need;
 import io.cairn.engine.rows.WouldBlockException;
-import java.time.Instant;
-import java.time.temporal.ChronoUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
@@ -103,7 +101,7 @@ public final class Isolation {
         batch.dependencies().readsKeyspace();
     }
 
-    private static long wallMicros() {
-        return ChronoUnit.MICROS.between(Instant.EPOCH, Instant.now());
+    private long wallMicros() {
+        return batch.context().clock().wallMicros();
     }
 }

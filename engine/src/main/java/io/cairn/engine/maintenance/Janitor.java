@@ -65,9 +65,9 @@ public final class Janitor {
         this.active = active;
         this.evictor = evictor;
         this.context = context;
-        this.wallMillis = options.wallMillis();
+        this.wallMillis = options.clock()::wallMillis;
         space = new FreeSpace(context, options, active::usableBytes);
-        expirer = new Expirer(context, options.wallMillis());
+        expirer = new Expirer(context, options.clock()::wallMillis);
         ttlStatistics = new TtlStatistics(context);
         evicting = new CommandBatch(context, true);
         collector = new Collector(context);

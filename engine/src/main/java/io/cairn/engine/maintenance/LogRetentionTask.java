@@ -46,7 +46,7 @@ final class LogRetentionTask {
         this.context = context;
         this.options = options;
         this.space = space;
-        this.flushedMillis = options.wallMillis().getAsLong();
+        this.flushedMillis = options.clock().wallMillis();
     }
 
     void runOnce() throws IOException {
@@ -60,7 +60,7 @@ final class LogRetentionTask {
             keepMemory(keyspace, wal.retentionBytes());
         } else if (isSound && isFlushDue(keyspace)) {
             retain(keyspace, wal); // first, because the flush may take long
-            flushedMillis = options.wallMillis().getAsLong();
+            flushedMillis = options.clock().wallMillis();
             flush(keyspace);
         }
         if (!options.memory()) {
@@ -74,7 +74,7 @@ final class LogRetentionTask {
         long max = space.missingBytes() > 0
                 ? Math.min(options.replayBytesMax(), options.wal().segmentBytes())
                 : options.replayBytesMax();
-        boolean isLongAgo = Math.abs(options.wallMillis().getAsLong() - flushedMillis) >= EARLY_MILLIS;
+        boolean isLongAgo = Math.abs(options.clock().wallMillis() - flushedMillis) >= EARLY_MILLIS;
         boolean isWalLong =
                 keyspace.state().offset() - keyspace.durableOffset() > (isLongAgo ? Math.min(EARLY_BYTES, max) : max);
         return isWalLong && !keyspace.store().isFlushing() || !keyspace.isIdentityDurable();
@@ -82,7 +82,7 @@ final class LogRetentionTask {
 
     private void retain(Keyspace keyspace, Wal wal) throws IOException {
         try {
-            wal.retain(options.wallMillis().getAsLong(), space.missingBytes());
+            wal.retain(options.clock().wallMillis(), space.missingBytes());
             isRetaining = true;
         } catch (IOException e) {
             if (context.keyspace() != keyspace) {

@@ -60,7 +60,7 @@ public final class DirectoryLoad implements LoadSteps, Closeable {
     private final DataDirectory data;
     private final Staging staging;
     private final long keepNanos;
-    private final EngineContext context = new EngineContext();
+    private final EngineContext context;
     private final boolean isResumed;
     private Progress progress;
     private @Nullable RowStore store; // set during the command phase
@@ -85,6 +85,7 @@ public final class DirectoryLoad implements LoadSteps, Closeable {
         this.state = stored == null
                 ? AppliedState.empty(LogIdentity.of(options.newId().get()), options.databases(), options.slots(), 0, -1)
                 : stored;
+        context = new EngineContext(options.clock());
         context.limits(options.limits());
     }
 
@@ -122,7 +123,7 @@ public final class DirectoryLoad implements LoadSteps, Closeable {
             if (!replaces && current != null && holdsData(data, options, current)) {
                 throw new DirectoryInUseException("data directory " + data.root() + " holds data already");
             }
-            String begun = new Progress(options.wallMillis().getAsLong(), 0, -1).text();
+            String begun = new Progress(options.clock().wallMillis(), 0, -1).text();
             return new DirectoryLoad(
                     data,
                     options,

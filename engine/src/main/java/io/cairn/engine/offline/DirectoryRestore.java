@@ -64,11 +64,12 @@ public final class DirectoryRestore implements Closeable {
     private final String what;
     private final Staging staging;
     private final Leftover left;
-    private final EngineContext context = new EngineContext();
+    private final EngineContext context;
 
     private DirectoryRestore(DataDirectory data, EngineOptions options, String what, Staging staging, Leftover left) {
         this.data = data;
         this.options = options;
+        this.context = new EngineContext(options.clock());
         this.what = what;
         this.staging = staging;
         this.left = left;

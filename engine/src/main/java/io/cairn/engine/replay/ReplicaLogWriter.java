@@ -5,7 +5,6 @@ import io.cairn.engine.keyspace.Keyspace;
 import io.cairn.engine.rows.StorageException;
 import java.nio.ByteBuffer;
 import java.util.function.BooleanSupplier;
-import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -25,23 +24,17 @@ public final class ReplicaLogWriter {
     private final Applier applier;
     private final Runnable logged;
     private final BooleanSupplier isCurrent;
-    private final LongSupplier wallMillis;
+
     private @Nullable Keyspace partsOf;
 
     /**
      * @param logged called after each appended record
      */
-    public ReplicaLogWriter(
-            EngineContext context,
-            Applier applier,
-            Runnable logged,
-            BooleanSupplier isCurrent,
-            LongSupplier wallMillis) {
+    public ReplicaLogWriter(EngineContext context, Applier applier, Runnable logged, BooleanSupplier isCurrent) {
         this.context = context;
         this.applier = applier;
         this.logged = logged;
         this.isCurrent = isCurrent;
-        this.wallMillis = wallMillis;
     }
 
     /**
@@ -52,7 +45,7 @@ public final class ReplicaLogWriter {
      * @throws StorageException if the append fails; none of the units is in the WAL then
      */
     public void append(ByteBuffer units, int dbAfter) {
-        context.shared(() -> current().receive(units, dbAfter, wallMillis.getAsLong()));
+        context.shared(() -> current().receive(units, dbAfter, context.clock().wallMillis()));
         logged.run();
         applier.wake();
     }
@@ -72,7 +65,8 @@ public final class ReplicaLogWriter {
 
     /** Appends the parts as one record. */
     public void complete(int dbAfter) {
-        context.shared(() -> keyspaceForParts().completeParts(dbAfter, wallMillis.getAsLong()));
+        context.shared(
+                () -> keyspaceForParts().completeParts(dbAfter, context.clock().wallMillis()));
         partsOf = null;
         logged.run();
         applier.wake();

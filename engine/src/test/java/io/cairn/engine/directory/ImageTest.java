@@ -23,6 +23,7 @@ import io.cairn.engine.types.FormatPage;
 import io.cairn.engine.types.string.Strings;
 import io.cairn.wal.LogIdentity;
 import io.cairn.wal.WalOptions;
+import io.cairn.wal.time.Clock;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -56,7 +57,7 @@ class ImageTest {
                 defaults.rocks(),
                 1 << 20,
                 0,
-                System::currentTimeMillis,
+                Clock.SYSTEM,
                 EngineOptions::randomId,
                 Limits.DEFAULT);
     }

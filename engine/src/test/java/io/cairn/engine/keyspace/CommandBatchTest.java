@@ -17,6 +17,7 @@ import io.cairn.engine.rows.RowStore;
 import io.cairn.engine.rows.StorageException;
 import io.cairn.engine.rows.memory.MemoryRowStore;
 import io.cairn.wal.LogIdentity;
+import io.cairn.wal.time.Clock;
 import java.lang.reflect.Proxy;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -31,7 +32,7 @@ class CommandBatchTest {
     private static final long NOW = 1_000_000;
 
     private final MemoryRowStore store = new MemoryRowStore();
-    private final EngineContext context = new EngineContext();
+    private final EngineContext context = new EngineContext(Clock.SYSTEM);
     private Keyspace keyspace = newKeyspace();
     private CommandBatch batch = new CommandBatch(context, true);
 

@@ -11,6 +11,7 @@ import io.cairn.engine.rows.RowStore;
 import io.cairn.engine.rows.memory.MemoryRowStore;
 import io.cairn.wal.LogIdentity;
 import io.cairn.wal.simulation.Seeded;
+import io.cairn.wal.time.Clock;
 import java.lang.reflect.Proxy;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -22,7 +23,7 @@ import org.junit.jupiter.api.Test;
 
 /** A cursor over keys, with what the batch has not committed yet. */
 class KeyCursorTest {
-    private final EngineContext context = new EngineContext();
+    private final EngineContext context = new EngineContext(Clock.SYSTEM);
     private final CommandBatch batch;
     private int steps;
 

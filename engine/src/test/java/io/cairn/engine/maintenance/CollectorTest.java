@@ -17,6 +17,7 @@ import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.disk.RocksRowStore;
 import io.cairn.engine.rows.rocks.RocksOptions;
 import io.cairn.wal.LogIdentity;
+import io.cairn.wal.time.Clock;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.concurrent.FutureTask;
@@ -32,7 +33,8 @@ class CollectorTest {
     void deletesRowsThatBecomeVisibleAfterTheirGarbageMark(@TempDir Path directory) throws Exception {
         try (RocksRowStore store = RocksRowStore.open(directory.resolve("rows"), RocksOptions.small())) {
             AtomicReference<StepObserver> observer = new AtomicReference<>(StepObserver.NONE);
-            EngineContext context = new EngineContext(step -> observer.get().at(step));
+            EngineContext context =
+                    new EngineContext(Clock.SYSTEM, step -> observer.get().at(step));
             context.keyspace(new Keyspace(store, null, AppliedState.empty(LogIdentity.of("1".repeat(40)), 1, 0, -1)));
             FutureTask<Boolean> collection = new FutureTask<>(new Collector(context)::runOnce);
             Thread collector = new Thread(collection, "garbage");

@@ -12,6 +12,7 @@ import io.cairn.engine.keyspace.StepObserver;
 import io.cairn.engine.recovery.SnapshotSource;
 import io.cairn.engine.rows.RowStore;
 import io.cairn.wal.Wal;
+import io.cairn.wal.simulation.TestClock;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Base64;
@@ -74,7 +75,7 @@ class JanitorTest {
                 usual.rocks(),
                 replayBytesMax,
                 0,
-                clock::get,
+                TestClock.following(clock::get),
                 usual.newId(),
                 usual.limits());
         StepObserver steps = step -> {

@@ -15,6 +15,7 @@ import io.cairn.engine.recovery.SnapshotSource;
 import io.cairn.engine.rows.StorageException;
 import io.cairn.wal.Pin;
 import io.cairn.wal.Wal;
+import io.cairn.wal.simulation.TestClock;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Objects;
@@ -45,7 +46,7 @@ class NearlyFullDiskTest {
                         usual.rocks(),
                         usual.replayBytesMax(),
                         0,
-                        clock::get,
+                        TestClock.following(clock::get),
                         usual.newId(),
                         usual.limits()),
                 commands,

@@ -29,6 +29,7 @@ import io.cairn.engine.types.zset.ScoredCursor;
 import io.cairn.engine.types.zset.SortedSets;
 import io.cairn.wal.LogIdentity;
 import io.cairn.wal.simulation.Seeded;
+import io.cairn.wal.time.Clock;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -61,7 +62,7 @@ class NewRowsTest {
     /** A store in use. */
     private static final class Running {
         final RocksRowStore store;
-        final EngineContext context = new EngineContext();
+        final EngineContext context = new EngineContext(Clock.SYSTEM);
         final Collector collector = new Collector(context);
         final CommandBatch batch;
 

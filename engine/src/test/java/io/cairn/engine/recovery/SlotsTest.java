@@ -29,6 +29,8 @@ import io.cairn.engine.rows.rocks.RocksOptions;
 import io.cairn.engine.types.set.SetEdit;
 import io.cairn.engine.types.set.Sets;
 import io.cairn.wal.WalOptions;
+import io.cairn.wal.simulation.TestClock;
+import io.cairn.wal.time.Clock;
 import java.io.IOException;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
@@ -80,7 +82,8 @@ class SlotsTest {
     @TempDir
     private Path copies;
 
-    private CommandBatch batch = new CommandBatch(new EngineContext(), true); // of the engine that was opened last
+    private CommandBatch batch =
+            new CommandBatch(new EngineContext(Clock.SYSTEM), true); // of the engine that was opened last
 
     private Engine open(boolean memory, boolean inSlots) throws IOException {
         EngineOptions options = new EngineOptions(
@@ -92,7 +95,7 @@ class SlotsTest {
                 RocksOptions.small(),
                 1 << 20,
                 0,
-                () -> 1_000_000,
+                TestClock.stopped(1_000_000),
                 EngineOptions::randomId,
                 Limits.DEFAULT);
         Engine engine = Engine.open(inSlots ? options.inSlots() : options, COMMANDS, SnapshotSource.NONE);

@@ -24,6 +24,7 @@ import io.cairn.engine.rows.StorageException;
 import io.cairn.engine.types.string.Strings;
 import io.cairn.wal.LogIdentity;
 import io.cairn.wal.WalReader;
+import io.cairn.wal.simulation.TestClock;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -65,7 +66,7 @@ class ApplierTest {
                 chosen.rocks(),
                 replayBytesMax,
                 0,
-                () -> now,
+                TestClock.following(() -> now),
                 chosen.newId(),
                 Limits.DEFAULT);
         return Engine.open(options, commands, SnapshotSource.NONE, step -> observer.accept(step));

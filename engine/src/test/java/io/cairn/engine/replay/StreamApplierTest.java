@@ -16,6 +16,7 @@ import io.cairn.engine.keyspace.MetaRow;
 import io.cairn.engine.resp.ProtocolException;
 import io.cairn.engine.rows.memory.MemoryRowStore;
 import io.cairn.wal.LogIdentity;
+import io.cairn.wal.time.Clock;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -24,7 +25,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 class StreamApplierTest {
-    private final EngineContext context = new EngineContext();
+    private final EngineContext context = new EngineContext(Clock.SYSTEM);
     private final Keyspace keyspace =
             new Keyspace(new MemoryRowStore(), null, AppliedState.empty(LogIdentity.of("a".repeat(40)), 4, 100, -1));
     private final CommandBatch batch = new CommandBatch(context, true);

@@ -24,6 +24,7 @@ import io.cairn.engine.types.set.SetEdit;
 import io.cairn.engine.types.set.Sets;
 import io.cairn.engine.types.zset.SortedSetEdit;
 import io.cairn.wal.LogIdentity;
+import io.cairn.wal.time.Clock;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
 import java.nio.file.Path;
@@ -178,7 +179,7 @@ class ElementFetchTest {
                         throw e.getCause();
                     }
                 });
-        EngineContext context = new EngineContext();
+        EngineContext context = new EngineContext(Clock.SYSTEM);
         context.keyspace(new Keyspace(watched, null, AppliedState.empty(LogIdentity.of("f".repeat(40)), 16, 0, -1)));
         assertEquals(null, watched.get(Family.ROWS, new byte[12], ReadOptions.DISK));
         return context;

@@ -20,6 +20,7 @@ import io.cairn.engine.types.element.ElementRows;
 import io.cairn.engine.types.set.SetEdit;
 import io.cairn.engine.types.set.Sets;
 import io.cairn.engine.types.string.Strings;
+import io.cairn.wal.time.Clock;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -32,7 +33,7 @@ class RowReadsTest {
     @TempDir
     Path directory;
 
-    private final EngineContext context = new EngineContext();
+    private final EngineContext context = new EngineContext(Clock.SYSTEM);
 
     private RowStore open() {
         RowStore store = RocksRowStore.open(directory.resolve("rows"), RocksOptions.small());

@@ -13,6 +13,7 @@ import io.cairn.engine.rows.RowStore;
 import io.cairn.engine.rows.WouldBlockException;
 import io.cairn.engine.types.element.LongMemberKey;
 import io.cairn.wal.LogIdentity;
+import io.cairn.wal.time.Clock;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -30,7 +31,7 @@ public final class Workbench implements AutoCloseable {
 
     public final RowStore store;
     public final CommandBatch batch;
-    private final EngineContext context = new EngineContext();
+    private final EngineContext context = new EngineContext(Clock.SYSTEM);
 
     public Workbench(RowStore store, Limits limits) {
         this(store, limits, true);

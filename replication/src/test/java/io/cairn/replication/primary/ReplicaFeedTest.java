@@ -139,7 +139,7 @@ class ReplicaFeedTest {
                 usual.rocks(),
                 usual.replayBytesMax(),
                 0,
-                usual.wallMillis(),
+                usual.clock(),
                 usual.newId(),
                 usual.limits());
         try (Engine engine = Engine.open(options, commands, SnapshotSource.NONE)) {

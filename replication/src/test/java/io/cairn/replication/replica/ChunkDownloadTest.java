@@ -33,6 +33,7 @@ import io.cairn.snapshot.chunk.ChunkSource;
 import io.cairn.snapshot.rdb.Dump;
 import io.cairn.wal.Region;
 import io.cairn.wal.WalOptions;
+import io.cairn.wal.simulation.TestClock;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -153,7 +154,7 @@ class ChunkDownloadTest {
                 RocksOptions.small(),
                 1 << 20,
                 0,
-                clock::get,
+                TestClock.following(clock::get),
                 EngineOptions::randomId,
                 Limits.DEFAULT);
         engine = Engine.open(options, commands, SnapshotSource.NONE);

@@ -33,6 +33,7 @@ import io.cairn.snapshot.digest.DumpDiff;
 import io.cairn.wal.LogIdentity;
 import io.cairn.wal.Wal;
 import io.cairn.wal.WalReader;
+import io.cairn.wal.simulation.TestClock;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -96,7 +97,7 @@ final class SimulatedNode {
                 chosen.rocks(),
                 REPLAY_BYTES_MAX,
                 0,
-                world::millis,
+                TestClock.following(world::millis),
                 chosen.newId(),
                 Limits.DEFAULT);
         engine = Engine.open(options, commands, SnapshotSource.NONE);

@@ -58,6 +58,7 @@ import io.cairn.server.session.Sessions;
 import io.cairn.server.stats.Counters;
 import io.cairn.server.stats.Rates;
 import io.cairn.server.tls.Tls;
+import io.cairn.wal.time.Clock;
 import java.io.IOException;
 import java.util.List;
 import java.util.Objects;
@@ -267,21 +268,22 @@ public final class Server implements AutoCloseable {
 
     /** Listens, opens the data and recovers. SHUTDOWN calls {@code shutdown}. */
     public static Server start(Configuration configuration, ServerCommands.Shutdown shutdown) throws IOException {
-        return start(configuration, shutdown, StepObserver.NONE, null);
+        return start(configuration, shutdown, StepObserver.NONE);
     }
 
     /** Starts a server with an observer of the steps that change durable data. */
     public static Server start(Configuration configuration, ServerCommands.Shutdown shutdown, StepObserver steps)
             throws IOException {
-        return start(configuration, shutdown, steps, null);
+        return start(configuration, shutdown, steps, null, Clock.SYSTEM);
     }
 
-    /** Starts a server in which {@code cluster}, if not null, replaces the cluster bus. */
+    /** Starts a server with its own clock, in which {@code cluster}, if not null, replaces the cluster bus. */
     public static Server start(
             Configuration configuration,
             ServerCommands.Shutdown shutdown,
             StepObserver steps,
-            @Nullable ClusterStart cluster)
+            @Nullable ClusterStart cluster,
+            Clock clock)
             throws IOException {
         EngineSettings settings = new EngineSettings(configuration);
         Broker broker = new Broker();
@@ -291,7 +293,7 @@ public final class Server implements AutoCloseable {
                 new Counters());
         configuration.follow(Directives.PROPAGATION_ERRORS, value -> executor.skipErrors(value.equals("ignore")));
         DumpFile dump = new DumpFile(configuration);
-        Engine engine = Engine.take(settings.options(), executor, steps);
+        Engine engine = Engine.take(settings.options().withClock(clock), executor, steps);
         Server server;
         try {
             settings.follow(engine);

@@ -13,6 +13,7 @@ import io.cairn.engine.rows.WouldBlockException;
 import io.cairn.engine.rows.disk.RocksRowStore;
 import io.cairn.engine.rows.rocks.RocksOptions;
 import io.cairn.engine.types.Workbench;
+import io.cairn.wal.time.Clock;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
@@ -35,7 +36,7 @@ class ColdListTest {
     @TempDir
     Path directory;
 
-    private final EngineContext context = new EngineContext();
+    private final EngineContext context = new EngineContext(Clock.SYSTEM);
     private int misses;
 
     private void on(RowStore store) {

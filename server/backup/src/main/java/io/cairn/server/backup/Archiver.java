@@ -500,7 +500,11 @@ final class Archiver {
         if (known != null && !isReleased) {
             EngineOptions options = engine.options();
             try (Wal rest = Wal.open(
-                    FsDirectory.open(rest()), options.wal(), options.wallMillis(), known.position(), options.newId())) {
+                    FsDirectory.open(rest()),
+                    options.wal(),
+                    options.clock()::wallMillis,
+                    known.position(),
+                    options.newId())) {
                 while (known.continuesIn(rest) && known.position() < rest.end()) {
                     long bytes = options.wal().segmentBytes();
                     boolean isLast = rest.end() - known.position() <= bytes;

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.cairn.engine.keyspace.CommandBatch;
 import io.cairn.engine.keyspace.EngineContext;
+import io.cairn.wal.time.Clock;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import org.junit.jupiter.api.Test;
@@ -17,7 +18,7 @@ class ElementScanTest {
         byte[][] args = Arrays.stream(words)
                 .map(word -> word.getBytes(StandardCharsets.US_ASCII))
                 .toArray(byte[][]::new);
-        return new Call(new CommandBatch(new EngineContext(), true), 0, args, null);
+        return new Call(new CommandBatch(new EngineContext(Clock.SYSTEM), true), 0, args, null);
     }
 
     @ParameterizedTest

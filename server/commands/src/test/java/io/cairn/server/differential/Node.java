@@ -22,6 +22,7 @@ import io.cairn.wal.SyncPolicy;
 import io.cairn.wal.Wal;
 import io.cairn.wal.WalOptions;
 import io.cairn.wal.WalReader;
+import io.cairn.wal.time.Clock;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -54,7 +55,7 @@ public final class Node implements Subject {
     private final Keyspace keyspace;
     private final CommandBatch batch;
     private final Cursors cursors = new Cursors();
-    private final EngineContext context = new EngineContext();
+    private final EngineContext context = new EngineContext(Clock.SYSTEM);
     private final Wal wal;
     private int db;
     private int commandsLeft;

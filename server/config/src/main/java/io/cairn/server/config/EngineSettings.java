@@ -12,6 +12,7 @@ import io.cairn.engine.rows.rocks.RocksOptions;
 import io.cairn.wal.SyncPolicy;
 import io.cairn.wal.Wal;
 import io.cairn.wal.WalOptions;
+import io.cairn.wal.time.Clock;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Locale;
@@ -55,7 +56,7 @@ public final class EngineSettings {
                 rocks(),
                 number(Directives.WAL_REPLAY_BYTES),
                 number(Directives.MIN_FREE),
-                System::currentTimeMillis,
+                Clock.SYSTEM,
                 EngineOptions::randomId,
                 limits());
         return configuration.isYes(ClusterDirectives.ENABLED) ? options.inSlots() : options;

@@ -17,6 +17,7 @@ import io.cairn.server.session.Cursors;
 import io.cairn.server.session.Deferral;
 import io.cairn.server.session.Session;
 import io.cairn.wal.simulation.Seeded;
+import io.cairn.wal.time.Clock;
 import java.lang.reflect.Proxy;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -37,7 +38,7 @@ final class WaitersTest {
     private static final byte[][] KEYS = {{'a'}, {'b'}, {'c'}};
 
     private final Waiters waiters = new Waiters();
-    private final CommandBatch batch = new CommandBatch(new EngineContext(), true);
+    private final CommandBatch batch = new CommandBatch(new EngineContext(Clock.SYSTEM), true);
 
     /** A client whose answers are counted. */
     private final class Client {

@@ -14,6 +14,7 @@ import io.cairn.server.command.Reply;
 import io.cairn.server.session.ClientConnection;
 import io.cairn.server.session.Cursors;
 import io.cairn.server.session.Session;
+import io.cairn.wal.time.Clock;
 import java.lang.reflect.Proxy;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
@@ -64,7 +65,7 @@ class InterpreterTest {
             boolean mayWait,
             List<byte[]> keys,
             List<byte[]> args) {
-        return run(interpreter, text, command, new CommandBatch(new EngineContext(), mayWait), keys, args);
+        return run(interpreter, text, command, new CommandBatch(new EngineContext(Clock.SYSTEM), mayWait), keys, args);
     }
 
     private static Reply run(
@@ -97,7 +98,7 @@ class InterpreterTest {
     /** Redis before 7.0 seeded every script with 0, so that its append-only file could contain the script itself. */
     @Test
     void aReplayedScriptDrawsTheNumbersOfItsOriginalRun() {
-        CommandBatch batch = new CommandBatch(new EngineContext(), true);
+        CommandBatch batch = new CommandBatch(new EngineContext(Clock.SYSTEM), true);
         batch.mode().streaming(true);
         String script = "local first = math.random() math.randomseed(0) return first == math.random()";
         Interpreter interpreter = new Interpreter(new CompiledLibraries(), false);

@@ -25,6 +25,7 @@ import io.cairn.wal.LogIdentity;
 import io.cairn.wal.Wal;
 import io.cairn.wal.WalOptions;
 import io.cairn.wal.WalReader;
+import io.cairn.wal.time.Clock;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -83,7 +84,7 @@ record Aftermath(Map<String, String> values, LogIdentity identity, long offset) 
                 RocksOptions.small(),
                 65_536,
                 0,
-                System::currentTimeMillis,
+                Clock.SYSTEM,
                 EngineOptions::randomId,
                 Limits.DEFAULT);
         return Engine.open(options, executor(), SnapshotSource.NONE);
@@ -128,7 +129,7 @@ record Aftermath(Map<String, String> values, LogIdentity identity, long offset) 
                 store,
                 null,
                 AppliedState.empty(engine.identity(), engine.options().databases(), 0, -1));
-        EngineContext context = new EngineContext();
+        EngineContext context = new EngineContext(Clock.SYSTEM);
         context.keyspace(keyspace);
         context.limits(LIMITS);
         new StreamApplier(new CommandBatch(context, true), executor(), (offset, isSynced) -> {}, 0, -1)

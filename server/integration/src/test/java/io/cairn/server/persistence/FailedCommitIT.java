@@ -48,6 +48,7 @@ import io.cairn.wal.LogIdentity;
 import io.cairn.wal.Wal;
 import io.cairn.wal.WalOptions;
 import io.cairn.wal.simulation.SimulatedDirectory;
+import io.cairn.wal.time.Clock;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.nio.file.Path;
@@ -409,7 +410,7 @@ final class FailedCommitIT {
 
     private static void serve(FailingStore store, @Nullable Wal log, Durability durability, Conversation conversation)
             throws IOException {
-        EngineContext context = new EngineContext();
+        EngineContext context = new EngineContext(Clock.SYSTEM);
         context.keyspace(new Keyspace(store, log, AppliedState.empty(LogIdentity.of(ID), 16, 0, 0)));
         Counters counters = new Counters();
         AtomicReference<CommandTable> made = new AtomicReference<>();

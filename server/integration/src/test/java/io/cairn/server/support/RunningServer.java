@@ -12,6 +12,7 @@ import io.cairn.server.config.ConfigFile;
 import io.cairn.server.config.Configuration;
 import io.cairn.snapshot.peer.Await;
 import io.cairn.snapshot.peer.FreePort;
+import io.cairn.wal.time.Clock;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -43,7 +44,12 @@ public final class RunningServer implements AutoCloseable {
 
     /** Starts one with these directives on top of those that a test wants anyway. */
     public static RunningServer start(String... directives) throws IOException {
-        return start((ClusterStart) null, directives);
+        return start(Clock.SYSTEM, directives);
+    }
+
+    /** Starts a server on a clock that the test controls. */
+    public static RunningServer start(Clock clock, String... directives) throws IOException {
+        return start(null, clock, directives);
     }
 
     /** A node of a real cluster, which knows no other yet, and takes none for dead however long the machine stands still. */
@@ -58,10 +64,11 @@ public final class RunningServer implements AutoCloseable {
     public static RunningServer inCluster(ClusterStart cluster, String... directives) throws IOException {
         List<String> all = new ArrayList<>(List.of("--cluster-enabled", "yes"));
         all.addAll(List.of(directives));
-        return start(cluster, all.toArray(String[]::new));
+        return start(cluster, Clock.SYSTEM, all.toArray(String[]::new));
     }
 
-    private static RunningServer start(@Nullable ClusterStart cluster, String... directives) throws IOException {
+    private static RunningServer start(@Nullable ClusterStart cluster, Clock clock, String... directives)
+            throws IOException {
         Path directory = Files.createTempDirectory("cairn");
         List<String> args = new ArrayList<>(List.of("--port", "0", "--bind", "127.0.0.1"));
         args.addAll(List.of("--dir", directory.toString(), "--enable-debug-command", "yes", "--io-threads", "2"));
@@ -73,7 +80,7 @@ public final class RunningServer implements AutoCloseable {
         CountDownLatch shutdown = new CountDownLatch(1);
         return new RunningServer(
                 directory,
-                Server.start(configuration, (save, force) -> shutdown.countDown(), StepObserver.NONE, cluster),
+                Server.start(configuration, (save, force) -> shutdown.countDown(), StepObserver.NONE, cluster, clock),
                 shutdown);
     }
 
